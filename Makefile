@@ -61,7 +61,8 @@ tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD
 # Tests name what they share without a folder.
 $(BUILD)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 
-$(BUILD)/obj/%.o: %.c $(GENERATED)
+# Who includes what is generated is in the .d files: a new version does not compile everything again.
+$(BUILD)/obj/%.o: %.c | $(GENERATED)
 	@mkdir -p $(@D)
 	@echo "  CC    $<$(if $(VARIANT)$(SAN), ($(FLAVOUR)))"
 	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -MMD -MP -c $< -o $@
