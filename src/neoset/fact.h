@@ -218,6 +218,9 @@ void pod_fact_free(struct pod_fact *fact);
 const struct container_fact *pod_fact_container(const struct pod_fact *pod, const char *name);
 /* Every container, sidecars too, is `ready`. */
 bool pod_fact_probes_ready(const struct pod_fact *pod);
+/* No container of this name was started since we patched its image: what is said of it is of the one before.
+ */
+bool pod_fact_is_from_before(const struct pod_fact *pod, const struct container_fact *container);
 /* Restarts of all containers, summed. */
 int pod_fact_restarts(const struct pod_fact *pod);
 /* A 64-bit digest for comparing texts that are kept nowhere; never 0. */

@@ -28,21 +28,11 @@ static char *how_it_ended(const char *trouble)
     return xstrndup(trouble, strcspn(trouble, ";"));
 }
 
-/* No container was started since we patched the pod: what is counted is the one before. */
-static bool has_not_run_since(const struct slot *slot, const struct container_fact *container)
-{
-    const struct in_place_state *state = slot->pod->state;
-    const struct container_baseline *baseline =
-        state ? in_place_state_container(state, container->name) : NULL;
-    return baseline && !slot->proven && baseline->container_id &&
-           str_equal(baseline->container_id, container->container_id);
-}
-
 static char *crash_words(const struct slot *slot, const struct container_fact *container, const char *trouble)
 {
     CLEANUP_FREE char *time = backoff_time(trouble);
     CLEANUP_FREE char *ended = how_it_ended(trouble);
-    if (has_not_run_since(slot, container))
+    if (!slot->proven && pod_fact_is_from_before(slot->pod, container))
         return xasprintf(
             "the kubelet waits%s%s before it starts container %s with the new image, because the one "
             "before it kept ending (CrashLoopBackOff)",

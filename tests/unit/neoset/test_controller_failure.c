@@ -540,6 +540,49 @@ static void a_new_set_that_does_not_come_up_is_failed_and_a_good_template_heals_
     assert_history_agrees(scene);
 }
 
+/* Without a probe each of them is ready for a moment, and all three are at once: the set was complete. */
+static void a_first_image_that_crashes_after_a_moment_is_told_of(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 1, "mysql:crash1");
+    patch_set(scene, "{\"spec\":{\"podManagementPolicy\":\"Parallel\"}}");
+    start(scene);
+    pass(scene, 100 * US_PER_S);
+    assert_says(scene, "does not stay up: container mysql keeps ending");
+}
+
+/* A first revision has no canary: its window is the one that its set asks for. */
+static void a_first_image_that_crashes_within_its_window_proves_nothing(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 1, "mysql:crash1");
+    patch_set(scene,
+              "{\"spec\":{\"podManagementPolicy\":\"Parallel\",\"minReadySeconds\":10,\"updateStrategy\":{"
+              "\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":20}}}}");
+    start(scene);
+    pass(scene, 100 * US_PER_S);
+    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
+    assert_false(json_bool_or(json_get(set, "status"), "currentRevisionProven", true));
+    CLEANUP_FREE char *phase = status_text(scene, "phase");
+    assert_string_equal(phase, "Failed");
+}
+
+/* What the image before it did is nothing that the good one is blamed for. */
+static void a_good_image_is_not_blamed_for_the_crashes_of_the_one_before(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 3, "mysql:crash1");
+    patch_set(scene, "{\"spec\":{\"podManagementPolicy\":\"Parallel\"}}");
+    start(scene);
+    pass(scene, 60 * US_PER_S);
+    set_image(scene, "mysql:8.0");
+    wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
+    for (int second = 0; second < 40; second++) {
+        assert_says(scene, "all 3 pods run mysql:8.0");
+        pass(scene, US_PER_S);
+    }
+}
+
 /* The deadline is none for a node: who waits for one has not failed. */
 static void a_new_pod_that_no_node_takes_has_not_failed(void **state)
 {
@@ -729,6 +772,9 @@ int main(void)
         scene_test(one_that_came_up_after_all_is_superseded),
         scene_test(a_spec_that_cannot_be_used_is_no_failure_of_what_ran),
         scene_test(a_new_set_that_does_not_come_up_is_failed_and_a_good_template_heals_it),
+        scene_test(a_first_image_that_crashes_after_a_moment_is_told_of),
+        scene_test(a_first_image_that_crashes_within_its_window_proves_nothing),
+        scene_test(a_good_image_is_not_blamed_for_the_crashes_of_the_one_before),
         scene_test(a_new_pod_that_no_node_takes_has_not_failed),
         scene_test(what_had_failed_before_a_restart_is_failed_after_it),
         scene_test(an_image_that_could_not_be_fetched_is_failed_after_a_restart),
