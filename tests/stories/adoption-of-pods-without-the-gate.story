@@ -3,7 +3,7 @@
 
 Given two pods of nobody
 for i in 0 1; do
-    create pod "{\"metadata\":{\"name\":\"db-$i\",\"labels\":{\"app\":\"db\"}},\"spec\":$(manifest db | jq -c .spec.template.spec)}"
+    create pod "{\"metadata\":{\"name\":\"db-$i\",\"labels\":{\"app\":\"db\"}},\"spec\":$(manifest db | gojq -c .spec.template.spec)}"
 done
 wait_until pod_ready db-0
 wait_until pod_ready db-1

@@ -15,4 +15,4 @@ wait_until completed db
 Then it was never Failed, and each container restarted once
 check restarts_are db 1 1 1
 check not event_says Failed
-check is "" "$(set_events db | jq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"
+check is "" "$(set_events db | gojq -r 'select(.object.status.phase == "Failed") | .object.status.message' | head -n 1)"

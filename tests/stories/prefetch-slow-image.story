@@ -11,6 +11,6 @@ wait_until 120 completed db
 Then each pod was away for less than the time of a pull
 check restarts_are db 1 1
 check always_ready db 1
-check is true "$(pod_events | jq -s 'map(select(.object.metadata.name == "db-1") | .object.status.conditions[]? | select(.type == "Ready")
+check is true "$(pod_events | gojq -s 'map(select(.object.metadata.name == "db-1") | .object.status.conditions[]? | select(.type == "Ready")
     | "\(.status) \(.lastTransitionTime)") | [.[] | select(startswith("False"))[6:]] as $down | [.[] | select(startswith("True"))[5:]] as $up
     | ($up | max | fromdate) - ($down | max | fromdate) <= 2')"

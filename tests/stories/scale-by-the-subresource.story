@@ -3,7 +3,7 @@
 Given two pods
 neoset db replicas=2
 wait_until settled db 2
-check is '2 2 app=db' "$(api GET "$(path_of neoset db scale)" | jq -r '"\(.spec.replicas) \(.status.replicas) \(.status.selector)"')"
+check is '2 2 app=db' "$(api GET "$(path_of neoset db scale)" | gojq -r '"\(.spec.replicas) \(.status.replicas) \(.status.selector)"')"
 When the subresource asks for three
 patch neoset db '{"spec":{"replicas":3}}' scale
 Then there are three

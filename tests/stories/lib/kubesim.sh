@@ -25,4 +25,4 @@ open_story() {
 }
 end_world() { :; }
 close_story() { :; }
-audit_of_story() { jq -c 'select(.user.username != "person")' "$audit_log"; }
+audit_of_story() { gojq -c 'select(.user.username != "person")' "$audit_log"; }

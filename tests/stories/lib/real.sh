@@ -44,7 +44,7 @@ end_world() { :; }
 close_story() { # so that many stories do not fill the node; the namespace controller does it later
     api DELETE "/api/v1/namespaces/$namespace" >/dev/null 2>&1 || true
 }
-audit_of_story() { jq -c --arg namespace "$namespace" 'select(.objectRef.namespace == $namespace)' "$audit_log"; }
+audit_of_story() { gojq -c --arg namespace "$namespace" 'select(.objectRef.namespace == $namespace)' "$audit_log"; }
 
 # Every pod that is made in the namespace of the story gets a label, and a second container, as a webhook does it.
 admission_policy() {
@@ -60,5 +60,5 @@ admission_policy() {
 }
 policy_works() { # it is compiled a moment later
     is injected "$(api POST "$(path_of pod)?dryRun=All" '{"metadata":{"name":"try","labels":{"app":"try"}},"spec":{"containers":[{"name":"app","image":"app"}]}}' |
-        jq -r .metadata.labels.injected)"
+        gojq -r .metadata.labels.injected)"
 }

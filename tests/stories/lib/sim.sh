@@ -35,7 +35,7 @@ end_world() { # a sanitizer has its word at the end
     wait "$sim_PID" || fail "the simulator ends with $?: $(head -n 5 "$folder/sim.log")"
 }
 close_story() { :; }
-audit_of_story() { jq -c 'select(.user.username != "person")' "$audit_log"; }
+audit_of_story() { gojq -c 'select(.user.username != "person")' "$audit_log"; }
 
 tell_sim() { # command: its answer is in `answer`
     echo "$1" >&"$sim_in" && read -r -t 60 answer <&"$sim_out" || fail "the simulator has ended: $(tail -n 5 "$folder/sim.log")"
@@ -48,7 +48,7 @@ pause_for() { # seconds, with a fraction
 # The story may be over while the controller is dead.
 come_to_rest() { [ -z "${CRASH_AT:-}" ] || pause_for 60; }
 # Events go with the controller that dies before it wrote them; why it did something is in the journal.
-lost_events() { [ -z "${CRASH_AT:-}" ] || "$build/neoset-audit" export -o jsonl --journal "$journal" | jq -r '.reason // empty'; }
+lost_events() { [ -z "${CRASH_AT:-}" ] || "$build/neoset-audit" export -o jsonl --journal "$journal" | gojq -r '.reason // empty'; }
 start_controller() { tell_sim start; }
 kill_controller() { tell_sim kill; }
 stop_controller() {

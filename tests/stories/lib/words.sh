@@ -62,10 +62,10 @@ api() {
 must() { # what api's arguments
     local what=$1 answer
     shift
-    answer=$(api "$@") || fail "$what: $(jq -r '.message // .' <<<"$answer" 2>/dev/null || echo "no answer")"
+    answer=$(api "$@") || fail "$what: $(gojq -r '.message // .' <<<"$answer" 2>/dev/null || echo "no answer")"
 }
-get() { api GET "$(path_of "$1" "$2")" | jq -rcS "${3:-.}"; }
-list() { api GET "$(path_of "$1")" | jq -rc ".items | ${2:-.}"; }
+get() { api GET "$(path_of "$1" "$2")" | gojq -rc "${3:-.}"; }
+list() { api GET "$(path_of "$1")" | gojq -rc ".items | ${2:-.}"; }
 patch() { must "patch $1 $2" PATCH "$(path_of "$1" "$2" "${4:-}")" "$3" application/merge-patch+json; }
 json_patch() { must "patch $1 $2" PATCH "$(path_of "$1" "$2" "${4:-}")" "$3" application/json-patch+json; }
 create() { must "create $1" POST "$(path_of "$1")" "$2"; }
@@ -109,10 +109,10 @@ fields() { # PATH=VALUE... as a JSON list of [path, value]
         *) out+=("$field" "") ;;
         esac
     done
-    jq -nc '$ARGS.positional | [range(0; length; 2) as $i | .[$i : $i + 2]]' --args "${out[@]}"
+    gojq -nc '$ARGS.positional | [range(0; length; 2) as $i | .[$i : $i + 2]]' --args "${out[@]}"
 }
 manifest() { # name [PATH=VALUE...]
-    jq -nc --arg name "$1" --argjson fields "$(fields "${@:2}")" --argjson pod "$pod_defaults" "$jq_words"'
+    gojq -nc --arg name "$1" --argjson fields "$(fields "${@:2}")" --argjson pod "$pod_defaults" "$jq_words"'
         reduce $fields[] as [$path, $text] ({
             apiVersion: "apps.neo.io/v1alpha1", kind: "NeoSet", metadata: {$name},
             spec: {replicas: 3, serviceName: $name, selector: {matchLabels: {app: $name}},
@@ -140,9 +140,9 @@ edit() {
     shift
     for field in "$@"; do
         if [[ $field = -* ]]; then
-            one=$(jq -nc --arg path "$(short_path "${field#-}")" "$jq_words"'{op: "remove", path: ($path | steps | pointer)}')
+            one=$(gojq -nc --arg path "$(short_path "${field#-}")" "$jq_words"'{op: "remove", path: ($path | steps | pointer)}')
         else
-            one=$(jq -nc --arg path "$(short_path "${field%%=*}")" --arg text "${field#*=}" \
+            one=$(gojq -nc --arg path "$(short_path "${field%%=*}")" --arg text "${field#*=}" \
                 "$jq_words"'{op: "add", path: ($path | steps | pointer), value: ($text | value)}')
         fi
         patch+=${patch:+,}$one
@@ -192,7 +192,7 @@ settled() { # nothing is left to do: as `completed`, or a new set that is comple
 # pods NAME [JQ]: of one set, by ordinal
 pods() {
     api GET "$(path_of pod)?labelSelector=app%3D$1" |
-        jq -rc '[.items[] | . + {ordinal: (.metadata.name | capture("-(?<n>[0-9]+)$").n | tonumber)}] | sort_by(.ordinal) | '"${2:-.}"
+        gojq -rc '[.items[] | . + {ordinal: (.metadata.name | capture("-(?<n>[0-9]+)$").n | tonumber)}] | sort_by(.ordinal) | '"${2:-.}"
 }
 pods_are() { is "$2" "$(pods "$1" 'map(.ordinal) | join(" ")')"; }
 images_are() { is "${*:2}" "$(pods "$1" 'map(.spec.containers[0].image) | join(" ")')"; }
@@ -255,7 +255,7 @@ stays() {
 watch_everything() { # by `one`, when the server is there
     local kind version
     for kind in pod neoset; do
-        version=$(api GET "$(path_of "$kind")" | jq -r .metadata.resourceVersion)
+        version=$(api GET "$(path_of "$kind")" | gojq -r .metadata.resourceVersion)
         exec_in_network "${server_call[@]}" -sS --noproxy '*' -N "$server_url$(path_of "$kind")?watch=1&resourceVersion=$version" \
             >"$folder/$kind.watch" 2>/dev/null &
         background+=($!)
@@ -265,14 +265,14 @@ watch_everything() { # by `one`, when the server is there
 }
 from_now() { pods_seen=$(($(wc -l <"$folder/pod.watch") + 1)) sets_seen=$(($(wc -l <"$folder/neoset.watch") + 1)); }
 pod_events() { tail -n "+$pods_seen" "$folder/pod.watch"; }
-set_events() { tail -n "+$sets_seen" "$folder/neoset.watch" | jq -c --arg name "$1" 'select(.object.metadata.name == $name)'; }
+set_events() { tail -n "+$sets_seen" "$folder/neoset.watch" | gojq -c --arg name "$1" 'select(.object.metadata.name == $name)'; }
 
 # The states that a field of the status went through: fields_were NAME FIELD VALUE...
-fields_were() { is "${*:3}" "$(set_events "$1" | jq -c ".object.status.$2" | uniq | jq -sr 'map(select(. != null)) | join(" ")')"; }
+fields_were() { is "${*:3}" "$(set_events "$1" | gojq -c ".object.status.$2" | uniq | gojq -sr 'map(select(. != null)) | join(" ")')"; }
 stages_were() { fields_were "$1" currentPartition "${@:2}"; }
 # always_ready NAME N: at each moment at least N of its pods were ready and not terminating.
 always_ready() {
-    seen=$(jq -nr --arg app "$1" --argjson from "$pods_seen" '
+    seen=$(gojq -nr --arg app "$1" --argjson from "$pods_seen" '
         def ready: .metadata.deletionTimestamp == null and any(.status.conditions[]?; .type == "Ready" and .status == "True");
         [foreach inputs as $event ({line: 0, pods: {}};
             .line += 1
@@ -284,19 +284,19 @@ always_ready() {
     [ "${seen%% *}" -ge "$2" ]
 }
 # The images that a pod of this name had, one after another, whatever its uid.
-images_were() { is "${*:2}" "$(pod_events | jq -r --arg pod "$1" 'select(.object.metadata.name == $pod and .type != "DELETED") | .object.spec.containers[0].image' | uniq | paste -sd ' ')"; }
+images_were() { is "${*:2}" "$(pod_events | gojq -r --arg pod "$1" 'select(.object.metadata.name == $pod and .type != "DELETED") | .object.spec.containers[0].image' | uniq | paste -sd ' ')"; }
 first_with_is() { # image pod: the first pod that had it
-    is "$2" "$(pod_events | jq -r --arg image "$1" 'select(.object.spec.containers[0].image == $image) | .object.metadata.name' | head -n 1)"
+    is "$2" "$(pod_events | gojq -r --arg image "$1" 'select(.object.spec.containers[0].image == $image) | .object.metadata.name' | head -n 1)"
 }
 never_ran() { # pod image
-    is "" "$(pod_events | jq -r --arg pod "$1" --arg image "$2" \
+    is "" "$(pod_events | gojq -r --arg pod "$1" --arg image "$2" \
         'select(.object.metadata.name == $pod and any(.object.spec.containers[]; .image == $image)) | $image' | head -n 1)"
 }
 # How many pods of this name there were: `lived POD REGULAR-EXPRESSION`.
 lived() { matches "$2" "$(lives_of "$1")"; }
-lives_of() { pod_events | jq -r --arg pod "$1" 'select(.object.metadata.name == $pod) | .object.metadata.uid' | sort -u | wc -l; }
+lives_of() { pod_events | gojq -r --arg pod "$1" 'select(.object.metadata.name == $pod) | .object.metadata.uid' | sort -u | wc -l; }
 
 # writes: how many of the controller's writes the server accepted (those to its lease and those that only report apart).
 # Only where there is an audit log.
-writes() { audit_of_story | jq -r 'select((.auditID | startswith("neo-")) and .responseStatus.code < 300
+writes() { audit_of_story | gojq -r 'select((.auditID | startswith("neo-")) and .responseStatus.code < 300
     and .objectRef.resource != "leases") | .auditID' | wc -l; }

@@ -48,7 +48,7 @@ prepare() { # case-file
     declared=$(jq -c '[{name: .metadata.name} + (.spec | {serviceName, podManagementPolicy, selector, replicas,
         volumeClaimTemplates: [(.volumeClaimTemplates // [])[] | {metadata: ((.metadata // {}) | {name, labels, annotations}), spec}]})]
         | walk(if type == "object" then with_entries(select(.value != null)) else . end)' "$run/set.json")
-    namespace=$(jq -r '.namespace // ""' "$1")
+    namespace=$(gojq -r '.namespace // ""' "$1")
     : >"$run/writes"
     : >"$run/calls"
 }
@@ -62,8 +62,8 @@ run_script() { # shell
 
 judge_case() { # shell case-file
     local name wanted
-    name="$(jq -r .name "$2") ($1)"
-    wanted=$(jq -r '.expect | if has("exit") then .exit | tostring
+    name="$(gojq -r .name "$2") ($1)"
+    wanted=$(gojq -r '.expect | if has("exit") then .exit | tostring
         else {nothing: 0, grow: 0, "bad-input": 1, "not-bound": 1}[.outcome] // 2 | tostring end' "$2")
     [ "$code" = "$wanted" ] || { bad "$name" "exit code $code, not $wanted"; return; }
     [ ! -e "$run/unexpected" ] || { bad "$name" "an unexpected request"; return; }
@@ -71,7 +71,7 @@ judge_case() { # shell case-file
         [ ! -s "$run/writes" ] || { bad "$name" "written: $(cat "$run/writes")"; return; }
         while read -r item; do
             grep -qF -- "$item" "$run/err" || { bad "$name" "$item is not named"; return; }
-        done < <(jq -r 'if .expect.difference then empty else .expect.items[].name end' "$2")
+        done < <(gojq -r 'if .expect.difference then empty else .expect.items[].name end' "$2")
     else
         jq -e -n --arg server "$server" --slurpfile writes "$run/writes" --slurpfile case "$2" "$(sed '/^# account /,$d' "$top/src/volume/resize.jq")"'
             # A server has a spelling of its own.
@@ -103,29 +103,29 @@ send() { # method path [type]: JSON on stdin
 # The case as objects of a server: 1, the server would not have some of it.
 load() { # case-file
     local case=$1 claim own
-    namespace=$(jq -r .namespace "$case")
+    namespace=$(gojq -r .namespace "$case")
     "$build/kubesim" --kubeconfig-out "$run/kubeconfig" >"$run/address" 2>"$run/sim.log" &
     sim_pid=$!
     until [ -s "$run/address" ]; do sleep 0.02; done
     address=http://$(grep -o '127.0.0.1:[0-9]*' "$run/address" | head -n 1)
     jq -c --slurpfile fixture "$cases/fixture.json" '(.classes // $fixture[0].classes)[]' "$case" >"$run/classes"
     while read -r claim; do send POST /apis/storage.k8s.io/v1/storageclasses <<<"$claim" || return 1; done <"$run/classes"
-    for own in $(jq -r '[.namespace, (.claims // [])[].metadata.namespace] | map(select(.)) | unique[]' "$case"); do
+    for own in $(gojq -r '[.namespace, (.claims // [])[].metadata.namespace] | map(select(.)) | unique[]' "$case"); do
         send POST /api/v1/namespaces <<<"{\"metadata\":{\"name\":\"$own\"}}" || return 1
     done
     if jq -e .live "$case" >/dev/null; then
         jq '{metadata: {name: .set}, spec: (.spec + .live)}' "$case" | send POST "/apis/apps/v1/namespaces/$namespace/statefulsets" || return 1
         jq --argjson generation "$(jq .metadata.generation "$run/answer")" '((.spec + .live).replicas // 1) as $replicas
             | {status: ({observedGeneration: $generation, replicas: $replicas, readyReplicas: $replicas} + (.liveStatus // {}))}' "$case" |
-            send PATCH "/apis/apps/v1/namespaces/$namespace/statefulsets/$(jq -r .set "$case")/status" merge-patch+json || return 1
+            send PATCH "/apis/apps/v1/namespaces/$namespace/statefulsets/$(gojq -r .set "$case")/status" merge-patch+json || return 1
     fi
     jq -c '.namespace as $namespace | (.claims // [])[] | .metadata.namespace |= (. // $namespace)' "$case" >"$run/claims"
     while read -r claim; do
-        own=/api/v1/namespaces/$(jq -r .metadata.namespace <<<"$claim")/persistentvolumeclaims
+        own=/api/v1/namespaces/$(gojq -r .metadata.namespace <<<"$claim")/persistentvolumeclaims
         jq 'if .metadata.deletionTimestamp then .metadata.finalizers = ["example.com/hold"] | del(.metadata.deletionTimestamp) else . end | del(.status)' <<<"$claim" |
             send POST "$own" || return 1
-        jq '{status: (.status // {})}' <<<"$claim" | send PATCH "$own/$(jq -r .metadata.name <<<"$claim")/status" merge-patch+json || return 1
-        ! jq -e .metadata.deletionTimestamp <<<"$claim" >/dev/null || send DELETE "$own/$(jq -r .metadata.name <<<"$claim")" <<<'{}' || return 1
+        jq '{status: (.status // {})}' <<<"$claim" | send PATCH "$own/$(gojq -r .metadata.name <<<"$claim")/status" merge-patch+json || return 1
+        ! jq -e .metadata.deletionTimestamp <<<"$claim" >/dev/null || send DELETE "$own/$(gojq -r .metadata.name <<<"$claim")" <<<'{}' || return 1
     done <"$run/claims"
 }
 
@@ -133,7 +133,7 @@ look() { # all that could have been written: "kind name version size"
     {
         curl -sS "$address/apis/apps/v1/statefulsets"
         curl -sS "$address/api/v1/persistentvolumeclaims"
-    } | jq -r '.items[] | "\(.kind // "x") \(.metadata.namespace)/\(.metadata.name) \(.metadata.resourceVersion) \(.spec.resources.requests.storage // "-")"'
+    } | gojq -r '.items[] | "\(.kind // "x") \(.metadata.namespace)/\(.metadata.name) \(.metadata.resourceVersion) \(.spec.resources.requests.storage // "-")"'
 }
 
 # What was written, in the words of the fake one.
@@ -151,7 +151,7 @@ run_case_on_kubesim() { # shell case-file
     prepare "$2"
     if ! load "$2"; then
         skipped=$((skipped + 1))
-        echo "skipped, no server would have it: $(jq -r .name "$2"): $(jq -r '.message // .' "$run/answer" 2>/dev/null | head -c 200)"
+        echo "skipped, no server would have it: $(gojq -r .name "$2"): $(gojq -r '.message // .' "$run/answer" 2>/dev/null | head -c 200)"
         end_sim
         return
     fi
@@ -175,7 +175,7 @@ run_table() {
     index=0
     while read -r line; do
         index=$((index + 1))
-        name=$(jq -r .name <<<"$line")
+        name=$(gojq -r .name <<<"$line")
         [[ $name == *"$pattern"* ]] || continue
         chosen=("${shells[@]}")
         [ -n "${EACH_SHELL:-}" ] || chosen=("${shells[index % ${#shells[@]}]}")
@@ -204,7 +204,7 @@ scene() { # name jq-filter-of-the-fixture: prepared for each shell in turn
 }
 expect() { # name exit words writes-as-one-line
     local got
-    got=$(jq -r 'to_entries | map(if .key == "patch" then "grow " + .value elif .key == "delete" then "delete " + .value else empty end) | join(" ")' "$run/writes" | paste -sd ' ')
+    got=$(gojq -r 'to_entries | map(if .key == "patch" then "grow " + .value elif .key == "delete" then "delete " + .value else empty end) | join(" ")' "$run/writes" | paste -sd ' ')
     if [ "$code" != "$2" ]; then
         bad "$1 ($shell)" "exit code $code, not $2"
     elif ! grep -qF -- "$3" "$run/out" "$run/err"; then
