@@ -210,13 +210,25 @@ static bool only_more_are_done(const struct plan *plan)
     return plan->next.done.count > now->done.count && neoset_deciding_equal(now, &without);
 }
 
+/* A pod that is being moved to the target, or is starting on it. */
+static bool is_another_coming(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->in_range && !ordinals_has(&plan->next.done, slot->ordinal) &&
+            (is_on(slot, plan->next.target) || ordinals_has(&plan->next.left, slot->ordinal)))
+            return true;
+    }
+    return false;
+}
+
 /* Pods that come up shortly after one another are called done in one write. Nobody waits for it: only a
  * canary, or a whole stage, lets others go. Until then it is as if they were not. */
 static void wait_for_others(struct plan *plan)
 {
     const struct neoset_deciding *now = &plan->now;
     struct neoset_deciding *next = &plan->next;
-    if (plan_count_in_range(plan, &now->done) == 0 || !only_more_are_done(plan))
+    if (plan_count_in_range(plan, &now->done) == 0 || !only_more_are_done(plan) || !is_another_coming(plan))
         return;
     int64_t until_us = INT64_MAX;
     for (size_t i = 0; i < plan->slot_count; i++) {
