@@ -232,13 +232,15 @@ static void tell_foreign(struct plan *plan, const struct slot *slot)
 static void tell_terminating(struct plan *plan, const struct slot *slot)
 {
     const struct pod_fact *pod = slot->pod;
-    int64_t overdue_us = plan->at->wall_us - pod->deletion_us;
-    if (pod->deletion_us > 0 && overdue_us > TERMINATING_PATIENCE_US)
+    int64_t left_us = pod->deletion_us + TERMINATING_PATIENCE_US - plan->at->wall_us;
+    /* Nothing else tells us: its kubelet is silent. */
+    plan_wake(plan, plan->at->boot_us + left_us);
+    if (pod->deletion_us > 0 && left_us <= 0)
         plan_say(
             plan, SAY_BLOCKED,
             "%s should be gone by now; if its node %s is lost for good: kubectl delete pod %s -n %s --force.",
             pod->name, pod->node ? pod->node : "", pod->name, plan->set->namespace);
-    else
+    else if (slot->in_range)
         plan_say(plan, SAY_CREATING, "%s is terminating; it comes back when it is gone.", pod->name);
 }
 
@@ -246,12 +248,12 @@ void plan_create(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         struct slot *slot = &plan->slots[i];
-        if (!slot->in_range || !slot->pod)
-            continue;
-        if (!slot->ours)
-            tell_foreign(plan, slot);
-        else if (slot->pod->deleting)
+        if (slot->ours && slot->pod->deleting)
             tell_terminating(plan, slot);
+        else if (!slot->in_range || !slot->pod)
+            continue;
+        else if (!slot->ours)
+            tell_foreign(plan, slot);
         else if (slot->failed)
             replace_failed(plan, slot);
         else if (PLANT("unready-pods-replaced") && slot->broken)

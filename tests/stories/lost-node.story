@@ -13,6 +13,8 @@ wait_until terminating pod db-1
 Then it stays, there is no second one, and the message names it
 stays 5 pod_is db-1 .metadata.uid "$old"
 wait_until message_says db db-1
+And after a minute in which nothing happens it says how
+wait_until 75 message_says db "db-1 should be gone by now.*kubectl delete pod db-1 .*--force"
 When a person forces it
 delete pod db-1 now
 Then it comes back
