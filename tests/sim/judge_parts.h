@@ -68,8 +68,9 @@ struct seen_pod {
     char deleted_uid[48];             /* the last one that we deleted */
     bool waits, scheduled;
     int64_t waited_us;   /* moved, and not in service, while time counts */
-    int64_t believed_us; /* the same for one whose watch may be silent: it may not know yet that the pod is
-                            gone */
+    int64_t first_us;    /* on the target of a set that never was complete, while time counts */
+    int64_t believed_us; /* the longer of them, also for one whose watch may be silent: it may not know yet
+                            that the pod is gone */
     /* Its status is what a restored storage shows again: its kubelet has not spoken since, or says still what
      * it did by a spec of the other history. */
     bool restored;

@@ -102,7 +102,7 @@ static void begin_pod(struct judge *judge, struct seen_pod *pod)
     pod->unfinished = pod->stacked = pod->up = false;
     pod->patched_epoch = pod->deleted_epoch = -1;
     pod->done_generation = 0;
-    pod->waited_us = 0;
+    pod->waited_us = pod->first_us = 0;
 }
 
 static void note_times(struct judge *judge, struct seen_pod *pod, const struct seen_pod *before, bool by_us)

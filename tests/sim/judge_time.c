@@ -121,9 +121,16 @@ static void run_clock(const struct judge *judge, const struct seen_set *set, str
     else if (!seen_spec_now(set)->pause && pod->scheduled)
         pod->waited_us += passed_us;
     bool is_gone = !pod->there || !pod->ours || pod->deleting;
+    /* The first pods of a set have a deadline, too, but for those that serve. */
+    if (is_gone || !status || status->proven || strcmp(pod->revision, status->target) != 0)
+        pod->first_us = 0;
+    else if (!seen_spec_now(set)->pause && pod->scheduled)
+        pod->first_us += passed_us;
+    bool serves =
+        pod->serving && pod->served_us < judge_since_us(judge, judge_now_us(judge) - EXPIRES_WITHIN_US);
     bool is_blind = is_gone && pod->believed_us > 0 && judge_now_us(judge) <= judge->blind_until_us;
     if (!is_blind)
-        pod->believed_us = pod->waited_us;
+        pod->believed_us = MAX(pod->waited_us, serves ? 0 : pod->first_us);
     else if (!seen_spec_now(set)->pause)
         pod->believed_us += passed_us;
 }
