@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 
+#define RETENTION "persistentVolumeClaimRetentionPolicy"
 enum { TEXT_MAX = 1 << 20, NAME_BYTES_MAX = 52, COLLISIONS_MAX = 20, REFUSALS_MAX = 200 };
 
 /* --- lists ---------------------------------------------------------------------------------------------- */
@@ -141,7 +142,7 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
                                           "template",        "volumeClaimTemplates",
                                           "serviceName",     "podManagementPolicy",
                                           "updateStrategy",  "revisionHistoryLimit",
-                                          "minReadySeconds", "persistentVolumeClaimRetentionPolicy",
+                                          "minReadySeconds", RETENTION,
                                           "ordinals",        NULL};
     static const char *const retention[] = {"whenDeleted", "whenScaled", NULL};
     static const char *const ordinals[] = {"start", NULL};
@@ -157,8 +158,7 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
     cJSON_ArrayForEach (claim, json_get(spec, "volumeClaimTemplates"))
         refuse_claim(claim, index++, ret);
     refuse_strategy(json_get(spec, "updateStrategy"), ret);
-    refuse_unknown(json_get(spec, "persistentVolumeClaimRetentionPolicy"),
-                   "spec.persistentVolumeClaimRetentionPolicy", retention, ret);
+    refuse_unknown(json_get(spec, RETENTION), "spec." RETENTION, retention, ret);
     refuse_unknown(json_get(spec, "ordinals"), "spec.ordinals", ordinals, ret);
 }
 
@@ -236,14 +236,8 @@ static cJSON *template_of(const cJSON *spec)
 
 static cJSON *spec_of(const cJSON *statefulset)
 {
-    static const char *const same[] = {"replicas",
-                                       "selector",
-                                       "serviceName",
-                                       "podManagementPolicy",
-                                       "minReadySeconds",
-                                       "ordinals",
-                                       "persistentVolumeClaimRetentionPolicy",
-                                       "revisionHistoryLimit"};
+    static const char *const same[] = {"replicas",        "selector", "serviceName", "podManagementPolicy",
+                                       "minReadySeconds", "ordinals", RETENTION,     "revisionHistoryLimit"};
     const cJSON *from = json_get(statefulset, "spec");
     cJSON *spec = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(same); i++)
@@ -405,12 +399,49 @@ static cJSON *grown_claims(const cJSON *neoset, const cJSON *manifest)
     return any ? STEAL(claims) : NULL;
 }
 
+enum { SETTING_DEPTH = 3 };
+
+/* What both kinds have, and people may change without a rollout. Paths are below spec. */
+static const struct setting {
+    const char *neoset[SETTING_DEPTH];
+    const char *statefulset[SETTING_DEPTH];
+    const char *absent; /* what it is where it is not said, as JSON */
+} settings[] = {
+    {{"replicas"}, {"replicas"}, "1"},
+    {{"minReadySeconds"}, {"minReadySeconds"}, "0"},
+    {{"revisionHistoryLimit"}, {"revisionHistoryLimit"}, "10"},
+    {{"podManagementPolicy"}, {"podManagementPolicy"}, "\"OrderedReady\""},
+    {{RETENTION, "whenDeleted"}, {RETENTION, "whenDeleted"}, "\"Retain\""},
+    {{RETENTION, "whenScaled"}, {RETENTION, "whenScaled"}, "\"Retain\""},
+    {{"updateStrategy", "partition"}, {"updateStrategy", "rollingUpdate", "partition"}, "0"},
+    {{"updateStrategy", "maxUnavailable"}, {"updateStrategy", "rollingUpdate", "maxUnavailable"}, "1"},
+};
+
+/* A member of the patch takes the place of the manifest's as a whole: it begins as a copy of that. */
+static void return_setting(const struct setting *setting, const cJSON *neoset, const cJSON *manifest,
+                           cJSON *patch)
+{
+    const char *const *from = setting->neoset, *const *to = setting->statefulset;
+    CLEANUP_JSON cJSON *absent = NULL;
+    ENSURE(json_parse(setting->absent, strlen(setting->absent), &absent, NULL) == 0);
+    const cJSON *is = json_path(neoset, "spec", from[0], from[1], from[2], NULL);
+    const cJSON *was = json_path(manifest, "spec", to[0], to[1], to[2], NULL);
+    is = is ? is : absent;
+    if (json_equal(is, was ? was : absent))
+        return;
+    if (!json_get(patch, to[0]))
+        copy_member(json_get(manifest, "spec"), patch, to[0]);
+    size_t last = 0;
+    for (; last + 1 < SETTING_DEPTH && to[last + 1]; last++)
+        patch = json_ensure_object(patch, to[last]);
+    json_set_item(patch, to[last], json_copy(is));
+}
+
 cJSON *migration_return(const cJSON *neoset, const cJSON *manifest)
 {
     CLEANUP_JSON cJSON *patch = json_new_object();
-    int64_t replicas = json_int64_or(json_get(neoset, "spec"), "replicas", 1);
-    if (replicas != json_int64_or(json_get(manifest, "spec"), "replicas", 1))
-        json_add_int64(patch, "replicas", replicas);
+    for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
+        return_setting(&settings[i], neoset, manifest, patch);
     cJSON *claims = grown_claims(neoset, manifest);
     if (claims)
         json_add_item(patch, "volumeClaimTemplates", claims);

@@ -387,6 +387,27 @@ static void pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision(void
     }
 }
 
+/* Claims that a person has asked to be retained must not go with the StatefulSet, which had said Delete. */
+static void policies_that_were_changed_go_back_with_it(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *set =
+        parse("{'spec':{'minReadySeconds':4,'updateStrategy':{'type':'RollingUpdate'},"
+              "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Delete','whenScaled':'Delete'}}}");
+    CLEANUP_JSON cJSON *neoset =
+        parse("{'spec':{'replicas':1,'revisionHistoryLimit':3,'podManagementPolicy':'Parallel',"
+              "'updateStrategy':{'type':'InPlace','partition':2,'maxUnavailable':1},"
+              "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}}}");
+    CLEANUP_JSON cJSON *wanted =
+        parse("{'minReadySeconds':0,'revisionHistoryLimit':3,'podManagementPolicy':'Parallel',"
+              "'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':2}},"
+              "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}}");
+    CLEANUP_JSON cJSON *patch = migration_return(neoset, set);
+    assert_non_null(patch);
+    CLEANUP_FREE char *text = json_print_sorted(patch), *expected = json_print_sorted(wanted);
+    assert_string_equal(text, expected);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -402,6 +423,7 @@ int main(void)
         cmocka_unit_test(there_is_no_way_back_from_another_template_or_other_names),
         cmocka_unit_test(revisions_are_known_by_what_they_mean_and_by_their_names),
         cmocka_unit_test(pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision),
+        cmocka_unit_test(policies_that_were_changed_go_back_with_it),
     };
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }
