@@ -180,6 +180,7 @@ static void read_selector(struct neoset_fact *fact, const cJSON *spec)
     fact->selector_text = selector_print(selector);
     fact->selector = cJSON_IsObject(selector) ? json_print(selector) : NULL;
     const cJSON *labels = json_path(spec, "template", "metadata", "labels", NULL);
+    CLEANUP_FREE char *common = labels_print(cJSON_IsObject(labels) ? labels : NULL);
     if (!fact->selector_text)
         complain(fact,
                  "spec.selector cannot be read: each expression needs a key and one of In, NotIn, Exists, "
@@ -188,6 +189,10 @@ static void read_selector(struct neoset_fact *fact, const cJSON *spec)
         complain(fact, "spec.selector is empty: it must select the pods of the template.");
     else if (!selector_matches(selector, labels))
         complain(fact, "spec.selector does not match the labels of spec.template.");
+    else if (!selector_matches_text(fact->selector, common))
+        complain(fact,
+                 "spec.selector goes by a label that the controller gives each pod (its revision, index or "
+                 "name): make the set anew with a selector of your own labels.");
     const cJSON *match = json_get(selector, "matchLabels");
     fact->match_labels = cJSON_IsObject(match) ? json_print(match) : NULL;
 }

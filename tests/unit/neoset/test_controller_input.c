@@ -107,6 +107,9 @@ static const struct {
     {"{'selector':{'matchLabels':{'app':'other'}}}", "spec.selector does not match the labels"},
     {"{'selector':{'matchExpressions':[{'key':'app','operator':'Like'}]}}", "spec.selector cannot be read"},
     {"{'selector':{'matchExpressions':{'key':'app'}}}", "spec.selector cannot be read"},
+    {"{'selector':{'matchLabels':{'controller-revision-hash':'x'}},"
+     "'template':{'metadata':{'labels':{'controller-revision-hash':'x'}}}}",
+     "spec.selector goes by a label that the controller gives each pod"},
     {"{'template':7}", "spec.template.spec.containers is empty"},
     {"{'template':{'metadata':'x'}}", "spec.selector does not match the labels"},
     {"{'template':{'spec':{'containers':{}}}}", "spec.template.spec.containers is empty"},
