@@ -54,9 +54,11 @@ static struct wanted_condition available(const struct plan *plan)
 static struct wanted_condition progressing(const struct plan *plan)
 {
     struct wanted_condition wanted = {"Progressing", "True", "Creating", NULL};
-    if (plan->set->problem || plan->failed) {
+    if (plan->set->problem || plan->failed || plan->refused) {
         wanted.status = "False";
-        wanted.reason = plan->failed ? "DeadlineExceeded" : "InvalidSpec";
+        wanted.reason = plan->failed    ? NEOSET_DEADLINE_EXCEEDED
+                        : plan->refused ? "TemplateRefused"
+                                        : "InvalidSpec";
     } else if (plan->spec->pause) {
         wanted.status = "Unknown";
         wanted.reason = "Paused";
@@ -75,7 +77,7 @@ static struct wanted_condition stalled(const struct plan *plan)
     struct wanted_condition wanted = {"Stalled", "True", "Blocked", NULL};
     switch (plan->weight) {
     case SAY_FAILED:
-        wanted.reason = "DeadlineExceeded";
+        wanted.reason = NEOSET_DEADLINE_EXCEEDED;
         break;
     case SAY_IN_DOUBT:
         wanted.reason = "StepInDoubt";

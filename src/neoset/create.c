@@ -65,12 +65,12 @@ static const struct revision_fact *revision_for(const struct plan *plan, const s
     return target ? plan->target : plan->stable;
 }
 
-/* What a create goes by is stored. */
+/* What a create goes by is stored, and no other target is about to come. */
 static bool is_settled(const struct plan *plan)
 {
     return plan->now.present && str_equal(plan->now.target, plan->next.target) &&
            str_equal(plan->now.stable, plan->next.stable) && plan->target && plan->stable &&
-           plan->wanted == plan->target;
+           (plan->wanted == plan->target || plan->refused);
 }
 
 /* --- creating ------------------------------------------------------------------------------------------- */

@@ -28,6 +28,8 @@
 #define NEOSET_INDEX_LABEL "apps.kubernetes.io/pod-index"
 #define NEOSET_PREFETCH_LABEL "apps.neo.io/prefetch-for"
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
+/* A reason of the conditions Progressing and Stalled. */
+#define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 
 enum { NEOSET_REPLICAS_MAX = 100000 };
 
@@ -134,7 +136,8 @@ struct neoset_fact {
     char *conditions;                /* status.conditions, compact JSON array, or NULL */
     char *proven;                    /* status.provenRevisionNames, as far as kept, the same */
     char *last_update;               /* status.lastUpdateTime, or NULL */
-    char *failed_pod; /* status.currentUpdatePod while status.phase is Failed, "": none; NULL: it is not */
+    char
+        *failed_pod; /* status.currentUpdatePod while it is Failed by a deadline, "": none; NULL: it is not */
     int64_t told_generation; /* status.observedGeneration */
 };
 

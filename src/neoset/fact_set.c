@@ -375,7 +375,8 @@ static void read_changing(struct neoset_fact *fact, const cJSON *object)
     fact->proven = read_proven(status);
     fact->last_update = filled_copy(status, "lastUpdateTime");
     const char *update_pod = json_str(status, "currentUpdatePod");
-    if (str_equal(json_str(status, "phase"), "Failed"))
+    const char *reason = json_str(fact_find_item(conditions, "type", "Progressing"), "reason");
+    if (str_equal(json_str(status, "phase"), "Failed") && str_equal(reason, NEOSET_DEADLINE_EXCEEDED))
         fact->failed_pod = xstrdup(update_pod ? update_pod : "");
     fact->told_generation = json_int64_or(status, "observedGeneration", 0);
 }

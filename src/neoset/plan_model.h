@@ -88,6 +88,7 @@ struct plan {
     bool canary_due;       /* nothing was done on this target, and it has to prove itself first */
     bool gave_up;          /* nothing more is tried for it: a person has to do something */
     bool failed;           /* a moved pod ran out of time */
+    bool refused;          /* the server takes no revision, or no pod, of the newest template */
     int available;         /* of the range */
     int unavailable;       /* of the range */
     int moved_unavailable; /* of those that were moved to the target */

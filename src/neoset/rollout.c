@@ -164,30 +164,30 @@ static struct slot *find_available(struct plan *plan, const struct outlook *ahea
     return NULL;
 }
 
-/* A template that the server refuses fails before anything is drained. */
-static bool is_tried(struct plan *plan, const struct slot *slot)
+/* What the server says to a pod of the target; one that is there is answer enough. */
+static enum probe_state look_up_trial(const struct plan *plan, const char **ret_words, int64_t *ret_again_us)
 {
     for (size_t i = 0; i < plan->slot_count; i++)
         if (plan->slots[i].live && plan->slots[i].on_target)
-            return true;
-    const char *words = NULL;
-    int64_t again_us = 0;
-    enum probe_state state = neoset_memory_probe(plan->at->memory, plan->target->name, &words, &again_us);
-    if (!plan->at->can_probe || state == PROBE_ACCEPTED)
-        return true;
-    if (state == PROBE_REFUSED) {
-        plan_say(plan, SAY_REFUSED,
-                 "the API server refuses a pod of the new template: %s. Nothing was touched.",
-                 words && *words ? words : "no reason given");
-        plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server refuses a pod of %s: %s.",
-                   plan->target->name, words && *words ? words : "no reason given");
-    }
-    if (state == PROBE_REFUSED && again_us > plan->at->boot_us) {
+            return PROBE_ACCEPTED;
+    return plan->at->can_probe
+               ? neoset_memory_probe(plan->at->memory, plan->target->name, ret_words, ret_again_us)
+               : PROBE_ACCEPTED;
+}
+
+/* A template that the server refuses fails before anything is drained; a policy may let it in one day. */
+static void fail_refused(struct plan *plan, const char *words, int64_t again_us)
+{
+    words = words && *words ? words : "no reason given";
+    plan->refused = true;
+    plan_say(plan, SAY_REFUSED, "the API server refuses a pod of the new template: %s. Nothing was touched.",
+             words);
+    plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server refuses a pod of %s: %s.",
+               plan->target->name, words);
+    if (again_us > plan->at->boot_us)
         plan_wake(plan, again_us);
-        return false;
-    }
-    plan_try(plan, plan->target->template_text, plan->target->name, slot->ordinal);
-    return false;
+    else
+        plan_try(plan, plan->target->template_text, plan->target->name, plan->spec->start);
 }
 
 /* A write to a pod of the set goes out with this turn. */
@@ -221,11 +221,18 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
 
 static void begin_next(struct plan *plan)
 {
-    if (plan->pod_write_open || writes_pod(plan))
+    const char *words = NULL;
+    int64_t again_us = 0;
+    enum probe_state trial = look_up_trial(plan, &words, &again_us);
+    if (trial == PROBE_REFUSED)
+        fail_refused(plan, words, again_us);
+    if (plan->refused || plan->pod_write_open || writes_pod(plan))
         return;
     struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count};
     struct slot *slot = pick(plan, &ahead);
-    if (!slot || !is_tried(plan, slot) || (!slot->broken && !plan_fetch(plan, slot, true)))
+    if (slot && trial == PROBE_UNKNOWN)
+        plan_try(plan, plan->target->template_text, plan->target->name, slot->ordinal);
+    if (!slot || trial != PROBE_ACCEPTED || (!slot->broken && !plan_fetch(plan, slot, true)))
         return;
     slot->chosen = true;
     /* The decision is in status before the write that it allows. */

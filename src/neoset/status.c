@@ -63,7 +63,7 @@ static const char *phase_of(const struct plan *plan)
         return "Failed";
     if (plan->spec->pause)
         return "Paused";
-    if (plan->failed)
+    if (plan->failed || plan->refused)
         return "Failed";
     /* The newest template has no revision yet: what is complete is the one before, and its rollout is about
      * to begin. */

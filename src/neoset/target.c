@@ -27,6 +27,14 @@ static bool is_taken(const struct plan *plan, const char *name)
     return !str_equal(refusal->reason, REFUSAL_OVERTAKEN) || refusal->count >= UNSEEN_MOST;
 }
 
+/* For what it says, or by a quota: it is asked for again, but nothing waits for that. */
+static bool is_refused(const struct plan *plan, const char *name)
+{
+    const struct refusal *refusal =
+        neoset_memory_refusal(plan->at->memory, KUBE_REVISION, name, STEP_CREATE_REVISION);
+    return refusal && refusal->http >= 400 && refusal->http != 409;
+}
+
 /* There will be a rollout: the server's word on the template is there when its revision is, and the target is
  * written together with the pod that goes first. */
 static void try_early(struct plan *plan, const char *name)
@@ -54,6 +62,7 @@ static void make_revision(struct plan *plan)
     request->fingerprint = xasprintf("revision/%s/%lld", plan->set->template_digest, (long long)number);
     request->reason =
         xasprintf("the template of %s became revision %lld", plan->set->name, (long long)number);
+    plan->refused = is_refused(plan, name);
     struct neoset_open_step open = {0};
     bool is_being_made = at->open_step(at->context, KUBE_REVISION, name, &open) && !open.in_doubt;
     plan->advance_is_near = plan_emit(plan, request) >= 0 || is_being_made;

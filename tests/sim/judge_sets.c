@@ -387,7 +387,9 @@ static void take_phase(struct judge *judge, struct seen_set *set, const cJSON *o
     report_tell(judge->report, "    %s is %s: %s", set_name(set->index), phase,
                 json_path_str(object, "status", "message", NULL));
     copy_text(set->phase_text, sizeof(set->phase_text), phase);
-    if (strcmp(phase, "Failed") == 0 && set->given_up_epoch != set->epoch) {
+    const char *reason = json_str(kube_object_condition(object, "Progressing"), "reason");
+    bool is_refused = judge->trial_refused && str_equal(reason, "TemplateRefused");
+    if (strcmp(phase, "Failed") == 0 && !is_refused && set->given_up_epoch != set->epoch) {
         if (by_us)
             check_failed(judge, set);
         set->given_up_epoch = set->epoch; /* a retry keeps it Failed, and a pause in between hides that */

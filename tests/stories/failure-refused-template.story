@@ -8,7 +8,9 @@ from_now
 When the template is one that the server refuses
 edit db image=app:v2 template.spec.dnsPolicy=Nonsense
 wait_until message_says db 'dnsPolicy|Nonsense'
-Then no pod is touched
+Then the set is Failed, and no pod is touched
+wait_until phase_is db Failed
+check condition_is db Progressing False
 stays 3 images_are db app:v1 app:v1 app:v1
 check always_ready db 3
 check uids_are db "$uids"
