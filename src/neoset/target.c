@@ -12,6 +12,12 @@ static const char *operation_of(const struct plan *plan)
 
 enum { UNSEEN_MOST = 5 };
 
+/* Anybody may have written a number: after the highest that there is, all are as new. */
+static int64_t number_after(int64_t number)
+{
+    return number == INT64_MAX ? number : number + 1;
+}
+
 /* The name is taken by another template: of ours, or by an object that is not. */
 static bool is_taken(const struct plan *plan, const char *name)
 {
@@ -55,7 +61,7 @@ static void make_revision(struct plan *plan)
         return;
     }
     const struct neoset_snapshot *at = plan->at;
-    int64_t number = revision_highest(at->revisions, at->revision_count) + 1;
+    int64_t number = number_after(revision_highest(at->revisions, at->revision_count));
     struct step_request *request =
         plan_request(plan, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, NULL, operation_of(plan));
     request->body = revision_object(plan->set, name, number);
@@ -114,15 +120,16 @@ static void renumber(struct plan *plan)
     for (size_t i = 0; i < at->revision_count; i++)
         if (at->revisions[i] != plan->wanted)
             highest = MAX(highest, at->revisions[i]->number);
-    if (plan->wanted->number > highest && !PLANT("renumbered-each-turn"))
+    int64_t number = number_after(highest);
+    if (plan->wanted->number >= number && !PLANT("renumbered-each-turn"))
         return;
     struct step_request *request = plan_request(plan, STEP_PATCH, KUBE_REVISION, plan->wanted->name,
                                                 plan->wanted->uid, plan->wanted->version, operation_of(plan));
     request->body = json_new_object();
-    json_add_int64(request->body, "revision", highest + 1);
-    request->fingerprint = xasprintf("renumber/%lld", (long long)highest + 1);
+    json_add_int64(request->body, "revision", number);
+    request->fingerprint = xasprintf("renumber/%lld", (long long)number);
     request->reason = xasprintf("%s is the newest again: number %lld -> %lld", plan->wanted->name,
-                                (long long)plan->wanted->number, (long long)highest + 1);
+                                (long long)plan->wanted->number, (long long)number);
     plan_emit(plan, request);
 }
 

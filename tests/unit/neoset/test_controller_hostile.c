@@ -191,6 +191,21 @@ static void a_template_that_is_nonsense_can_be_compared_and_made_into_objects(vo
     intern_free(pool);
 }
 
+static void a_revision_with_the_highest_number_there_is_holds_up_no_rollout(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
+    CLEANUP_FREE char *path = xasprintf("/apis/apps/v1/namespaces/default/controllerrevisions/%s",
+                                        json_path_str(set, "status", "currentRevisionName", NULL));
+    merge(scene, path, "{\"revision\":9223372036854775807}");
+    pass(scene, US_PER_S);
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", 2, 240 * US_PER_S);
+    pass(scene, 5 * US_PER_S);
+    assert_int_equal(entries_in(scene, 600), 0);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -202,6 +217,7 @@ int main(void)
         scene_test(the_delete_of_an_orphaned_prefetch_pod_is_asked_for_with_patience),
         scene_test(an_annotation_full_of_containers_that_the_pod_has_not_is_survived),
         cmocka_unit_test(a_template_that_is_nonsense_can_be_compared_and_made_into_objects),
+        scene_test(a_revision_with_the_highest_number_there_is_holds_up_no_rollout),
     };
     return cmocka_run_group_tests_name("hostile", tests, NULL, NULL);
 }
