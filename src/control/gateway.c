@@ -121,19 +121,20 @@ void gateway_free(struct gateway *gateway)
 
 /* --- when nothing new may be sent ----------------------------------------------------------------------- */
 
-bool gateway_may_send(const struct gateway *gateway)
+static bool has_room(const struct gateway *gateway, bool in_reserve)
 {
     const struct gateway_options *options = &gateway->options;
-    if (gateway->stopping || journal_health(options->journal) != JOURNAL_WELL)
+    enum journal_health health = journal_health(options->journal);
+    if (health != JOURNAL_WELL && !(in_reserve && health == JOURNAL_FULL))
         return false;
-    if (env_boot_us(options->env) < gateway->hold_until_boot_us)
+    if (gateway->stopping || env_boot_us(options->env) < gateway->hold_until_boot_us)
         return false;
-    return !options->may_write || options->may_write(options->context);
+    return (!options->may_write || options->may_write(options->context)) && !gateway_is_busy(gateway);
 }
 
 bool gateway_has_room(const struct gateway *gateway)
 {
-    return gateway_may_send(gateway) && !gateway_is_busy(gateway);
+    return has_room(gateway, false);
 }
 
 static void hold_is_over(void *context)
@@ -302,7 +303,7 @@ static int submit(struct gateway *gateway, const struct step_request *request, s
     struct flight *open = gateway_find_flight(gateway, request->resource, request->namespace, request->name);
     if (open)
         return submit_again(open, request, done, context);
-    if (!gateway_has_room(gateway))
+    if (!has_room(gateway, request->restores_service))
         return -ERROR_REFUSED;
     /* Open in the journal and not taken up: recovery has not been here yet, or could not read it. */
     if (journal_open_step_on(gateway->options.journal, kube_resource_info(request->resource)->kind,

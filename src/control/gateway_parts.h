@@ -182,9 +182,8 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
                   const char *reason);
 void flight_tell(struct flight *flight, enum journal_kind kind, int http, const cJSON *object);
 void flight_wake_operation(const struct flight *flight);
-/* Nothing new may be sent now: stopping, journal not well, not leading, or a hold. */
-bool gateway_may_send(const struct gateway *gateway);
-/* It may, and not too much is under way: what every write asks, the first attempt as well as the next. */
+/* Something new may be sent: it leads, is neither stopping nor held, its journal is well, and not too much is
+ * under way. What every write asks, the first attempt as well as the next. */
 bool gateway_has_room(const struct gateway *gateway);
 void gateway_hold_until(struct gateway *gateway, int64_t until_boot_us);
 /* Appends the intent (the bytes are in flight->body already or made here) and waits for it to be durable. */

@@ -160,6 +160,9 @@ struct step_request {
     char *come_from;
     char *go_to;
     bool lowers_availability;
+    /* It only lets a pod serve: the one thing that the journal's reserve is spent on when its disk is full.
+     */
+    bool restores_service;
     /* Of an apply: who is to own the fields (NULL: the gateway's), and whether others' are taken over. */
     char *field_manager;
     bool is_forced;

@@ -246,8 +246,8 @@ static void note_failure(struct journal *journal, int result, const struct error
     }
 }
 
-/* The disk took a commit. While the ballast is gone it counts as full: what it made room for is not for new
- * steps. */
+/* The disk took a commit. While the ballast is gone it counts as full: what it made room for is for ending
+ * what was begun. */
 static void note_room(struct journal *journal)
 {
     if (journal->lost_ballast) {

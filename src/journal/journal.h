@@ -28,7 +28,7 @@ struct journal_options {
 enum journal_health {
     JOURNAL_WELL,
     JOURNAL_SLOW, /* a commit takes longer than a third of the renew deadline: no new intents */
-    JOURNAL_FULL, /* no space: nothing is sent; tried again by itself */
+    JOURNAL_FULL, /* no space but what is left of the reserve; tried again by itself */
     JOURNAL_DEAD, /* any other error: the process must end; journal_problem() says why */
 };
 
@@ -195,7 +195,8 @@ bool journal_wait_is_held(const struct journal *journal, int64_t wait);
  * first_seen_boot_us (the first observation of this run). */
 bool journal_wait_has_spent(const struct journal *journal, int64_t wait, int64_t budget_us,
                             int64_t first_seen_boot_us);
-/* Why this operation has failed though it is not over, in words: see JOURNAL_WAIT_FAILED. NULL: it has not. */
+/* Why this operation has failed though it is not over, in words: see JOURNAL_WAIT_FAILED. NULL: it has not.
+ */
 const char *journal_operation_failure(const struct journal *journal, int64_t operation);
 
 /* The newest durable entry, for the Lease's annotation: {"journal_id":...,"seq":...,"hash":...}. The

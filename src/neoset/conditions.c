@@ -85,6 +85,9 @@ static struct wanted_condition stalled(const struct plan *plan)
     case SAY_REFUSED:
         wanted.reason = "Refused";
         break;
+    case SAY_FULL:
+        wanted.reason = NEOSET_JOURNAL_FULL;
+        break;
     case SAY_INVALID:
         wanted.reason = plan->set->problem ? "InvalidSpec" : "Deleting";
         break;

@@ -393,6 +393,8 @@ static void health_changed(void *context)
         return;
     }
     report_once(controller, REPORT_ERROR, journal_problem(controller->journal));
+    if (health == JOURNAL_FULL)
+        controller_wake_all(controller);
     if (health == JOURNAL_SLOW && !controller->stuck_disk)
         controller->stuck_disk = env_timer_start(controller->env, LET_GO_AFTER_US, disk_is_stuck, controller);
 }

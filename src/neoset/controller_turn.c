@@ -140,6 +140,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     snapshot.parked = parked;
     snapshot.same_selector = fact_store_find_same_selector(controller->store, group);
     snapshot.journal_went_back = controller->went_back;
+    snapshot.journal_is_full = journal_health(controller->journal) == JOURNAL_FULL;
     snapshot.fresh = controller_is_fresh(controller, &why);
     snapshot.not_fresh = why;
     const struct pod_fact **pods = facts_of(group->pods, group->pod_count);

@@ -101,6 +101,16 @@ static bool is_written_already(const struct plan *plan, const struct step_reques
     return false;
 }
 
+bool plan_lacks_room(struct plan *plan)
+{
+    if (plan->at->journal_is_full)
+        plan_say(
+            plan, SAY_FULL,
+            "the disk of the controller's journal is full: no pod is made, updated or deleted. Make room "
+            "there, and it goes on by itself.");
+    return plan->at->journal_is_full;
+}
+
 int plan_emit(struct plan *plan, struct step_request *request)
 {
     PRE(request->fingerprint && request->reason);
@@ -109,7 +119,7 @@ int plan_emit(struct plan *plan, struct step_request *request)
     bool precondition = request->uid && request->version && *request->uid && *request->version;
     if ((is_open && !open.in_doubt) || is_refused_for_now(plan, request) || is_flooded(plan, request) ||
         !(step_creates(request->kind) || precondition) || plan->out->step_count == STEPS_MAX ||
-        is_written_already(plan, request)) {
+        is_written_already(plan, request) || (!request->restores_service && plan_lacks_room(plan))) {
         step_request_free(request);
         return -1;
     }

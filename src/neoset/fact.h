@@ -28,7 +28,8 @@
 #define NEOSET_INDEX_LABEL "apps.kubernetes.io/pod-index"
 #define NEOSET_PREFETCH_LABEL "apps.neo.io/prefetch-for"
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
-/* A reason of the conditions Progressing and Stalled. */
+/* Reasons of conditions that are read again. */
+#define NEOSET_JOURNAL_FULL "JournalFull"
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 
 enum { NEOSET_REPLICAS_MAX = 100000 };

@@ -57,6 +57,7 @@ static void open_gate(struct plan *plan, const struct slot *slot, const char *up
     request->reason =
         update ? xasprintf("%s: the kubelet has seen the update; let it back into service", pod->name)
                : xasprintf("%s: let it into service", pod->name);
+    request->restores_service = true;
     plan_emit(plan, request);
 }
 

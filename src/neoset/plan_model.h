@@ -65,6 +65,7 @@ enum plan_weight {
     SAY_FAILED,
     SAY_IN_DOUBT, /* a step that nobody can decide for now */
     SAY_REFUSED,  /* the server refuses a write */
+    SAY_FULL,     /* the journal has no room for a write */
     SAY_INVALID,
 };
 
@@ -214,6 +215,8 @@ cJSON *plan_conditions(struct plan *plan);
 struct step_request *plan_request(const struct plan *plan, enum step_kind kind, enum kube_resource resource,
                                   const char *name, const char *uid, const char *version,
                                   const char *operation);
+/* The disk of the journal is full, and the message says so. */
+bool plan_lacks_room(struct plan *plan);
 /* Takes it over. Its index among the steps, or -1: not now (under way already, or refused lately). */
 int plan_emit(struct plan *plan, struct step_request *request);
 /* Asks the server what it would say to a pod of this template; once a turn. */

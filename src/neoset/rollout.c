@@ -313,6 +313,8 @@ void plan_rollout(struct plan *plan)
         plan_say(plan, SAY_PAUSED, "paused: set spec.updateStrategy.pause to false to go on.");
         return;
     }
+    if (plan_lacks_room(plan))
+        return; /* nobody is chosen: who was drained serves again */
     go_on(plan);
     begin_next(plan);
     tell_waiting(plan);

@@ -3,6 +3,13 @@
  * What stands still says so, and costs nothing: servers that take a write and do not keep it, strangers who
  * write into the status, steps that nobody can decide. */
 #include "controller_scene.h"
+#include "vfs_fault.h"
+
+#include "journal/ballast.h"
+
+#include <signal.h>
+#include <sqlite3.h>
+#include <sys/resource.h>
 
 #define DEFINITION_PATH "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/neosets.apps.neo.io"
 
@@ -240,6 +247,63 @@ static void a_person_settles_a_parked_step_and_the_journal_says_who_and_why(void
     }
 }
 
+/* --- a full disk ---------------------------------------------------------------------------------------- */
+
+static void limit_files(rlim_t bytes)
+{
+    struct rlimit limit;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &limit), 0);
+    limit.rlim_cur = MIN(bytes, limit.rlim_max);
+    signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+}
+
+/* The next commit takes the journal's reserve, and there is no room for another one. */
+static void fill_disk(void)
+{
+    limit_files(BALLAST_BYTES - 1);
+    vfs_fault_arm(VFS_FAULT_WRITE, 1, false, SQLITE_FULL);
+}
+
+static bool serves(struct scene *scene, const char *path)
+{
+    CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, path);
+    return str_equal(json_str(condition(pod, "Ready"), "status"), "True");
+}
+
+/* The commit that finds it full is that of the patch, or one before it. */
+static void a_full_disk_is_told_and_leaves_no_pod_out_of_service(void **state)
+{
+    (void)state;
+    vfs_fault_register();
+    vfs_fault_set_default(true);
+    for (int is_patched = 0; is_patched < 2; is_patched++) {
+        void *at = NULL;
+        setup(&at);
+        struct scene *scene = at;
+        start_idle_set(scene, 2, 1);
+        patch_set(scene,
+                  "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":20}}}}");
+        set_image(scene, "mysql:8.1");
+        pass(scene, 15 * US_PER_S);
+        assert_false(serves(scene, PODS_PATH "/mysql-1"));
+        fill_disk();
+        if (!is_patched)
+            patch_set(scene, "{\"spec\":{\"replicas\":3,\"podManagementPolicy\":\"Parallel\"}}");
+        pass(scene, 120 * US_PER_S);
+        limit_files(RLIM_INFINITY);
+        assert_true(serves(scene, PODS_PATH "/mysql-1"));
+        assert_string_equal(
+            sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent' AND action = 'update-in-place'"),
+            is_patched ? "1" : "0");
+        assert_condition(scene, "Stalled", "True", "the disk of the controller's journal is full");
+        wait_for(scene, "Completed", "mysql:8.1", is_patched ? 2 : 3, 600 * US_PER_S);
+        assert_history_agrees(scene);
+        teardown(&at);
+    }
+    vfs_fault_set_default(false);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -252,6 +316,7 @@ int main(void)
         scene_test(a_step_that_cannot_be_read_is_shown_until_it_can),
         cmocka_unit_test(a_person_settles_a_parked_step_and_the_journal_says_who_and_why),
         scene_test(a_status_that_a_stranger_overwrote_is_put_right_soon),
+        cmocka_unit_test(a_full_disk_is_told_and_leaves_no_pod_out_of_service),
     };
     return cmocka_run_group_tests_name("stalls", tests, NULL, NULL);
 }
