@@ -87,6 +87,9 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
         return next_of_away(set, journals);
     if (!set_view_is_observed(set))
         return next_of_unseen(set, journals);
+    if (set->lacks_room)
+        return xstrdup(
+            "kubectl get pods,pvc -n neoset-system   (or where the controller runs: its journal needs room)");
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (its adoption is not finished: how to go on, or back)",
                          set->namespace);

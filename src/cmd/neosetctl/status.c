@@ -409,7 +409,7 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     if (recreated)
         ctl_add_field(text, look, "", recreated);
     ctl_add_field(text, look, "fence", fence);
-    if (set->is_rolling)
+    if (set->is_rolling && set->wanted > 0)
         ctl_add_field(text, look, "stage", stage);
     ctl_add_field(text, look, "budget", budget);
     if (set->is_paused)

@@ -34,6 +34,9 @@ void set_view_make(const cJSON *object, struct set_view *ret)
     const cJSON *status = json_get(object, "status");
     const cJSON *strategy = json_get(spec, "updateStrategy");
     int64_t fence = json_int64_or(strategy, "partition", 0);
+    int64_t wanted = json_int64_or(spec, "replicas", 1);
+    /* Of a set without pods the stage is above all that it may ever have. */
+    int64_t stage = MIN(json_int64_or(status, "currentPartition", 0), wanted);
     *ret = (struct set_view){
         .namespace = text_or(kube_object_namespace(object), ""),
         .name = text_or(kube_object_name(object), ""),
@@ -44,7 +47,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .created_us = kube_object_created_us(object),
         .is_deleting = kube_object_is_deleting(object),
         .has_status = status != NULL && status->child != NULL,
-        .wanted = json_int64_or(spec, "replicas", 1),
+        .wanted = wanted,
         .first_ordinal = json_int64_or(json_get(spec, "ordinals"), "start", 0),
         .replicas = json_int64_or(status, "replicas", 0),
         .ready = json_int64_or(status, "readyReplicas", 0),
@@ -59,10 +62,12 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .proven = json_get(status, "provenRevisionNames"),
         .done_ordinals = json_get(status, "doneOrdinals"),
         .fence = fence,
-        .stage = MAX(json_int64_or(status, "currentPartition", 0), fence),
+        .stage = MAX(stage, fence),
         .budget =
             json_int64_or(status, "effectiveMaxUnavailable", json_int64_or(strategy, "maxUnavailable", 1)),
         .is_paused = json_bool_or(strategy, "pause", false),
+        .lacks_room =
+            str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
         .is_adopting = kube_object_annotation(object, NEOSET_ADOPTS_ANNOTATION) != NULL,
         .conditions = json_get(status, "conditions"),
         .waited_for = text_or(json_str(status, "currentUpdatePod"), ""),

@@ -160,6 +160,12 @@ static const struct scene scenes[] = {
      REST("Idle", "mysql-old", "mysql:8.0", 2, "2 of 3 pods are available."), .pods = "OOx"},
     {"no-pods", 0, "'partition':0", REST("Idle", "mysql-old", "mysql:8.0", 0, "no pod is asked for."), "",
      .columns = 80, .is_settled = true},
+    {"no-pods-to-roll", 0, "'partition':0", ROLL("Canary", 0, 0, 0, 2147483647, "", "no pod is asked for."),
+     "", .columns = 80, .is_settled = true},
+    {"full-disk", 5, "'partition':0",
+     "'conditions':[{'type':'Stalled','status':'True','reason':'JournalFull'}]," ROLL(
+         "RollingOut", 5, 1, 5, 3, "4", "the disk of the journal is full."),
+     "OOOOT", .columns = 80},
     {"new", 3, "'partition':0", "", "", .columns = 80},
     {"hundred", 100, "'partition':10",
      "'currentUpdatePod':'mysql-61'," ROLL(
