@@ -7,6 +7,16 @@
 
 /* --- stories -------------------------------------------------------------------------------------------- */
 
+/* How many were begun in operations of this kind. */
+static const char *waits_of(struct scene *scene, const char *operation)
+{
+    CLEANUP_FREE char *query =
+        xasprintf("SELECT count(*) FROM entry WHERE kind = 'wait_begin' AND operation IN "
+                  "(SELECT seq FROM entry WHERE kind = 'begin' AND action = '%s')",
+                  operation);
+    return sql(scene, query);
+}
+
 static void a_set_is_created_and_rolled(void **state)
 {
     struct scene *scene = *state;
@@ -21,10 +31,13 @@ static void a_set_is_created_and_rolled(void **state)
     assert_string_equal(
         sql(scene, "SELECT group_concat(kind || ' ' || outcome, ', ') FROM operation WHERE kind = 'rollout'"),
         "rollout completed");
-    /* Each pod was waited for, and came; and the image, once for the one node. */
+    /* Each pod was waited for, and came: when it was made, and in the rollout; and the image, once for the
+     * one node. */
+    assert_string_equal(waits_of(scene, "scale"), "5");
+    assert_string_equal(waits_of(scene, "rollout"), "6");
     assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'wait_end' AND "
                                    "detail ->> 'outcome' = 'done'"),
-                        "6");
+                        "11");
 }
 
 static void with_nothing_changed_nothing_is_written(void **state)
@@ -212,7 +225,7 @@ static void who_does_not_lead_lets_its_deadlines_stand_still(void **state)
     start_idle_set(scene, 3, 1);
     set_image(scene, "mysql:none");
     pass(scene, 30 * US_PER_S);
-    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'wait_begin'"), "1");
+    assert_string_equal(waits_of(scene, "rollout"), "1");
     assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'wait_hold'"), "0");
     merge(scene, LEASE_PATH, "{\"spec\":{\"holderIdentity\":\"thief\"}}");
     pass(scene, 6 * US_PER_S);
