@@ -134,15 +134,22 @@ static void complete(struct plan *plan)
     end_leaving(plan);
 }
 
-/* Pods that may leave stable, and were not touched yet, stay: should one be lost now, it comes back on what
- * it ran, and not on what was wanted of it a moment ago. */
-static void take_back(struct plan *plan)
+/* It runs what is stable, and nothing of ours is under way with it. One that is on its way back there is
+ * waited for, as is one whose window is not over. */
+static bool is_untouched(const struct plan *plan, const struct slot *slot)
 {
-    for (size_t i = 0; i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
-        if (slot->available && !slot->is_open && is_on(slot, plan->next.stable) && plan->next.stable_proven)
-            ordinals_remove(&plan->next.left, slot->ordinal);
-    }
+    const char *stable = plan->next.stable;
+    if (!plan->next.stable_proven || !is_on(slot, stable) || slot->is_open || slot->chosen)
+        return false;
+    return slot->available || (slot->proven && !slot->ready && slot->pod->gate != IS_FALSE &&
+                               !str_equal(plan->now.target, stable));
+}
+
+void plan_take_back(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (is_untouched(plan, &plan->slots[i]))
+            ordinals_remove(&plan->next.left, plan->slots[i].ordinal);
 }
 
 static void take_target(struct plan *plan)
@@ -150,7 +157,7 @@ static void take_target(struct plan *plan)
     struct neoset_deciding *next = &plan->next;
     if (!plan->wanted || str_equal(next->target, plan->wanted->name))
         return;
-    take_back(plan);
+    plan_take_back(plan);
     next->stage = first_stage(plan, plan->wanted->name);
     ordinals_done(&next->done);
     str_replace(&next->target, plan->wanted->name);
@@ -319,7 +326,7 @@ void plan_decide(struct plan *plan)
     complete(plan);
     take_target(plan);
     if (plan->spec->pause)
-        take_back(plan);
+        plan_take_back(plan);
     if (next->present) {
         note_done(plan);
         move_stage(plan);

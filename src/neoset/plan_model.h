@@ -146,6 +146,9 @@ void plan_restore(struct plan *plan);
 void plan_target(struct plan *plan);
 void plan_history(struct plan *plan);
 void plan_decide(struct plan *plan);
+/* Pods that may leave stable, and were not touched yet, stay: should one be lost now, it comes back on what
+ * it ran, and not on what was wanted of it a moment ago. */
+void plan_take_back(struct plan *plan);
 /* Makes the `advance` step when next differs from now. */
 void plan_advance(struct plan *plan);
 /* Revisions as people call them: the first image, or the name where both have the same image. The caller's.

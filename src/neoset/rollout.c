@@ -219,6 +219,20 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
     }
 }
 
+/* The decision is in status before the write that it allows, and no write is under way that may take it
+ * back. */
+static void begin(struct plan *plan, struct slot *slot, struct outlook *ahead)
+{
+    struct neoset_open_step open;
+    slot->chosen = true;
+    ordinals_add(&plan->next.left, slot->ordinal);
+    expect(ahead, slot);
+    if (!is_allowed(plan, slot))
+        decide_ahead(plan, ahead);
+    else if (!plan->at->open_step(plan->at->context, KUBE_NEOSET, plan->set->name, &open))
+        plan_update_pod(plan, slot);
+}
+
 static void begin_next(struct plan *plan)
 {
     const char *words = NULL;
@@ -230,17 +244,15 @@ static void begin_next(struct plan *plan)
         return;
     struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count};
     struct slot *slot = pick(plan, &ahead);
-    if (slot && trial == PROBE_UNKNOWN)
+    if (!slot) {
+        /* Budget or fence may have changed since more were let go. */
+        if (plan->target != plan->stable)
+            plan_take_back(plan);
+    } else if (trial == PROBE_UNKNOWN) {
         plan_try(plan, plan->target->template_text, plan->target->name, slot->ordinal);
-    if (!slot || trial != PROBE_ACCEPTED || (!slot->broken && !plan_fetch(plan, slot, true)))
-        return;
-    slot->chosen = true;
-    /* The decision is in status before the write that it allows. */
-    ordinals_add(&plan->next.left, slot->ordinal);
-    expect(&ahead, slot);
-    if (is_allowed(plan, slot))
-        plan_update_pod(plan, slot);
-    decide_ahead(plan, &ahead);
+    } else if (slot->broken || plan_fetch(plan, slot, true)) {
+        begin(plan, slot, &ahead);
+    }
 }
 
 /* --- for people

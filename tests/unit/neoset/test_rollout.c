@@ -846,6 +846,26 @@ static void a_good_canary_behind_a_fence_is_told(void **state)
     assert_true(has_event(fake, "CanaryPassed"));
 }
 
+static void a_pod_that_a_smaller_budget_keeps_back_is_on_stable_still(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_let_go();
+    fake_set_budget(fake, 1);
+    fake_settle(fake);
+    CLEANUP_FREE char *left = json_print(json_path(fake->set, "status", "leftStableOrdinals", NULL));
+    assert_string_equal(left, "[3,4]");
+}
+
+static void a_pod_that_a_raised_fence_keeps_back_has_not_left_stable(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_let_go();
+    fake_set_fence(fake, 3);
+    fake_run(fake, 20);
+    CLEANUP_FREE char *left = json_print(json_path(fake->set, "status", "leftStableOrdinals", NULL));
+    assert_string_equal(left, "[3,4]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -893,6 +913,8 @@ int main(void)
         cmocka_unit_test(a_template_without_a_good_canary_comes_to_no_lost_pod),
         cmocka_unit_test(a_fast_clock_of_a_node_silences_no_status),
         cmocka_unit_test(a_good_canary_behind_a_fence_is_told),
+        cmocka_unit_test(a_pod_that_a_smaller_budget_keeps_back_is_on_stable_still),
+        cmocka_unit_test(a_pod_that_a_raised_fence_keeps_back_has_not_left_stable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
