@@ -68,8 +68,9 @@ static const struct journal_open_operation *operation_of_waits(const struct jour
 {
     const struct journal_open_operation *rollout =
         journal_open_operation_find(journal, "rollout", "NeoSet", group->namespace, group->name);
-    return rollout ? rollout
-                   : journal_open_operation_find(journal, "scale", "NeoSet", group->namespace, group->name);
+    if (rollout || group->set->deciding.stable_proven)
+        return rollout;
+    return journal_open_operation_find(journal, "scale", "NeoSet", group->namespace, group->name);
 }
 
 /* What is open is how an operation before this one failed. */

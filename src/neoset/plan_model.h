@@ -201,7 +201,8 @@ void plan_want_wait(struct plan *plan, const char *action, const char *pod, int6
 /* Keeps count of the retries of a moved ordinal, also while its pod is away. True: it was tried again. */
 bool plan_keep_retries(struct plan *plan, const struct slot *slot);
 /* The set is shown as Failed because of this pod: a new run, or a new leader, that has not waited for it long
- * enough to say so itself does not take that back. updated: the pod that status names then, or "". */
+ * enough to say so itself does not take that back. updated: the pod that status names then, or "";
+ * NULL: only the journal is believed. */
 bool plan_is_shown_failed(const struct plan *plan, const char *pod, const char *updated);
 /* Waits, and whether one of them ran out. */
 void plan_progress(struct plan *plan);

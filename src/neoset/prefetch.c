@@ -7,6 +7,7 @@
 
 #include "base/sha256.h"
 #include "base/time_text.h"
+#include "neoset/kubelet_reason.h"
 #include "neoset/plan_model.h"
 
 static const char wait_prefetch[] = "prefetch";
@@ -49,6 +50,15 @@ static bool has_image(const struct container_fact *container)
         return false;
     }
     UNREACHABLE();
+}
+
+static bool fails_to_pull(const struct pod_fact *pod)
+{
+    for (size_t i = 0; pod && i < pod->container_count; i++)
+        if (pod->containers[i].state == CONTAINER_WAITING &&
+            kubelet_reason_is_pull(pod->containers[i].reason))
+            return true;
+    return false;
 }
 
 enum prefetch_state prefetch_judge(const struct pod_fact *pod)
@@ -233,13 +243,19 @@ static void tell_failed(struct plan *plan, const struct slot *slot, const struct
 {
     CLEANUP_FREE char *images = images_text(need);
     const char *words = why ? why : need->words ? need->words : "its pull did not end";
+    /* It may have failed under another leader, or before it was given more time. */
+    struct neoset_wait_view view;
+    CLEANUP_FREE char *within =
+        look_up_wait(plan, need, &view) && (view.expired || view.spent_us >= budget_us(plan))
+            ? xasprintf("within %lld s", (long long)plan->spec->readiness_timeout_seconds)
+            : xstrdup("in time");
     plan->failed = true;
     plan->gave_up = true;
     plan_want_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, words);
     plan_say(plan, why ? SAY_REFUSED : SAY_FAILED,
-             "%s was not touched: %s could not be fetched to node %s within %lld s: %.*s. Push the image, or "
+             "%s was not touched: %s could not be fetched to node %s %s: %.*s. Push the image, or "
              "apply another template.",
-             slot->pod->name, images, need->node, (long long)(budget_us(plan) / US_PER_S), WORDS_MAX, words);
+             slot->pod->name, images, need->node, within, WORDS_MAX, words);
     plan_event(plan, -1, true, "PrefetchFailed", slot, "%s could not be fetched to node %s: %.*s.", images,
                need->node, WORDS_MAX, words);
 }
@@ -317,7 +333,9 @@ static bool keep(struct plan *plan, const struct slot *slot, const struct need *
         return true; /* until the update has begun without it */
     if (!waited && !need->pod)
         return false;
-    bool expired = (waited && view.expired) || plan_is_shown_failed(plan, need->name, "");
+    /* Status does not say which fetch has failed: none that goes well is taken for it. */
+    bool expired = (waited && view.expired) ||
+                   plan_is_shown_failed(plan, need->name, why || fails_to_pull(need->pod) ? "" : NULL);
     if (expired && plan->spec->pause)
         return false; /* a pause ends what failed */
     wait_for(plan, need, is_put_off(plan, need, why));

@@ -119,7 +119,7 @@ bool plan_is_shown_failed(const struct plan *plan, const char *pod, const char *
         return false;
     return has_wait(plan, JOURNAL_WAIT_FAILED, pod) ||
            (plan->at->is_first_look && set->told_generation == set->generation &&
-            strcmp(set->failed_pod, updated) == 0);
+            str_equal(set->failed_pod, updated));
 }
 
 /* The wait for it is open and its time is over; shown: that was established before. */
@@ -149,6 +149,13 @@ static void want_ready(struct plan *plan, const struct slot *slot)
                                        .held = plan->spec->pause && !PLANT("deadline-runs-in-pause")});
 }
 
+/* Not the ready moment between two crashes. */
+static bool is_recovering(struct plan *plan, const struct slot *slot)
+{
+    CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
+    return is_nearly_done(slot) && !*trouble;
+}
+
 /* What its deadline says. failed: its time is over, or the set is shown as Failed because of it already. */
 struct lateness {
     bool expired;
@@ -161,7 +168,7 @@ static bool look_at_deadline(struct plan *plan, const struct slot *slot, struct 
     const char *name = slot->pod->name;
     /* Its time begins when it is scheduled. */
     bool scheduled = slot->pod->node || slot->pod->scheduled == IS_TRUE;
-    bool shown = scheduled && !is_nearly_done(slot) && plan_is_shown_failed(plan, name, name);
+    bool shown = scheduled && plan_is_shown_failed(plan, name, name) && !is_recovering(plan, slot);
     ret->expired = scheduled && is_expired(plan, slot, shown);
     ret->failed = ret->expired || shown;
     if (ret->failed && plan->spec->pause) {
@@ -222,7 +229,8 @@ static void follow_first(struct plan *plan, struct slot *slot)
     plan->failed = true;
     plan->waited_for = plan->waited_for ? plan->waited_for : slot;
     note_failure(plan, slot, text);
-    plan_say(plan, SAY_FAILED, "%s. It is left as it is: another template replaces it.", text);
+    plan_say(plan, SAY_FAILED, "%s. It is left as it is: another template replaces it%s.", text,
+             slot->index < plan_fence(plan) ? ", with a lower spec.updateStrategy.partition" : "");
     if (late.expired)
         tell_expired(plan, slot, text);
 }

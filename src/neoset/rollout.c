@@ -308,6 +308,12 @@ static void tell_waiting(struct plan *plan)
                      slot->pod->name, slot->pod->name, plan->set->namespace);
             continue;
         }
+        if (slot->broken && slot->index < plan_fence(plan))
+            plan_say(
+                plan, SAY_BLOCKED,
+                "%s is not ready%s%s. Partition %d keeps the new template from it: if that mends it, lower "
+                "spec.updateStrategy.partition.",
+                slot->pod->name, *trouble ? ": " : "", trouble, plan_fence(plan));
         const char *why = *trouble ? trouble : slot->proven ? "" : "its last update is not proven yet";
         plan_say(plan, SAY_UPDATING, "waiting for %s to be available%s%s.", slot->pod->name, *why ? ": " : "",
                  why);

@@ -627,10 +627,8 @@ static void what_had_failed_before_a_restart_is_failed_after_it(void **state)
     assert_nothing_is_open(scene);
 }
 
-/* Nothing was touched for it, and still it is what the set stands at. */
-static void an_image_that_could_not_be_fetched_is_failed_after_a_restart(void **state)
+static void fetch_in_vain(struct scene *scene)
 {
-    struct scene *scene = *state;
     create_set(scene, 3, 1, "mysql:8.0");
     patch_set(scene,
               "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":20}}}}");
@@ -640,6 +638,13 @@ static void an_image_that_could_not_be_fetched_is_failed_after_a_restart(void **
     set_image(scene, "mysql:none1");
     pass(scene, 30 * US_PER_S);
     assert_says(scene, "mysql-2 was not touched: mysql:none1 could not be fetched");
+}
+
+/* Nothing was touched for it, and still it is what the set stands at. */
+static void an_image_that_could_not_be_fetched_is_failed_after_a_restart(void **state)
+{
+    struct scene *scene = *state;
+    fetch_in_vain(scene);
     kill_program(&scene->program);
     start(scene);
     assert_stays_failed(scene, 90);
@@ -744,6 +749,56 @@ static void a_volume_that_cannot_grow_is_one_event(void **state)
     assert_int_equal(count_events(scene, "VolumeGrowthFailed"), 1);
 }
 
+/* --- what is said of a failure -------------------------------------------------------------------------- */
+
+static void a_scale_is_not_blamed_for_a_rollout_that_failed_before_it(void **state)
+{
+    struct scene *scene = *state;
+    fetch_in_vain(scene);
+    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
+    pass(scene, 10 * US_PER_S);
+    patch_set(scene, "{\"spec\":{\"replicas\":5}}");
+    pass(scene, 10 * US_PER_S);
+    assert_string_equal(
+        sql(scene, "SELECT group_concat(DISTINCT kind) FROM operation WHERE outcome = 'failed'"), "rollout");
+}
+
+static void a_fetch_is_not_said_to_have_had_time_that_it_got_afterwards(void **state)
+{
+    struct scene *scene = *state;
+    fetch_in_vain(scene);
+    assert_says(scene, "within 20 s");
+    patch_set(
+        scene,
+        "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":900}}}}");
+    pass(scene, 10 * US_PER_S);
+    assert_says(scene, " in time: ");
+}
+
+static void the_ready_moments_of_a_crash_loop_take_no_failure_back(void **state)
+{
+    struct scene *scene = *state;
+    create_with(scene, "mysql:crash1");
+    patch_set(scene, "{\"spec\":{\"replicas\":1,\"minReadySeconds\":10}}");
+    pass(scene, 100 * US_PER_S);
+    assert_stays_failed(scene, 300);
+}
+
+static void a_broken_pod_behind_the_fence_names_the_fence(void **state)
+{
+    struct scene *scene = *state;
+    create_with(scene, "mysql:none1");
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":2}}}");
+    pass(scene, 100 * US_PER_S);
+    assert_says(scene, "another template replaces it, with a lower spec.updateStrategy.partition");
+    set_image(scene, "mysql:8.0");
+    pass(scene, 10 * US_PER_S);
+    assert_says(scene, "Partition 2 keeps the new template from it");
+    assert_true(set_condition_is(scene, "Stalled", "True"));
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":0}}}");
+    wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -781,6 +836,10 @@ int main(void)
         scene_test(a_leader_with_another_journal_shows_what_had_failed),
         scene_test(a_pause_while_nobody_looked_clears_it),
         scene_test(a_volume_that_cannot_grow_is_one_event),
+        scene_test(a_scale_is_not_blamed_for_a_rollout_that_failed_before_it),
+        scene_test(a_fetch_is_not_said_to_have_had_time_that_it_got_afterwards),
+        scene_test(the_ready_moments_of_a_crash_loop_take_no_failure_back),
+        scene_test(a_broken_pod_behind_the_fence_names_the_fence),
     };
     return cmocka_run_group_tests_name("failure", tests, NULL, NULL);
 }
