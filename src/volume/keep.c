@@ -110,8 +110,12 @@ static void take_changes(cJSON *statefulset, const char *text)
     if (!text || json_parse(text, strlen(text), &patch, NULL) < 0)
         return;
     const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, patch)
-        json_set_item(json_get(statefulset, "spec"), member->string, json_copy(member));
+    cJSON_ArrayForEach (member, patch) {
+        if (cJSON_IsNull(member))
+            json_remove(json_get(statefulset, "spec"), member->string);
+        else
+            json_set_item(json_get(statefulset, "spec"), member->string, json_copy(member));
+    }
 }
 
 cJSON *keep_as_new(const cJSON *set)
@@ -146,9 +150,13 @@ cJSON *keep_recreation(const cJSON *kept)
 }
 
 /* The server keeps all else of a StatefulSet's spec as it is. */
-static const char *const may_change[] = {
-    "minReadySeconds", "ordinals", "persistentVolumeClaimRetentionPolicy",
-    "replicas",        "template", "updateStrategy"};
+static const char *const may_change[] = {"minReadySeconds",
+                                         "ordinals",
+                                         "persistentVolumeClaimRetentionPolicy",
+                                         "replicas",
+                                         "revisionHistoryLimit",
+                                         "template",
+                                         "updateStrategy"};
 
 char *keep_changes_text(const cJSON *kept, const cJSON *set)
 {
@@ -158,6 +166,8 @@ char *keep_changes_text(const cJSON *kept, const cJSON *set)
         const cJSON *member = json_get(is, may_change[i]);
         if (member && !json_equal(member, json_get(was, may_change[i])))
             json_add_item(patch, may_change[i], json_copy(member));
+        else if (!member && json_get(was, may_change[i]))
+            json_add_item(patch, may_change[i], cJSON_CreateNull());
     }
     char *text = json_print_sorted(patch);
     if (strlen(text) > RETURN_BYTES_MAX) {

@@ -408,6 +408,22 @@ static void policies_that_were_changed_go_back_with_it(void **state)
     assert_string_equal(text, expected);
 }
 
+/* The server leaves out what is 0. */
+static void what_is_taken_off_a_set_on_its_way_out_stays_off(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *set = parse(whole);
+    CLEANUP_JSON cJSON *kept = keep(set);
+    cJSON *spec = json_get(set, "spec");
+    json_remove(spec, "minReadySeconds");
+    json_remove(spec, "ordinals");
+    json_set_item(spec, "revisionHistoryLimit", json_new_int64(2));
+    CLEANUP_FREE char *changes = keep_changes_text(kept, set);
+    json_set_str(json_path(kept, "metadata", "annotations", NULL), KEEP_RETURN, changes);
+    CLEANUP_JSON cJSON *made = keep_recreation(kept);
+    assert_true(json_equal(json_get(made, "spec"), spec));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -424,6 +440,7 @@ int main(void)
         cmocka_unit_test(revisions_are_known_by_what_they_mean_and_by_their_names),
         cmocka_unit_test(pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision),
         cmocka_unit_test(policies_that_were_changed_go_back_with_it),
+        cmocka_unit_test(what_is_taken_off_a_set_on_its_way_out_stays_off),
     };
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }
