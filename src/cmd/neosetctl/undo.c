@@ -158,9 +158,8 @@ static int refuse_unproven(const struct choice *choice, const struct revision_fa
                      set->namespace, newest->number);
 }
 
-/* The revision that was made last, when that of the set's template is older: somebody went back from it.
- * Numbers do not tell, as the revision that was gone back to has got a higher one since. NULL: it is not so.
- */
+/* The revision before that of the set's template, when it was made later: somebody went back from it. Numbers
+ * tell which came before, as a revision that is gone back to gets a higher one. NULL: it is not so. */
 static const struct revision_fact *find_left(const struct choice *choice,
                                              const struct revision_fact **ret_now)
 {
@@ -169,7 +168,7 @@ static const struct revision_fact *find_left(const struct choice *choice,
     for (size_t i = 0; i < choice->count; i++) {
         const struct revision_fact *revision = choice->revisions[i];
         const struct revision_fact **newest = is_elsewhere(choice, revision) ? &left : ret_now;
-        if (revision->template_text && (!*newest || revision->created_us > (*newest)->created_us))
+        if (revision->template_text && (!*newest || revision->number > (*newest)->number))
             *newest = revision;
     }
     return left && *ret_now && left->created_us > (*ret_now)->created_us ? left : NULL;

@@ -318,6 +318,22 @@ static void malformed_objects_do_no_harm(void **state)
     }
 }
 
+/* a, b, c, a, b: the last step was one forward. */
+static void an_older_way_back_is_not_taken_for_the_last_step(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *revisions = json_new_array();
+    add_revision_of(revisions, 4, "mysql-a", "8.0", 10);
+    add_revision_of(revisions, 5, "mysql-b", "8.1", 20);
+    add_revision_of(revisions, 3, "mysql-c", "8.2", 30);
+    CLEANUP_JSON cJSON *set = set_with(
+        TEMPLATE("mysql:8.1"), STATUS("mysql-b", "mysql-b") PROVEN("'mysql-a','mysql-b','mysql-c'"), "");
+    struct ctl_undo undo;
+    assert_int_equal(ctl_undo_choose(set, revisions, 0, &undo, NULL), 0);
+    assert_int_equal(undo.number, 4);
+    ctl_undo_done(&undo);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +344,7 @@ int main(void)
         cmocka_unit_test(the_patch_makes_the_template_that_of_the_revision),
         cmocka_unit_test(only_what_differs_is_sent),
         cmocka_unit_test(malformed_objects_do_no_harm),
+        cmocka_unit_test(an_older_way_back_is_not_taken_for_the_last_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
