@@ -203,6 +203,8 @@ static char *write_path(const struct exempt *exempt, const struct exempt_request
                         request->field_manager ? request->field_manager : exempt->options.field_manager);
     if (request->is_forced)
         kube_path_add_query(&path, "force", "true");
+    if (request->is_strict)
+        kube_path_add_query(&path, "fieldValidation", "Strict");
     if (request->kind == EXEMPT_DRY_RUN)
         kube_path_add_query(&path, "dryRun", "All");
     return path;

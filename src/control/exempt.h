@@ -48,6 +48,7 @@ struct exempt_request {
     const char *content_type;  /* KUBE_JSON, KUBE_MERGE ... */
     const char *field_manager; /* NULL: the options' */
     bool is_forced;            /* of an apply: fields of other managers are taken over */
+    bool is_strict;            /* a field that the server does not know is refused, not dropped */
     const cJSON *body;         /* borrowed */
     int64_t timeout_us;
 };

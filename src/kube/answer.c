@@ -116,6 +116,20 @@ static void add_causes(const struct kube_answer *answer, struct buf *summary)
     }
 }
 
+/* Of a body that the server could not decode: the end of its words, which names fields and no values. */
+static void add_undecoded(const char *message, struct buf *summary)
+{
+    static const char strict[] = "strict decoding error: ", into[] = " into ";
+    char line[LINE_SIZE];
+    const char *unknown = strstr(message, strict);
+    const char *mistyped = strstr(message, "json: cannot unmarshal ");
+    mistyped = mistyped ? strstr(mistyped, into) : NULL;
+    if (!unknown && !mistyped)
+        return;
+    kube_first_line(unknown ? unknown + strlen(strict) : mistyped + strlen(into), line, sizeof(line));
+    buf_addf(summary, ": %s%s", unknown ? "" : "a value of the wrong type for ", line);
+}
+
 /* "409 Conflict: metadata.uid (FieldValueInvalid): first line", cut. */
 static void summarise(struct kube_answer *answer)
 {
@@ -128,6 +142,8 @@ static void summarise(struct kube_answer *answer)
         kube_first_line(answer->message, line, sizeof(line));
         if (message_is_safe(answer->reason) && *line)
             buf_addf(&summary, ": %s", line);
+        else if (answer->http == 400)
+            add_undecoded(answer->message, &summary);
     } else if (answer->outcome != KUBE_OK) {
         kube_first_line(answer->message, line, sizeof(line));
         buf_addf(&summary, "%s: %s", answer->outcome == KUBE_NOT_SENT ? "not sent" : "no answer", line);

@@ -235,12 +235,15 @@ void follow_probe(struct controller *controller, struct set_group *group, const 
     }
     struct asked *asked = asked_make(controller, group, revision);
     turn->probe_ask = asked->number;
+    /* The schema lets a misspelt field through. The way back to what ran stays open whatever it says. */
+    bool is_strict = !str_equal(revision, group->set->deciding.stable);
     exempt_write(controller->exempt,
                  &(struct exempt_request){.kind = EXEMPT_DRY_RUN,
                                           .method = "POST",
                                           .resource = KUBE_POD,
                                           .namespace = group->namespace,
                                           .content_type = KUBE_JSON,
+                                          .is_strict = is_strict,
                                           .body = pod,
                                           .timeout_us = EXEMPT_TIMEOUT_US},
                  probe_answered, asked);
