@@ -470,7 +470,8 @@ void plan_advance(struct plan *plan)
     const struct neoset_deciding *now = &plan->now;
     bool ends_rollout = now->present && (!str_equal(now->stable, plan->next.stable) ||
                                          plan_count_in_range(plan, &now->left) > 0);
-    bool rollout = plan->active || ends_rollout;
+    bool goes_back = now->stable_proven && !str_equal(now->target, plan->next.target);
+    bool rollout = plan->active || ends_rollout || goes_back;
     struct step_request *request =
         plan_request(plan, STEP_ADVANCE, KUBE_NEOSET, plan->set->name, plan->set->uid, plan->set->version,
                      rollout ? "rollout" : "scale");

@@ -28,14 +28,14 @@ static int64_t moved_at(const struct slot *slot)
 
 /* What keeps a moved pod from being available, in words; the caller's. While all goes well it says the same
  * from the drain to the end: each other sentence is a write. */
-static char *waiting_text(struct plan *plan, const struct slot *slot)
+static char *waiting_text(struct plan *plan, const struct slot *slot, bool is_late)
 {
     const char *name = slot->pod->name;
     CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
     if (*trouble)
         return xasprintf("%s is updated, and does not come up: %s", name, trouble);
     int64_t patient_us = moved_at(slot) + UNTOLD_US;
-    if (plan->at->wall_us < patient_us) {
+    if (!is_late && plan->at->wall_us < patient_us) {
         plan_wake(plan, plan->at->boot_us + patient_us - plan->at->wall_us);
         return xasprintf(slot->pod->has_gate
                              ? "%s is being updated"
@@ -190,11 +190,11 @@ static void wait_for(struct plan *plan, struct slot *slot)
 {
     if (!plan->waited_for || moved_at(slot) < moved_at(plan->waited_for))
         plan->waited_for = slot;
-    CLEANUP_FREE char *text = waiting_text(plan, slot);
-    plan_say(plan, SAY_UPDATING, "%s.", text);
     struct lateness late;
     if (!look_at_deadline(plan, slot, &late))
         return;
+    CLEANUP_FREE char *text = waiting_text(plan, slot, late.failed);
+    plan_say(plan, SAY_UPDATING, "%s.", text);
     bool retried = plan_keep_retries(plan, slot);
     if (late.failed)
         note_failure(plan, slot, text);

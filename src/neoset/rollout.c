@@ -253,6 +253,8 @@ static void begin_next(struct plan *plan)
     } else if (slot->broken || plan_fetch(plan, slot, true)) {
         begin(plan, slot, &ahead);
     }
+    if (slot)
+        plan_say(plan, SAY_UPDATING, "%s is updated next.", slot->pod->name);
 }
 
 /* --- for people
@@ -328,7 +330,9 @@ void plan_rollout(struct plan *plan)
     if (plan->restoring)
         return;
     if (plan->spec->pause && !PLANT("pause-ignored")) {
-        plan_say(plan, SAY_PAUSED, "paused: set spec.updateStrategy.pause to false to go on.");
+        plan_say(plan, SAY_PAUSED,
+                 "paused: set spec.updateStrategy.pause to false to go on (neosetctl resume %s -n %s).",
+                 plan->set->name, plan->set->namespace);
         return;
     }
     if (plan_lacks_room(plan))

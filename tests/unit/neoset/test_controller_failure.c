@@ -799,6 +799,29 @@ static void a_broken_pod_behind_the_fence_names_the_fence(void **state)
     wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
 }
 
+static void a_deadline_that_is_short_does_not_say_that_all_goes_well(void **state)
+{
+    struct scene *scene = *state;
+    run_and_break(scene, "mysql:8.0");
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":2}}}}");
+    behave(scene, PODS_PATH "/mysql-2", "never-ready");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 18 * US_PER_S);
+    assert_says(scene, "its container mysql is not up yet. It is made anew");
+}
+
+static void the_way_back_from_what_touched_nothing_is_no_scale(void **state)
+{
+    struct scene *scene = *state;
+    fetch_in_vain(scene);
+    set_image(scene, "mysql:8.0");
+    wait_for(scene, "Completed", "mysql:8.0", 3, 60 * US_PER_S);
+    pass(scene, 5 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE kind = 'scale'"), "1");
+    assert_nothing_is_open(scene);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -840,6 +863,8 @@ int main(void)
         scene_test(a_fetch_is_not_said_to_have_had_time_that_it_got_afterwards),
         scene_test(the_ready_moments_of_a_crash_loop_take_no_failure_back),
         scene_test(a_broken_pod_behind_the_fence_names_the_fence),
+        scene_test(a_deadline_that_is_short_does_not_say_that_all_goes_well),
+        scene_test(the_way_back_from_what_touched_nothing_is_no_scale),
     };
     return cmocka_run_group_tests_name("failure", tests, NULL, NULL);
 }
