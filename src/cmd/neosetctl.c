@@ -56,10 +56,26 @@ static void notice(void *context, const char *sentence)
 /* --- reading
  * ------------------------------------------------------------------------------------------------ */
 
+/* NAME, or neo/NAME as kubectl has it; NULL: none is given. */
+static const char *set_name(const struct program *program)
+{
+    const char *argument = option_argument(program->options, 0), *name = NULL;
+    enum kube_resource resource;
+    bool has_kind = argument && ctl_object_parse(argument, &resource, &name, NULL) == 0;
+    return has_kind && resource == KUBE_NEOSET ? name : argument;
+}
+
+/* --timeout; *ret_us stays as it is where there is none. */
+static int read_limit(const struct program *program, int64_t *ret_us, struct error **err)
+{
+    const char *text = option_text(program->options, "timeout");
+    return text && duration_parse(text, ret_us, err) < 0 ? error_wrap(err, -ERROR_USAGE, "--timeout") : 0;
+}
+
 static int run_get(struct program *program, struct error **err)
 {
     struct ctl_server *server = &program->server;
-    const char *name = option_argument(program->options, 0);
+    const char *name = set_name(program);
     CLEANUP_JSON cJSON *objects = NULL;
     if (name && server->all_namespaces)
         return error_set(err, ERROR_USAGE, "a name is in one namespace: give -n instead of -A, or no name");
@@ -144,14 +160,16 @@ static int follow_status(struct program *program, struct audit *audit, struct er
         return error_set(err, ERROR_USAGE,
                          "-w shows the picture again and again: it goes with -o table or wide");
     struct ctl_follow follow = {.server = &program->server,
-                                .name = option_argument(program->options, 0),
+                                .name = set_name(program),
                                 .out = &program->out,
                                 .look = &program->look,
                                 .journal = some_journals(audit),
                                 .say = notice,
                                 .context = program};
-    enum ctl_end end;
-    int r = ctl_follow(&follow, &end, err);
+    enum ctl_end end = CTL_NOT_OVER;
+    int r = read_limit(program, &follow.limit_us, err);
+    if (r == 0)
+        r = ctl_follow(&follow, &end, err);
     program->has_failed = r == 0 && end == CTL_FAILED;
     return r;
 }
@@ -164,7 +182,7 @@ static int run_status(struct program *program, struct error **err)
     if (r == 0 && option_flag(program->options, "watch")) {
         r = follow_status(program, &audit, err);
     } else if (r == 0) {
-        r = ctl_picture_read(&program->server, option_argument(program->options, 0), &picture, err);
+        r = ctl_picture_read(&program->server, set_name(program), &picture, err);
         if (r == 0)
             r = ctl_report_status(&program->out, &program->look, &picture.set, &picture.pods, picture.at_us,
                                   some_journals(&audit), err);
@@ -179,7 +197,7 @@ static int run_why(struct program *program, struct error **err)
 {
     struct ctl_picture picture;
     struct audit audit = {0};
-    int r = ctl_picture_read(&program->server, option_argument(program->options, 0), &picture, err);
+    int r = ctl_picture_read(&program->server, set_name(program), &picture, err);
     if (r == 0)
         r = open_optional_journals(program, &audit, err);
     if (r == 0)
@@ -211,7 +229,7 @@ static int run_history(struct program *program, struct error **err)
     struct ctl_picture picture;
     CLEANUP_JSON cJSON *objects = NULL;
     CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
-    int r = ctl_picture_read(server, option_argument(program->options, 0), &picture, err);
+    int r = ctl_picture_read(server, set_name(program), &picture, err);
     if (r == 0)
         r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &objects, err);
     if (r == 0) {
@@ -232,7 +250,7 @@ static int run_history(struct program *program, struct error **err)
 
 static int run_pause(struct program *program, bool is_paused, struct error **err)
 {
-    const char *name = option_argument(program->options, 0);
+    const char *name = set_name(program);
     enum ctl_written written = CTL_ALREADY;
     int r = ctl_write_pause(&program->server, name, is_paused, &written, err);
     if (r < 0)
@@ -257,7 +275,7 @@ static int choose_revision(struct program *program, struct ctl_undo *ret, struct
     if (r < 0)
         return r;
     CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
-    r = ctl_get_set(server, option_argument(program->options, 0), &set, err);
+    r = ctl_get_set(server, set_name(program), &set, err);
     if (r == 0)
         r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
     return r < 0 ? r : ctl_undo_choose(set, revisions, number, ret, err);
@@ -266,7 +284,7 @@ static int choose_revision(struct program *program, struct ctl_undo *ret, struct
 static void tell_undo(struct program *program, const struct ctl_undo *undo, bool is_dry)
 {
     struct buf *text = &program->out.text;
-    const char *name = option_argument(program->options, 0);
+    const char *name = set_name(program);
     const char *namespace = program->server.namespace;
     CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
                                                     : xstrdup(" from a template that has no revision");
@@ -299,7 +317,7 @@ static int run_undo(struct program *program, struct error **err)
 {
     struct ctl_undo undo = {0};
     enum ctl_written written = CTL_ALREADY;
-    const char *name = option_argument(program->options, 0);
+    const char *name = set_name(program);
     bool is_dry = option_flag(program->options, "dry-run");
     int r = choose_revision(program, &undo, err);
     if (r == 0 && !undo.is_there && !is_dry)
@@ -364,9 +382,7 @@ static int run_adopt(struct program *program, struct error **err)
     if (r == 0 && adopt.is_yaml && !adopt.is_dry)
         r = error_set(err, ERROR_USAGE, "-o yaml shows what would be created: it goes with --dry-run");
     if (r == 0)
-        r = duration_parse(option_text(program->options, "timeout"), &adopt.limit_us, err);
-    if (r == -ERROR_INVALID)
-        r = error_wrap(err, -ERROR_USAGE, "--timeout");
+        r = read_limit(program, &adopt.limit_us, err);
     return r < 0 ? r : ctl_adopt(&adopt, err);
 }
 
@@ -375,9 +391,9 @@ static int end_resizes(struct program *program, bool *ret_ended, struct error **
 {
     struct half_resizes resizes = {0};
     int64_t limit_us = 0;
-    int r = duration_parse(option_text(program->options, "timeout"), &limit_us, err);
-    if (r == -ERROR_INVALID)
-        return error_wrap(err, -ERROR_USAGE, "--timeout");
+    int r = read_limit(program, &limit_us, err);
+    if (r < 0)
+        return r;
     r = half_resizes_find(&program->server, &resizes, err);
     *ret_ended = resizes.count > 0;
     if (r == 0)

@@ -18,3 +18,10 @@ edit db pause=true
 wait_until phase_is db Paused
 Then it ends too
 check status_ends db
+And also where the set is named as kubectl names it
+check status_ends neo/db
+When the pause alone holds pods back
+edit db partition=0
+Then it is waited for no longer than is asked
+check neosetctl_ends_with 1 status db -w --timeout 1s
+check grep -q "not done within --timeout" "$folder/status"

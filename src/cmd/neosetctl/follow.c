@@ -337,10 +337,17 @@ static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end,
 int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error **err)
 {
     struct follower follower = {.what = follow, .attended_us = env_boot_us(follow->server->env)};
+    int64_t begun_us = follower.attended_us;
     env_on_stop_signal(follow->server->env, stop, &follower);
     *ret = CTL_NOT_OVER;
     int r = look(&follower, true, ret, err);
     while (r == 0 && *ret == CTL_NOT_OVER && !follower.is_stopped && out_is_read(follow->out)) {
+        if (follow->limit_us > 0 && env_boot_us(follow->server->env) - begun_us >= follow->limit_us) {
+            r = error_set(err, ERROR_TIMED_OUT,
+                          "NeoSet %s is not done within --timeout; what it waits for: neosetctl why %s -n %s",
+                          follow->name, follow->name, follow->server->namespace);
+            break;
+        }
         pause_between(&follower);
         if (!follower.is_stopped)
             r = look(&follower, false, ret, err);

@@ -10,6 +10,7 @@
 struct ctl_follow {
     struct ctl_server *server;
     const char *name;
+    int64_t limit_us; /* for so long at most; 0: until it is over */
     struct out *out;
     struct sheet_look *look;                          /* its width follows the terminal's */
     struct audit *journal;                            /* NULL: none */
@@ -23,8 +24,8 @@ enum ctl_end {
     CTL_FAILED,   /* the rollout failed */
 };
 /* 0: it is over, as *ret says. Errors: as ctl_get_set for the first look; -ERROR_NOT_FOUND later: the set is
- * gone; -ERROR_CANCELLED: a signal ended it, or nobody reads any more. What fails in between is told, and
- * tried again; so is, once, that no controller is at work. */
+ * gone; -ERROR_TIMED_OUT: the limit; -ERROR_CANCELLED: a signal ended it, or nobody reads any more. What
+ * fails in between is told, and tried again; so is, once, that no controller is at work. */
 int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error **err);
 
 /* Is there nothing to wait for any more? */

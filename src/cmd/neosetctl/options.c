@@ -228,6 +228,11 @@ static const struct option_spec specs[] = {
      .fallback = "5m",
      .commands =
          OF(ADOPT) | OF(APPLY) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER) | OF(RESIZE_PLAN) | OF(CONTINUE)},
+    {.name = "timeout",
+     .value = "TIME",
+     .help = "with -w: end with 1 when it is not over after so long",
+     .fallback_text = "never",
+     .commands = OF(STATUS)},
     {.name = "field-manager",
      .value = "NAME",
      .help = "in whose name the manifest is applied",
