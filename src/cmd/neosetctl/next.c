@@ -107,6 +107,13 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
         return xasprintf("kubectl patch neo/%s -n %s --type merge -p "
                          "'{\"spec\":{\"updateStrategy\":{\"partition\":0}}}'   (lets the other pods follow)",
                          set->name, set->namespace);
+    if (set->is_stalled && is_rolling && !set->is_way_back && set->updated == 0)
+        return xasprintf(
+            "neosetctl undo %s -n %s   (if the template is a mistake; else mend what the message names)",
+            set->name, set->namespace);
+    if (set->is_stalled)
+        return xasprintf("kubectl describe neo/%s -n %s   (it goes on when what the message names is mended)",
+                         set->name, set->namespace);
     if (is_rolling || is_moving(set, pods, 0))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
     return xasprintf("neosetctl history %s -n %s", set->name, set->namespace);

@@ -66,6 +66,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .budget =
             json_int64_or(status, "effectiveMaxUnavailable", json_int64_or(strategy, "maxUnavailable", 1)),
         .is_paused = json_bool_or(strategy, "pause", false),
+        .is_stalled = kube_object_condition_is_true(object, "Stalled"),
         .lacks_room =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
         .is_adopting = kube_object_annotation(object, NEOSET_ADOPTS_ANNOTATION) != NULL,

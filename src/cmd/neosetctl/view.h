@@ -29,6 +29,7 @@ struct set_view {
     int64_t stage;                                 /* status.currentPartition, at least the fence */
     int64_t budget;                                /* effective, or what the spec says */
     bool is_paused;
+    bool is_stalled;         /* its message names something that a person may have to mend */
     bool lacks_room;         /* on the disk of the controller's journal */
     bool is_adopting;        /* it takes a StatefulSet's pods over, and that is not finished */
     const cJSON *conditions; /* array or NULL */

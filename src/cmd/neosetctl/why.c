@@ -484,7 +484,7 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     if (held > 0)
         return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are done",
                          set->fence, held, held == 1 ? "" : "s");
-    return set->is_rolling && *set->message ? without_stop(set->message) : NULL;
+    return (set->is_rolling || set->is_stalled) && *set->message ? without_stop(set->message) : NULL;
 }
 
 /* One sentence; the caller's. */

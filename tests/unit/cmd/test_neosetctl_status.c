@@ -166,6 +166,10 @@ static const struct scene scenes[] = {
      "'conditions':[{'type':'Stalled','status':'True','reason':'JournalFull'}]," ROLL(
          "RollingOut", 5, 1, 5, 3, "4", "the disk of the journal is full."),
      "OOOOT", .columns = 80},
+    {"bad-tag", 5, "'partition':0",
+     "'conditions':[{'type':'Stalled','status':'True','reason':'Blocked'}]," ROLL(
+         "Canary", 5, 0, 5, 4, "", "mysql-4 is updated once mysql:8.1 is on node a; so far: not found."),
+     "OOOOO", .columns = 80},
     {"new", 3, "'partition':0", "", "", .columns = 80},
     {"hundred", 100, "'partition':10",
      "'currentUpdatePod':'mysql-61'," ROLL(
