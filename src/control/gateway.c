@@ -231,6 +231,7 @@ static struct flight *flight_of_request(struct gateway *gateway, const struct st
     flight->lowers_availability = request->lowers_availability;
     flight->field_manager = xstrdup_or_null(request->field_manager);
     flight->is_forced = request->is_forced;
+    flight->is_strict = request->is_strict;
     return flight;
 }
 
@@ -276,13 +277,14 @@ static int submit_again(struct flight *flight, const struct step_request *reques
 {
     if (flight->state != FLIGHT_OPEN || !is_same_step(flight, request))
         return -ERROR_CONFLICT;
-    if (!gateway_has_room(flight->gateway))
+    if (!has_room(flight->gateway, request->restores_service))
         return -ERROR_REFUSED;
     if (!has_same_bytes(flight, request))
         return -ERROR_CONFLICT;
-    /* What no column holds of an apply that an ended run began. */
+    /* What no column holds of a step that an ended run began. */
     str_replace(&flight->field_manager, request->field_manager);
     flight->is_forced = request->is_forced;
+    flight->is_strict = request->is_strict;
     flight->done = done;
     flight->context = context;
     flight_send_again(flight);
@@ -353,6 +355,8 @@ static char *write_path(const struct flight *flight)
         kube_path_add_query(&path, "fieldManager",
                             flight->field_manager ? flight->field_manager
                                                   : flight->gateway->options.field_manager);
+    if (flight->is_strict)
+        kube_path_add_query(&path, "fieldValidation", "Strict");
     if (flight->is_forced)
         kube_path_add_query(&path, "force", "true");
     return path;

@@ -67,6 +67,7 @@ struct flight {
     bool lowers_availability;
     char *field_manager; /* NULL: the gateway's */
     bool is_forced;
+    bool is_strict;
 
     int unknowns;                /* `unknown` entries; the attempt under way is this + 1 */
     bool attempt_is_open;        /* that attempt may have left, and no `unknown` entry closes it yet */

@@ -166,6 +166,7 @@ struct step_request {
     /* Of an apply: who is to own the fields (NULL: the gateway's), and whether others' are taken over. */
     char *field_manager;
     bool is_forced;
+    bool is_strict; /* a field that the server does not know is refused, not dropped */
 };
 struct step_request *step_request_make(enum step_kind kind, enum kube_resource resource,
                                        const char *namespace, const char *name);

@@ -100,6 +100,29 @@ const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
     return plan->now.stable_proven && is_lost(plan, slot) ? "repair" : "scale";
 }
 
+/* No dry run has tried the template of a new set: its first pod does. Later ones are made as those before
+ * them were, whatever the server drops. */
+static bool is_new(const struct plan *plan)
+{
+    return !plan->now.stable_proven && !plan_has_pods(plan);
+}
+
+static char *fingerprint_of(const char *revision)
+{
+    return xasprintf("create/%s", revision);
+}
+
+bool plan_first_pod_is_invalid(const struct plan *plan, const char *revision)
+{
+    if (!is_new(plan))
+        return false;
+    CLEANUP_FREE char *name = body_pod_name(plan->set, plan->spec->start);
+    CLEANUP_FREE char *fingerprint = fingerprint_of(revision);
+    const struct refusal *refusal = neoset_memory_refusal(plan->at->memory, KUBE_POD, name, STEP_CREATE_POD);
+    return refusal && (refusal->http == 400 || refusal->http == 422) &&
+           str_equal(refusal->fingerprint, fingerprint);
+}
+
 static void create_pod(struct plan *plan, const struct slot *slot)
 {
     const char *operation = plan_operation_of(plan, slot);
@@ -111,7 +134,8 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     struct step_request *request = plan_request(plan, STEP_CREATE_POD, KUBE_POD, name, NULL, NULL, operation);
     request->body = body_pod(plan->set, revision->template_text, revision->name, slot->ordinal,
                              PLANT("second-name") ? name : NULL);
-    request->fingerprint = xasprintf("create/%s", revision->name);
+    request->fingerprint = fingerprint_of(revision->name);
+    request->is_strict = is_new(plan);
     request->reason =
         xasprintf("create %s with %s", name, revision->first_image ? revision->first_image : "its image");
     plan_emit(plan, request);
@@ -261,6 +285,8 @@ void plan_create(struct plan *plan)
         else if (slot->pod->phase == POD_PENDING)
             ensure_claims(plan, slot, "repair");
     }
+    if (plan->wanted && plan_first_pod_is_invalid(plan, plan->wanted->name))
+        plan->refused = true;
     if (is_settled(plan) && !plan->set->waits_for_pods)
         create_missing(plan);
 }

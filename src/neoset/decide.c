@@ -38,14 +38,6 @@ static const struct revision_fact *guess_stable(const struct plan *plan)
     return plan->wanted;
 }
 
-static bool has_pods(const struct plan *plan)
-{
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].ours)
-            return true;
-    return false;
-}
-
 /* Pods that tell themselves of an update which is not done have left what they were proven on, whatever they
  * are said to be on now. */
 static void leave_unfinished(struct plan *plan)
@@ -60,6 +52,9 @@ static void leave_unfinished(struct plan *plan)
 static void settle_stable(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
+    /* What never was a pod is nothing that a fence could keep pods on. */
+    if (plan->wanted && next->stable && plan_first_pod_is_invalid(plan, next->stable))
+        str_replace(&next->stable, plan->wanted->name);
     if ((next->stable && find(plan, next->stable)) || plan->restoring)
         return;
     bool lost = next->stable != NULL;
@@ -72,7 +67,7 @@ static void settle_stable(struct plan *plan)
         plan_event(plan, -1, true, "StableRevisionLost", NULL,
                    "The stable revision %s was deleted: %s takes its place.", next->stable, stable->name);
     } else {
-        next->stable_proven = has_pods(plan);
+        next->stable_proven = plan_has_pods(plan);
         leave_unfinished(plan);
     }
     str_replace(&next->stable, stable->name);
@@ -360,6 +355,8 @@ static char *describe(const struct plan *plan)
                          next->stage);
     if (!now->present)
         return xasprintf("begin with %s", to);
+    if (!str_equal(now->stable, next->stable) && !next->stable_proven)
+        return xasprintf("begin anew with %s", to);
     if (!str_equal(now->stable, next->stable) || now->stable_proven != next->stable_proven)
         return xasprintf("every pod runs %s: it is stable now", to);
     if (now->stage != next->stage)

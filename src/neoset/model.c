@@ -25,6 +25,14 @@ size_t plan_count_in_range(const struct plan *plan, const struct ordinals *list)
     return ordinals_count(list, plan->spec->start, plan->spec->start + plan->spec->replicas);
 }
 
+bool plan_has_pods(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].ours)
+            return true;
+    return false;
+}
+
 char *slot_name(const struct plan *plan, const struct slot *slot)
 {
     return body_pod_name(plan->set, slot->ordinal);

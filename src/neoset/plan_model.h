@@ -119,6 +119,8 @@ int plan_stage(const struct plan *plan, int stage);
 /* Of the range; one that is scaled away stays in the lists while its pod is there. */
 bool plan_is_in_range(const struct plan *plan, int ordinal);
 size_t plan_count_in_range(const struct plan *plan, const struct ordinals *list);
+/* One at least is the set's own, in the range or not. */
+bool plan_has_pods(const struct plan *plan);
 /* The pod's name, also of a missing one; the caller's. */
 char *slot_name(const struct plan *plan, const struct slot *slot);
 
@@ -160,6 +162,8 @@ char *plan_version_text(const struct plan *plan, const struct revision_fact *rev
 
 void plan_create(struct plan *plan);
 void plan_scale(struct plan *plan);
+/* The set is new, and the server has refused its first pod for what this revision says. */
+bool plan_first_pod_is_invalid(const struct plan *plan, const char *revision);
 /* Which operation the coming and going of this pod belongs to; static. */
 const char *plan_operation_of(const struct plan *plan, const struct slot *slot);
 /* One of the ordinal's claims is being deleted: its name, the caller's. */

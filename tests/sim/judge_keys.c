@@ -232,7 +232,7 @@ void judge_take_answer(struct judge *judge, const struct env_sim_call *call, int
         if (strcmp(call->method, "DELETE") == 0)
             judge_note_delete(judge, key);
     }
-    judge->trial_refused = judge->trial_refused || (status == 422 && strstr(call->path, "dryRun"));
+    judge->trial_refused = judge->trial_refused || (status == 422 && strcmp(call->method, "POST") == 0);
     if (key && told && !call->client_gone)
         key->last_status = status;
     if (!told)

@@ -174,7 +174,7 @@ struct judge {
     int64_t disturbed_us;   /* last time something was done to controllers or the network */
     int64_t started_us;     /* the last start of a controller */
     bool fault_pending;     /* one that was drawn may still hit */
-    bool trial_refused;     /* the server has refused the dry run of a pod */
+    bool trial_refused;     /* the server has called a pod invalid, or its dry run */
     bool journal_lost;
     int64_t rewound_us; /* since then the journal knows of what the server has forgotten; 0: never */
     unsigned thefts;    /* of the lease */

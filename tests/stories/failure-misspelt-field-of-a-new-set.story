@@ -1,0 +1,14 @@
+# "volumeMount" for "volumeMounts": a database would run, and write beside its volume. Its first pod is refused instead; and a
+# partition keeps no pod on a template that never was one.
+
+Given a new set with a partition, and a field that no pod has
+neoset db partition=2 'template.spec.containers.0.volumeMount=[{"name":"data","mountPath":"/data"}]'
+Then it is Failed, names the field, and has no pod
+wait_until phase_is db Failed
+check message_says db 'unknown field .*volumeMount'
+check pods_are db ""
+When the template is mended
+edit db -template.spec.containers.0.volumeMount image=app:v2
+Then all its pods come up on that
+wait_until settled db 3
+check images_are db app:v2 app:v2 app:v2
