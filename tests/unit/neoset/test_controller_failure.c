@@ -1,50 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Updates that do not come up: the deadline, the words, the retries and their end, and what clears it. */
-#include "controller_scene.h"
-
-#include "kube/object.h"
-
-static char *uid_of(struct scene *scene, const char *pod_path)
-{
-    CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, pod_path);
-    return xstrdup_or_null(json_path_str(pod, "metadata", "uid", NULL));
-}
-
-static char *status_text(struct scene *scene, const char *key)
-{
-    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
-    const char *text = json_path_str(set, "status", key, NULL);
-    return xstrdup(text ? text : "");
-}
-
-static void assert_says(struct scene *scene, const char *words)
-{
-    CLEANUP_FREE char *message = status_text(scene, "message");
-    if (!strstr(message, words))
-        fail_msg("the message is '%s', without '%s'", message, words);
-}
-
-/* A running set whose next template cannot come up in its 20 s. */
-static void run_and_break(struct scene *scene, const char *image)
-{
-    create_set(scene, 3, 1, "mysql:8.0");
-    patch_set(scene,
-              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":20,"
-              "\"prefetch\":\"Never\"}},\"template\":{\"spec\":{\"terminationGracePeriodSeconds\":10}}}}");
-    start(scene);
-    wait_for(scene, "Idle", "mysql:8.0", 3, 60 * US_PER_S);
-    pass(scene, 90 * US_PER_S);
-    set_image(scene, image);
-}
-
-/* How many pods named mysql-2 there were, from the journal. */
-static int made_anew(struct scene *scene)
-{
-    return atoi(sql(scene,
-                    "SELECT count(*) FROM entry WHERE kind = 'applied' AND step IN (SELECT seq FROM entry "
-                    "WHERE kind = 'intent' AND action = 'delete' AND object = 'Pod')"));
-}
+#include "failure_scene.h"
 
 static void it_is_tried_three_times_and_then_stands_still_with_the_way_out(void **state)
 {
@@ -185,13 +142,6 @@ static void a_crash_loop_is_told_in_words_and_a_way_back_heals_it(void **state)
     wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
     pass(scene, US_PER_S);
     assert_nothing_is_open(scene);
-}
-
-static void behave(struct scene *scene, const char *pod_path, const char *behaviour)
-{
-    CLEANUP_FREE char *text =
-        xasprintf("{\"metadata\":{\"annotations\":{\"kubesim.neo.io/behaviour\":\"%s\"}}}", behaviour);
-    merge(scene, pod_path, text);
 }
 
 /* How often the message changed, looked at ten times a second. */
@@ -349,165 +299,7 @@ static void tries_of_another_target_do_not_count(void **state)
     assert_string_equal(phase, "Canary");
 }
 
-/* --- history -------------------------------------------------------------------------------------------- */
-
-static const char outcome_of_broken[] =
-    "SELECT outcome FROM operation WHERE kind = 'rollout' AND go_to LIKE 'mysql:none%'";
-
-static void assert_history_says_failed(struct scene *scene)
-{
-    assert_string_equal(sql(scene, outcome_of_broken), "failed");
-    const char *why = sql(scene, "SELECT reason FROM entry WHERE kind = 'end' AND action = 'failed'");
-    if (!strstr(why, "does not come up: mysql:none1 of container mysql cannot be pulled"))
-        fail_msg("history says '%s'", why);
-    assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE outcome = 'failed'"), "1");
-    assert_history_agrees(scene);
-}
-
-static void one_that_failed_and_was_taken_back_stays_failed_in_history(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    set_image(scene, "mysql:8.0");
-    wait_for(scene, "Completed", "mysql:8.0", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-static void one_that_failed_and_was_replaced_by_a_new_template_stays_failed_in_history(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    set_image(scene, "mysql:8.1");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-static void one_that_had_time_left_is_superseded(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 10 * US_PER_S);
-    set_image(scene, "mysql:8.1");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_string_equal(sql(scene, outcome_of_broken), "superseded");
-    assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE outcome = 'failed'"), "0");
-}
-
-/* The first of them was on no pod, and its status still told of the one before. */
-static void of_two_templates_in_a_row_only_what_was_tried_has_failed(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    set_image(scene, "mysql:8.2");
-    pass(scene, US_PER_MS);
-    set_image(scene, "mysql:8.1");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-static void a_restart_does_not_make_a_failure_forgotten(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    kill_program(&scene->program);
-    start(scene);
-    pass(scene, 5 * US_PER_S);
-    set_image(scene, "mysql:8.0");
-    wait_for(scene, "Completed", "mysql:8.0", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-static void a_pause_does_not_make_a_failure_forgotten(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":true}}}");
-    pass(scene, 10 * US_PER_S);
-    set_image(scene, "mysql:8.1");
-    pass(scene, 10 * US_PER_S);
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":false}}}");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-static void more_time_does_not_make_a_failure_forgotten(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 40 * US_PER_S);
-    patch_set(
-        scene,
-        "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":900}}}}");
-    pass(scene, 10 * US_PER_S);
-    set_image(scene, "mysql:8.0");
-    wait_for(scene, "Completed", "mysql:8.0", 3, 240 * US_PER_S);
-    assert_history_says_failed(scene);
-}
-
-/* What came up after all, and is replaced in the middle of its way, has not failed. */
-static void one_that_came_up_after_all_is_superseded(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:8.0");
-    behave(scene, PODS_PATH "/mysql-2", "never-ready");
-    set_image(scene, "mysql:8.2");
-    pass(scene, 36 * US_PER_S);
-    CLEANUP_FREE char *phase = status_text(scene, "phase");
-    assert_string_equal(phase, "Failed");
-    behave(scene, PODS_PATH "/mysql-2", "ok");
-    wait_for(scene, "RollingOut", "mysql:8.0", 1, 60 * US_PER_S);
-    set_image(scene, "mysql:8.1");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_string_equal(sql(scene, "SELECT outcome FROM operation WHERE go_to = 'mysql:8.2'"), "superseded");
-    assert_history_agrees(scene);
-}
-
-/* As a server does whose definition of NeoSet says less than ours. */
-static void take_any_spec(struct scene *scene)
-{
-    static const char path[] = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/neosets.apps.neo.io";
-    CLEANUP_JSON cJSON *definition = sim_server_get(scene->server, path);
-    cJSON *version = json_path(definition, "spec", "versions", NULL)->child;
-    cJSON *any = json_new_object();
-    json_add_str(any, "type", "object");
-    json_add_bool(any, "x-kubernetes-preserve-unknown-fields", true);
-    assert_true(cJSON_ReplaceItemInObjectCaseSensitive(
-        json_path(version, "schema", "openAPIV3Schema", "properties", NULL), "spec", any));
-    CLEANUP_FREE char *text = json_print(definition);
-    assert_int_equal(sim_server_ask(scene->server, "PUT", path, "application/json", text, NULL), 200);
-}
-
-static void a_spec_that_cannot_be_used_is_no_failure_of_what_ran(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 5 * US_PER_S);
-    take_any_spec(scene);
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":\"many\"}}}");
-    pass(scene, 5 * US_PER_S);
-    assert_says(scene, "nothing is done with this spec");
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":1}}}");
-    set_image(scene, "mysql:8.1");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-    assert_string_equal(sql(scene, outcome_of_broken), "superseded");
-}
-
 /* --- a new set ------------------------------------------------------------------------------------------ */
-
-static void create_with(struct scene *scene, const char *image)
-{
-    create_set(scene, 3, 1, image);
-    patch_set(scene, "{\"spec\":{\"podManagementPolicy\":\"OrderedReady\",\"updateStrategy\":{"
-                     "\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":20}}}}");
-    start(scene);
-}
-
-static int count_events(struct scene *scene, const char *reason);
 
 /* Its first pod may have begun to write its data: it is told of, and left alone. */
 static void a_new_set_that_does_not_come_up_is_failed_and_a_good_template_heals_it(void **state)
@@ -597,16 +389,6 @@ static void a_new_pod_that_no_node_takes_has_not_failed(void **state)
 
 /* --- over restarts -------------------------------------------------------------------------------------- */
 
-static void assert_stays_failed(struct scene *scene, int seconds)
-{
-    for (int tenth = 0; tenth < 10 * seconds; tenth++) {
-        pass(scene, 100 * US_PER_MS);
-        CLEANUP_FREE char *phase = status_text(scene, "phase");
-        if (strcmp(phase, "Failed") != 0)
-            fail_msg("%s, %d.%d s after the start", phase, tenth / 10, tenth % 10);
-    }
-}
-
 /* No deadline is over within 60 s of a start, but this one was before. */
 static void what_had_failed_before_a_restart_is_failed_after_it(void **state)
 {
@@ -625,19 +407,6 @@ static void what_had_failed_before_a_restart_is_failed_after_it(void **state)
     wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
     pass(scene, US_PER_S);
     assert_nothing_is_open(scene);
-}
-
-static void fetch_in_vain(struct scene *scene)
-{
-    create_set(scene, 3, 1, "mysql:8.0");
-    patch_set(scene,
-              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":20}}}}");
-    start(scene);
-    wait_for(scene, "Idle", "mysql:8.0", 3, 60 * US_PER_S);
-    pass(scene, 90 * US_PER_S);
-    set_image(scene, "mysql:none1");
-    pass(scene, 30 * US_PER_S);
-    assert_says(scene, "mysql-2 was not touched: mysql:none1 could not be fetched");
 }
 
 /* Nothing was touched for it, and still it is what the set stands at. */
@@ -696,17 +465,6 @@ static void a_pause_while_nobody_looked_clears_it(void **state)
 
 /* --- volumes -------------------------------------------------------------------------------------------- */
 
-static int count_events(struct scene *scene, const char *reason)
-{
-    CLEANUP_JSON cJSON *list = sim_server_get(scene->server, "/api/v1/namespaces/default/events");
-    int count = 0;
-    const cJSON *event = NULL;
-    cJSON_ArrayForEach (event, json_get(list, "items"))
-        if (str_equal(json_str(event, "reason"), reason))
-            count += (int)json_int64_or(event, "count", 1);
-    return count;
-}
-
 static void create_on_storage(struct scene *scene, const char *path, const char *text)
 {
     assert_int_equal(sim_server_ask(scene->server, "POST", path, "application/json", text, NULL), 201);
@@ -749,79 +507,6 @@ static void a_volume_that_cannot_grow_is_one_event(void **state)
     assert_int_equal(count_events(scene, "VolumeGrowthFailed"), 1);
 }
 
-/* --- what is said of a failure -------------------------------------------------------------------------- */
-
-static void a_scale_is_not_blamed_for_a_rollout_that_failed_before_it(void **state)
-{
-    struct scene *scene = *state;
-    fetch_in_vain(scene);
-    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
-    pass(scene, 10 * US_PER_S);
-    patch_set(scene, "{\"spec\":{\"replicas\":5}}");
-    pass(scene, 10 * US_PER_S);
-    assert_string_equal(
-        sql(scene, "SELECT group_concat(DISTINCT kind) FROM operation WHERE outcome = 'failed'"), "rollout");
-}
-
-static void a_fetch_is_not_said_to_have_had_time_that_it_got_afterwards(void **state)
-{
-    struct scene *scene = *state;
-    fetch_in_vain(scene);
-    assert_says(scene, "within 20 s");
-    patch_set(
-        scene,
-        "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":900}}}}");
-    pass(scene, 10 * US_PER_S);
-    assert_says(scene, " in time: ");
-}
-
-static void the_ready_moments_of_a_crash_loop_take_no_failure_back(void **state)
-{
-    struct scene *scene = *state;
-    create_with(scene, "mysql:crash1");
-    patch_set(scene, "{\"spec\":{\"replicas\":1,\"minReadySeconds\":10}}");
-    pass(scene, 100 * US_PER_S);
-    assert_stays_failed(scene, 300);
-}
-
-static void a_broken_pod_behind_the_fence_names_the_fence(void **state)
-{
-    struct scene *scene = *state;
-    create_with(scene, "mysql:none1");
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":2}}}");
-    pass(scene, 100 * US_PER_S);
-    assert_says(scene, "another template replaces it, with a lower spec.updateStrategy.partition");
-    set_image(scene, "mysql:8.0");
-    pass(scene, 10 * US_PER_S);
-    assert_says(scene, "Partition 2 keeps the new template from it");
-    assert_true(set_condition_is(scene, "Stalled", "True"));
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":0}}}");
-    wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
-}
-
-static void a_deadline_that_is_short_does_not_say_that_all_goes_well(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:8.0");
-    patch_set(scene,
-              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":2}}}}");
-    behave(scene, PODS_PATH "/mysql-2", "never-ready");
-    set_image(scene, "mysql:8.1");
-    pass(scene, 18 * US_PER_S);
-    assert_says(scene, "its container mysql is not up yet. It is made anew");
-}
-
-static void the_way_back_from_what_touched_nothing_is_no_scale(void **state)
-{
-    struct scene *scene = *state;
-    fetch_in_vain(scene);
-    set_image(scene, "mysql:8.0");
-    wait_for(scene, "Completed", "mysql:8.0", 3, 60 * US_PER_S);
-    pass(scene, 5 * US_PER_S);
-    assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE kind = 'scale'"), "1");
-    assert_nothing_is_open(scene);
-}
-
 int main(void)
 {
     use_memory_for_journals();
@@ -840,15 +525,6 @@ int main(void)
         scene_test(tries_of_another_target_do_not_count),
         scene_test(a_pending_pod_of_a_template_that_was_given_up_is_replaced_at_once),
         scene_test(a_pod_that_comes_up_after_all_clears_it),
-        scene_test(one_that_failed_and_was_taken_back_stays_failed_in_history),
-        scene_test(one_that_failed_and_was_replaced_by_a_new_template_stays_failed_in_history),
-        scene_test(one_that_had_time_left_is_superseded),
-        scene_test(of_two_templates_in_a_row_only_what_was_tried_has_failed),
-        scene_test(a_restart_does_not_make_a_failure_forgotten),
-        scene_test(a_pause_does_not_make_a_failure_forgotten),
-        scene_test(more_time_does_not_make_a_failure_forgotten),
-        scene_test(one_that_came_up_after_all_is_superseded),
-        scene_test(a_spec_that_cannot_be_used_is_no_failure_of_what_ran),
         scene_test(a_new_set_that_does_not_come_up_is_failed_and_a_good_template_heals_it),
         scene_test(a_first_image_that_crashes_after_a_moment_is_told_of),
         scene_test(a_first_image_that_crashes_within_its_window_proves_nothing),
@@ -859,12 +535,6 @@ int main(void)
         scene_test(a_leader_with_another_journal_shows_what_had_failed),
         scene_test(a_pause_while_nobody_looked_clears_it),
         scene_test(a_volume_that_cannot_grow_is_one_event),
-        scene_test(a_scale_is_not_blamed_for_a_rollout_that_failed_before_it),
-        scene_test(a_fetch_is_not_said_to_have_had_time_that_it_got_afterwards),
-        scene_test(the_ready_moments_of_a_crash_loop_take_no_failure_back),
-        scene_test(a_broken_pod_behind_the_fence_names_the_fence),
-        scene_test(a_deadline_that_is_short_does_not_say_that_all_goes_well),
-        scene_test(the_way_back_from_what_touched_nothing_is_no_scale),
     };
     return cmocka_run_group_tests_name("failure", tests, NULL, NULL);
 }
