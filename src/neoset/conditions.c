@@ -57,7 +57,7 @@ static struct wanted_condition progressing(const struct plan *plan)
     if (plan->set->problem || plan->failed || plan->refused) {
         wanted.status = "False";
         wanted.reason = plan->failed    ? NEOSET_DEADLINE_EXCEEDED
-                        : plan->refused ? "TemplateRefused"
+                        : plan->refused ? NEOSET_TEMPLATE_REFUSED
                                         : "InvalidSpec";
     } else if (plan->spec->pause) {
         wanted.status = "Unknown";

@@ -236,7 +236,7 @@ void follow_probe(struct controller *controller, struct set_group *group, const 
     struct asked *asked = asked_make(controller, group, revision);
     turn->probe_ask = asked->number;
     /* The schema lets a misspelt field through. The way back to what ran stays open whatever it says. */
-    bool is_strict = !str_equal(revision, group->set->deciding.stable);
+    bool is_strict = !neoset_fact_was_stable(group->set, revision);
     exempt_write(controller->exempt,
                  &(struct exempt_request){.kind = EXEMPT_DRY_RUN,
                                           .method = "POST",

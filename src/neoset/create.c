@@ -100,27 +100,39 @@ const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
     return plan->now.stable_proven && is_lost(plan, slot) ? "repair" : "scale";
 }
 
-/* No dry run has tried the template of a new set: its first pod does. Later ones are made as those before
- * them were, whatever the server drops. */
-static bool is_new(const struct plan *plan)
-{
-    return !plan->now.stable_proven && !plan_has_pods(plan);
-}
-
 static char *fingerprint_of(const char *revision)
 {
     return xasprintf("create/%s", revision);
 }
 
-bool plan_first_pod_is_invalid(const struct plan *plan, const char *revision)
+/* The first pod of a template tries it, where no dry run has or in spite of one. Later ones are made as those
+ * before them were, whatever the server drops. */
+static bool is_untried(const struct plan *plan, const struct revision_fact *revision)
 {
-    if (!is_new(plan))
-        return false;
-    CLEANUP_FREE char *name = body_pod_name(plan->set, plan->spec->start);
-    CLEANUP_FREE char *fingerprint = fingerprint_of(revision);
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].ours && str_equal(plan->slots[i].carries, revision->name))
+            return false;
+    return !neoset_fact_was_stable(plan->set, revision->name);
+}
+
+/* A new set whose first pod is invalid has failed; a new run goes by the status until it has asked itself. */
+static void judge_first_pod(struct plan *plan, const struct slot *slot)
+{
+    const struct revision_fact *revision = revision_for(plan, slot);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
+    CLEANUP_FREE char *fingerprint = fingerprint_of(revision->name);
     const struct refusal *refusal = neoset_memory_refusal(plan->at->memory, KUBE_POD, name, STEP_CREATE_POD);
-    return refusal && (refusal->http == 400 || refusal->http == 422) &&
-           str_equal(refusal->fingerprint, fingerprint);
+    bool is_invalid = refusal && (refusal->http == 400 || refusal->http == 422) &&
+                      str_equal(refusal->fingerprint, fingerprint);
+    plan->refused = plan->refused || is_invalid || (!refusal && plan->set->is_shown_refused);
+    if (is_invalid && revision != plan->target)
+        plan_say(plan, SAY_REFUSED,
+                 "partition %d keeps %s on the first template, which the API server refuses (%s): set "
+                 "spec.updateStrategy.partition to 0 until its pods are up.",
+                 plan_fence(plan), name, refusal->words);
+    else if (is_invalid)
+        plan_say(plan, SAY_REFUSED, "the API server refuses %s: %s. Apply another template.", name,
+                 refusal->words);
 }
 
 static void create_pod(struct plan *plan, const struct slot *slot)
@@ -135,7 +147,7 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     request->body = body_pod(plan->set, revision->template_text, revision->name, slot->ordinal,
                              PLANT("second-name") ? name : NULL);
     request->fingerprint = fingerprint_of(revision->name);
-    request->is_strict = is_new(plan);
+    request->is_strict = is_untried(plan, revision);
     request->reason =
         xasprintf("create %s with %s", name, revision->first_image ? revision->first_image : "its image");
     plan_emit(plan, request);
@@ -184,6 +196,8 @@ static void create_missing(struct plan *plan)
         struct slot *slot = &plan->slots[i];
         if (!slot->in_range || slot->pod)
             continue;
+        if (slot->index == 0 && !plan->now.stable_proven && !plan_has_pods(plan))
+            judge_first_pod(plan, slot);
         /* In order, and one waits: above it only what may overtake. */
         if (ordered && ((is_halted && !is_taken_down(plan, slot)) || !is_its_turn(plan, slot))) {
             is_halted = true;
@@ -285,8 +299,6 @@ void plan_create(struct plan *plan)
         else if (slot->pod->phase == POD_PENDING)
             ensure_claims(plan, slot, "repair");
     }
-    if (plan->wanted && plan_first_pod_is_invalid(plan, plan->wanted->name))
-        plan->refused = true;
     if (is_settled(plan) && !plan->set->waits_for_pods)
         create_missing(plan);
 }

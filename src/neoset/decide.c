@@ -52,9 +52,6 @@ static void leave_unfinished(struct plan *plan)
 static void settle_stable(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
-    /* What never was a pod is nothing that a fence could keep pods on. */
-    if (plan->wanted && next->stable && plan_first_pod_is_invalid(plan, next->stable))
-        str_replace(&next->stable, plan->wanted->name);
     if ((next->stable && find(plan, next->stable)) || plan->restoring)
         return;
     bool lost = next->stable != NULL;
@@ -355,8 +352,6 @@ static char *describe(const struct plan *plan)
                          next->stage);
     if (!now->present)
         return xasprintf("begin with %s", to);
-    if (!str_equal(now->stable, next->stable) && !next->stable_proven)
-        return xasprintf("begin anew with %s", to);
     if (!str_equal(now->stable, next->stable) || now->stable_proven != next->stable_proven)
         return xasprintf("every pod runs %s: it is stable now", to);
     if (now->stage != next->stage)

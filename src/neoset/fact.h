@@ -29,6 +29,7 @@
 #define NEOSET_PREFETCH_LABEL "apps.neo.io/prefetch-for"
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
 /* Reasons of conditions that are read again. */
+#define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
 #define NEOSET_JOURNAL_FULL "JournalFull"
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 
@@ -139,6 +140,7 @@ struct neoset_fact {
     char *last_update;               /* status.lastUpdateTime, or NULL */
     char
         *failed_pod; /* status.currentUpdatePod while it is Failed by a deadline, "": none; NULL: it is not */
+    bool is_shown_refused;   /* status says of this generation that the server refuses its template */
     int64_t told_generation; /* status.observedGeneration */
 };
 
@@ -147,6 +149,8 @@ struct neoset_fact *neoset_fact_make(struct intern *pool, const cJSON *object);
 /* Brings fact to a newer state of its object; false, and nothing happened: the spec may be another one. The
  * server moves metadata.generation with every change of spec, and only then. */
 bool neoset_fact_renew(struct neoset_fact *fact, const cJSON *object);
+/* Every pod ran this revision once, as far as status tells. */
+bool neoset_fact_was_stable(const struct neoset_fact *fact, const char *revision);
 void neoset_fact_free(struct neoset_fact *fact);
 
 /* --- a pod ---------------------------------------------------------------------------------------------- */

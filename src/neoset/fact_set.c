@@ -379,6 +379,8 @@ static void read_changing(struct neoset_fact *fact, const cJSON *object)
     if (str_equal(json_str(status, "phase"), "Failed") && str_equal(reason, NEOSET_DEADLINE_EXCEEDED))
         fact->failed_pod = xstrdup(update_pod ? update_pod : "");
     fact->told_generation = json_int64_or(status, "observedGeneration", 0);
+    fact->is_shown_refused =
+        fact->told_generation == fact->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED);
 }
 
 static void forget_changing(struct neoset_fact *fact)
@@ -428,6 +430,15 @@ bool neoset_fact_renew(struct neoset_fact *fact, const cJSON *object)
     forget_changing(fact);
     read_changing(fact, object);
     return true;
+}
+
+bool neoset_fact_was_stable(const struct neoset_fact *fact, const char *revision)
+{
+    CLEANUP_JSON cJSON *proven = NULL;
+    if (fact->proven)
+        ENSURE(json_parse(fact->proven, strlen(fact->proven), &proven, NULL) == 0);
+    return json_has_str(proven, revision) ||
+           (fact->deciding.stable_proven && str_equal(fact->deciding.stable, revision));
 }
 
 void neoset_fact_free(struct neoset_fact *fact)

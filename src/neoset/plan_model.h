@@ -162,8 +162,6 @@ char *plan_version_text(const struct plan *plan, const struct revision_fact *rev
 
 void plan_create(struct plan *plan);
 void plan_scale(struct plan *plan);
-/* The set is new, and the server has refused its first pod for what this revision says. */
-bool plan_first_pod_is_invalid(const struct plan *plan, const char *revision);
 /* Which operation the coming and going of this pod belongs to; static. */
 const char *plan_operation_of(const struct plan *plan, const struct slot *slot);
 /* One of the ordinal's claims is being deleted: its name, the caller's. */

@@ -224,6 +224,18 @@ void judge_take_request(struct judge *judge, const struct env_sim_call *call)
         judge_take_resize_step(judge, key, call);
 }
 
+static void note_refused(struct judge *judge, const struct env_sim_call *call)
+{
+    CLEANUP_JSON cJSON *pod = NULL;
+    (void)json_parse(call->body, call->body_length, &pod, NULL);
+    const char *revision = json_path_str(pod, "metadata", "labels", "controller-revision-hash", NULL);
+    if (!revision)
+        return;
+    if (!judge->refused)
+        judge->refused = json_new_array();
+    json_append_str(judge->refused, revision);
+}
+
 void judge_take_answer(struct judge *judge, const struct env_sim_call *call, int status, bool told)
 {
     struct seen_key *key = judge_key_of(judge, env_sim_http_header(call, "Audit-ID"));
@@ -232,7 +244,8 @@ void judge_take_answer(struct judge *judge, const struct env_sim_call *call, int
         if (strcmp(call->method, "DELETE") == 0)
             judge_note_delete(judge, key);
     }
-    judge->trial_refused = judge->trial_refused || (status == 422 && strcmp(call->method, "POST") == 0);
+    if ((status == 400 || status == 403 || status == 422) && strcmp(call->method, "POST") == 0)
+        note_refused(judge, call);
     if (key && told && !call->client_gone)
         key->last_status = status;
     if (!told)

@@ -101,6 +101,7 @@ struct seen_set {
     struct seen_pod pods[POD_ORDINALS_MAX];
     int phase; /* hash of its text */
     char phase_text[32];
+    bool is_refused; /* it is Failed for what the server said to its template, not for a deadline */
     int64_t failed_since_us;
     int given_up_epoch; /* it was Failed in this one, or a pod of it had waited for so long that it may be */
     int64_t unhealthy_since_us;
@@ -174,7 +175,7 @@ struct judge {
     int64_t disturbed_us;   /* last time something was done to controllers or the network */
     int64_t started_us;     /* the last start of a controller */
     bool fault_pending;     /* one that was drawn may still hit */
-    bool trial_refused;     /* the server has called a pod invalid, or its dry run */
+    cJSON *refused;         /* names of the revisions of which the server has refused a pod; NULL: none */
     bool journal_lost;
     int64_t rewound_us; /* since then the journal knows of what the server has forgotten; 0: never */
     unsigned thefts;    /* of the lease */

@@ -382,13 +382,17 @@ static void check_failed(struct judge *judge, const struct seen_set *set)
 static void take_phase(struct judge *judge, struct seen_set *set, const cJSON *object, bool by_us)
 {
     const char *phase = json_path_str(object, "status", "phase", NULL);
-    if (!phase || strcmp(set->phase_text, phase) == 0)
+    const struct seen_status *now = seen_status_now(set);
+    bool is_refused =
+        str_equal(json_str(kube_object_condition(object, "Progressing"), "reason"), "TemplateRefused") &&
+        (json_has_str(judge->refused, now->target) ||
+         (!now->proven && json_has_str(judge->refused, now->stable)));
+    if (!phase || (strcmp(set->phase_text, phase) == 0 && set->is_refused == is_refused))
         return;
     report_tell(judge->report, "    %s is %s: %s", set_name(set->index), phase,
                 json_path_str(object, "status", "message", NULL));
     copy_text(set->phase_text, sizeof(set->phase_text), phase);
-    const char *reason = json_str(kube_object_condition(object, "Progressing"), "reason");
-    bool is_refused = judge->trial_refused && str_equal(reason, "TemplateRefused");
+    set->is_refused = is_refused;
     if (strcmp(phase, "Failed") == 0 && !is_refused && set->given_up_epoch != set->epoch) {
         if (by_us)
             check_failed(judge, set);

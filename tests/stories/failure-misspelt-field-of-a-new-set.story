@@ -1,5 +1,5 @@
-# "volumeMount" for "volumeMounts": a database would run, and write beside its volume. Its first pod is refused instead; and a
-# partition keeps no pod on a template that never was one.
+# "volumeMount" for "volumeMounts": a database would run, and write beside its volume. Its first pod is refused instead; and where
+# a partition keeps it on that template, the message says so.
 
 Given a new set with a partition, and a field that no pod has
 neoset db partition=2 'template.spec.containers.0.volumeMount=[{"name":"data","mountPath":"/data"}]'
@@ -9,6 +9,10 @@ check message_says db 'unknown field .*volumeMount'
 check pods_are db ""
 When the template is mended
 edit db -template.spec.containers.0.volumeMount image=app:v2
-Then all its pods come up on that
+Then the partition is named
+wait_until message_says db "partition 2 keeps db-0 on the first template"
+When that is lowered
+edit db partition=0
+Then all its pods come up
 wait_until settled db 3
 check images_are db app:v2 app:v2 app:v2
