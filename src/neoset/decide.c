@@ -327,6 +327,11 @@ void plan_decide(struct plan *plan)
     }
     drop_outside(plan, &next->done);
     drop_outside(plan, &next->left);
+    if (!neoset_deciding_equal(&plan->now, next) && plan_lacks_room(plan)) {
+        /* What cannot be stored is not decided, nor told. */
+        neoset_deciding_done(next);
+        neoset_deciding_copy(next, &plan->now);
+    }
     name_images(plan);
     wait_for_others(plan);
     plan->complete = next->present && is_complete(plan, next->target);

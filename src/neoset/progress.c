@@ -309,7 +309,7 @@ void plan_ends(struct plan *plan)
             end_operation(plan, "rollout", "completed", true, "every pod runs the target");
         return;
     }
-    if (!neoset_deciding_equal(now, next) || plan->pod_write_open)
+    if (!neoset_deciding_equal(now, next) || plan->pod_write_open || plan->at->journal_is_full)
         return;
     bool whole = (plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan);
     /* While the template's revision is being made, the rollout that its step has opened is only beginning. */

@@ -18,12 +18,16 @@ struct counts {
     int updated_available;
 };
 
+static bool is_target_outdated(const struct plan *plan)
+{
+    return plan->next.present && (!plan->wanted || plan->wanted != plan->target);
+}
+
 /* The template is new, and its revision is not made yet. The status is of its generation already: whoever
  * waits for that and for updatedReplicas must not take the old version's pods for the new one's. */
 static bool is_template_new(const struct plan *plan)
 {
-    return plan->next.present && !plan->wanted && !plan->wanted_is_free && !plan->set->problem &&
-           !plan->set->deleting;
+    return is_target_outdated(plan) && !plan->wanted_is_free && !plan->set->problem && !plan->set->deleting;
 }
 
 static struct counts count(const struct plan *plan)
@@ -67,7 +71,7 @@ static const char *phase_of(const struct plan *plan)
         return "Failed";
     /* The newest template has no revision yet: what is complete is the one before, and its rollout is about
      * to begin. */
-    if (plan->next.present && !plan->wanted)
+    if (is_target_outdated(plan))
         return "Canary";
     if (plan->active)
         return is_canary(plan) ? "Canary" : "RollingOut";

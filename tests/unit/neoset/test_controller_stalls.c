@@ -304,6 +304,25 @@ static void a_full_disk_is_told_and_leaves_no_pod_out_of_service(void **state)
     vfs_fault_set_default(false);
 }
 
+static void no_rollout_is_called_complete_while_that_cannot_be_stored(void **state)
+{
+    struct scene *scene = *state;
+    vfs_fault_register();
+    vfs_fault_set_default(true);
+    start_idle_set(scene, 1, 1);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":20}}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 15 * US_PER_S);
+    fill_disk();
+    pass(scene, 120 * US_PER_S);
+    limit_files(RLIM_INFINITY);
+    vfs_fault_set_default(false);
+    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
+    assert_string_equal(json_path_str(set, "status", "phase", NULL), "Canary");
+    wait_for(scene, "Completed", "mysql:8.1", 1, 60 * US_PER_S);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -317,6 +336,7 @@ int main(void)
         cmocka_unit_test(a_person_settles_a_parked_step_and_the_journal_says_who_and_why),
         scene_test(a_status_that_a_stranger_overwrote_is_put_right_soon),
         cmocka_unit_test(a_full_disk_is_told_and_leaves_no_pod_out_of_service),
+        scene_test(no_rollout_is_called_complete_while_that_cannot_be_stored),
     };
     return cmocka_run_group_tests_name("stalls", tests, NULL, NULL);
 }
