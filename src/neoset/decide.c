@@ -229,6 +229,9 @@ static void wait_for_others(struct plan *plan)
     struct neoset_deciding *next = &plan->next;
     if (plan_count_in_range(plan, &now->done) == 0 || !only_more_are_done(plan) || !is_another_coming(plan))
         return;
+    /* It may be this very decision that is in doubt: not wanted any more, it would be made impossible. */
+    if (plan_is_advancing(plan))
+        return;
     int64_t until_us = INT64_MAX;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];

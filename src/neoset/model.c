@@ -33,6 +33,12 @@ bool plan_has_pods(const struct plan *plan)
     return false;
 }
 
+bool plan_is_advancing(const struct plan *plan)
+{
+    struct neoset_open_step open;
+    return plan->at->open_step(plan->at->context, KUBE_NEOSET, plan->set->name, &open);
+}
+
 char *slot_name(const struct plan *plan, const struct slot *slot)
 {
     return body_pod_name(plan->set, slot->ordinal);

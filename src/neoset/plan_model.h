@@ -121,6 +121,8 @@ bool plan_is_in_range(const struct plan *plan, int ordinal);
 size_t plan_count_in_range(const struct plan *plan, const struct ordinals *list);
 /* One at least is the set's own, in the range or not. */
 bool plan_has_pods(const struct plan *plan);
+/* A step on the set itself is unanswered or in doubt. */
+bool plan_is_advancing(const struct plan *plan);
 /* The pod's name, also of a missing one; the caller's. */
 char *slot_name(const struct plan *plan, const struct slot *slot);
 

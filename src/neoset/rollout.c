@@ -223,13 +223,12 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
  * back. */
 static void begin(struct plan *plan, struct slot *slot, struct outlook *ahead)
 {
-    struct neoset_open_step open;
     slot->chosen = true;
     ordinals_add(&plan->next.left, slot->ordinal);
     expect(ahead, slot);
     if (!is_allowed(plan, slot))
         decide_ahead(plan, ahead);
-    else if (!plan->at->open_step(plan->at->context, KUBE_NEOSET, plan->set->name, &open))
+    else if (!plan_is_advancing(plan))
         plan_update_pod(plan, slot);
 }
 

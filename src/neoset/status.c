@@ -105,11 +105,9 @@ static void tell_broken(struct plan *plan)
 static void tell_in_doubt(struct plan *plan)
 {
     const struct neoset_snapshot *at = plan->at;
-    struct neoset_open_step open = {0};
     if (at->parked)
         plan_say(plan, SAY_IN_DOUBT, "%s; neoset-audit in-doubt tells more.", at->parked);
-    else if (plan->pod_write_open ||
-             at->open_step(at->context, KUBE_NEOSET, plan->set->name, &open)) /* it may be parked one day */
+    else if (plan->pod_write_open || plan_is_advancing(plan)) /* it may be parked one day */
         plan_wake(plan, at->boot_us + DOUBT_AGAIN_US);
 }
 

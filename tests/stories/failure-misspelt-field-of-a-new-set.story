@@ -1,5 +1,7 @@
 # "volumeMount" for "volumeMounts": a database would run, and write beside its volume. Its first pod is refused instead; and where
 # a partition keeps it on that template, the message says so.
+# A controller that dies at every attempt of a write never learns that it is refused: the attempt before may still land.
+needs one-life
 
 Given a new set with a partition, and a field that no pod has
 neoset db partition=2 'template.spec.containers.0.volumeMount=[{"name":"data","mountPath":"/data"}]'

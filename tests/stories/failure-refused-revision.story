@@ -1,5 +1,7 @@
 # A slip in a label of the template passes the schema, and the server refuses the revision. That fails at once, and what runs is
 # looked after as before: a lost pod does not wait for a template that never comes.
+# A controller that dies at every attempt of a write never learns that it is refused: the attempt before may still land.
+needs one-life
 
 Given three pods
 neoset db
