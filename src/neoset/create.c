@@ -115,7 +115,7 @@ static bool is_untried(const struct plan *plan, const struct revision_fact *revi
     return !neoset_fact_was_stable(plan->set, revision->name);
 }
 
-/* A new set whose first pod is invalid has failed; a new run goes by the status until it has asked itself. */
+/* A new set whose first pod is invalid has failed. */
 static void judge_first_pod(struct plan *plan, const struct slot *slot)
 {
     const struct revision_fact *revision = revision_for(plan, slot);
@@ -124,8 +124,10 @@ static void judge_first_pod(struct plan *plan, const struct slot *slot)
     const struct refusal *refusal = neoset_memory_refusal(plan->at->memory, KUBE_POD, name, STEP_CREATE_POD);
     bool is_invalid = refusal && (refusal->http == 400 || refusal->http == 422) &&
                       str_equal(refusal->fingerprint, fingerprint);
-    plan->refused = plan->refused || is_invalid || (!refusal && plan->set->is_shown_refused);
-    if (is_invalid && revision != plan->target)
+    plan->refused = plan->refused || is_invalid;
+    if (!refusal)
+        (void)plan_repeat_refusal(plan);
+    else if (is_invalid && revision != plan->target)
         plan_say(plan, SAY_REFUSED,
                  "partition %d keeps %s on the first template, which the API server refuses (%s): set "
                  "spec.updateStrategy.partition to 0 until its pods are up.",

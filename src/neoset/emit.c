@@ -129,6 +129,15 @@ int plan_emit(struct plan *plan, struct step_request *request)
     return (int)out->step_count++;
 }
 
+bool plan_repeat_refusal(struct plan *plan)
+{
+    if (!plan->set->refusal)
+        return false;
+    plan->refused = true;
+    plan_say(plan, SAY_REFUSED, "%s", plan->set->refusal);
+    return true;
+}
+
 void plan_try(struct plan *plan, const char *template_text, const char *revision, int ordinal)
 {
     PRE(!plan->out->probe_pod);

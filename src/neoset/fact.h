@@ -140,7 +140,7 @@ struct neoset_fact {
     char *last_update;               /* status.lastUpdateTime, or NULL */
     char
         *failed_pod; /* status.currentUpdatePod while it is Failed by a deadline, "": none; NULL: it is not */
-    bool is_shown_refused;   /* status says of this generation that the server refuses its template */
+    char *refusal;   /* status.message while it says that this generation's template is refused; NULL */
     int64_t told_generation; /* status.observedGeneration */
 };
 

@@ -379,14 +379,14 @@ static void read_changing(struct neoset_fact *fact, const cJSON *object)
     if (str_equal(json_str(status, "phase"), "Failed") && str_equal(reason, NEOSET_DEADLINE_EXCEEDED))
         fact->failed_pod = xstrdup(update_pod ? update_pod : "");
     fact->told_generation = json_int64_or(status, "observedGeneration", 0);
-    fact->is_shown_refused =
-        fact->told_generation == fact->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED);
+    if (fact->told_generation == fact->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
+        fact->refusal = filled_copy(status, "message");
 }
 
 static void forget_changing(struct neoset_fact *fact)
 {
-    char **const texts[] = {&fact->version, &fact->described,   &fact->conditions,
-                            &fact->proven,  &fact->last_update, &fact->failed_pod};
+    char **const texts[] = {&fact->version,     &fact->described,  &fact->conditions, &fact->proven,
+                            &fact->last_update, &fact->failed_pod, &fact->refusal};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(texts[i], NULL);
     neoset_deciding_done(&fact->deciding);
@@ -448,7 +448,8 @@ void neoset_fact_free(struct neoset_fact *fact)
     char *const texts[] = {fact->namespace,     fact->name,         fact->uid,           fact->version,
                            fact->problem,       fact->service_name, fact->selector_text, fact->match_labels,
                            fact->template_text, fact->first_image,  fact->described,     fact->conditions,
-                           fact->last_update,   fact->selector,     fact->proven,        fact->failed_pod};
+                           fact->last_update,   fact->selector,     fact->proven,        fact->failed_pod,
+                           fact->refusal};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     for (size_t i = 0; i < fact->claim_template_count; i++) {

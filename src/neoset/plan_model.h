@@ -227,6 +227,9 @@ struct step_request *plan_request(const struct plan *plan, enum step_kind kind, 
 bool plan_lacks_room(struct plan *plan);
 /* Takes it over. Its index among the steps, or -1: not now (under way already, or refused lately). */
 int plan_emit(struct plan *plan, struct step_request *request);
+/* Until it has asked itself, a new run says of a refused template what status says. False: that is nothing.
+ */
+bool plan_repeat_refusal(struct plan *plan);
 /* Asks the server what it would say to a pod of this template; once a turn. */
 void plan_try(struct plan *plan, const char *template_text, const char *revision, int ordinal);
 void plan_event(struct plan *plan, int after_step, bool warning, const char *reason, const struct slot *slot,

@@ -239,13 +239,8 @@ static void begin_next(struct plan *plan)
     enum probe_state trial = look_up_trial(plan, &words, &again_us);
     if (trial == PROBE_REFUSED)
         fail_refused(plan, words, again_us);
-    if (trial == PROBE_UNKNOWN && plan->set->is_shown_refused) {
-        /* A new run goes by the status until it has asked itself. */
-        plan->refused = true;
-        plan_say(plan, SAY_REFUSED,
-                 "the API server has refused a pod of the new template, and is asked again.");
+    if (trial == PROBE_UNKNOWN && plan_repeat_refusal(plan))
         plan_try(plan, plan->target->template_text, plan->target->name, plan->spec->start);
-    }
     if (plan->refused || plan->pod_write_open || writes_pod(plan))
         return;
     struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count};

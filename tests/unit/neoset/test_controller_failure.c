@@ -536,9 +536,12 @@ static void a_refusal_stands_over_a_restart(void **state)
     start_idle_set(scene, 3, 1);
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":3}}}");
     misspell(scene);
+    CLEANUP_JSON cJSON *before = sim_server_get(scene->server, SET_PATH);
     kill_program(&scene->program);
     start(scene);
     assert_stays_failed(scene, 20);
+    CLEANUP_JSON cJSON *after = sim_server_get(scene->server, SET_PATH);
+    assert_string_equal(kube_object_version(after), kube_object_version(before));
     assert_says(scene, "nodeSelecter");
 }
 
