@@ -211,6 +211,7 @@ static bool place_ticks(const struct picture *picture, int ticks, size_t end, ch
         size_t at = (picture->bar_width - 1) * (size_t)i / (size_t)ticks;
         if (at < free_from || at + length + 1 > end)
             return false;
+        /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): it stands among blanks */
         memcpy(line + at, text, length);
         free_from = at + length + 1;
     }

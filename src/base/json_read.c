@@ -383,7 +383,8 @@ static int read_items(struct reader *reader, cJSON *container, uint8_t end)
 {
     struct marks marks = {0};
     for (;;) {
-        int result = end == '}' ? read_member(reader, container, &marks) : read_value(reader, container, NULL);
+        int result =
+            end == '}' ? read_member(reader, container, &marks) : read_value(reader, container, NULL);
         if (result < 0)
             return result;
         skip_space(reader);

@@ -95,9 +95,10 @@ struct journal_operation_filter {
     const char *object;
     const char *namespace; /* "" means: only those without a namespace */
     const char *name;
-    const char *outcome; /* "open": those that have not ended; "failed": also of these those that has_failed */
-    int64_t since_us;    /* begun_us >= */
-    int64_t until_us;    /* begun_us < */
+    const char
+        *outcome;     /* "open": those that have not ended; "failed": also of these those that has_failed */
+    int64_t since_us; /* begun_us >= */
+    int64_t until_us; /* begun_us < */
     int64_t limit;
     bool oldest_first; /* default: newest first */
 };

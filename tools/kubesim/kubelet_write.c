@@ -7,11 +7,11 @@ void kubelet_write_status(struct kubelet_write *write, const char *namespace, co
                           const char *uid, const cJSON *status)
 {
     CLEANUP_FREE char *text = json_print(status);
-    *write = (struct kubelet_write){.method = "PATCH",
-                                    .content_type = "application/strategic-merge-patch+json",
-                                    .path = kube_path(KUBE_POD, namespace, name, "status"),
-                                    .body = xasprintf("{\"metadata\":{\"uid\":\"%s\"},\"status\":%s}",
-                                                      uid, text)};
+    *write =
+        (struct kubelet_write){.method = "PATCH",
+                               .content_type = "application/strategic-merge-patch+json",
+                               .path = kube_path(KUBE_POD, namespace, name, "status"),
+                               .body = xasprintf("{\"metadata\":{\"uid\":\"%s\"},\"status\":%s}", uid, text)};
 }
 
 void kubelet_write_delete(struct kubelet_write *write, const char *namespace, const char *name,
