@@ -116,7 +116,8 @@ static void run_clock(const struct judge *judge, const struct seen_set *set, str
                      : status && strcmp(pod->revision, status->target) == 0 &&
                            (status->left & (1U << ordinal)) && !(status->done & (1U << ordinal));
     pod->waits = waits && pod->there && pod->ours && !pod->deleting;
-    if (!pod->waits)
+    /* A pause ends what has failed: after it the time begins anew. */
+    if (!pod->waits || (seen_spec_now(set)->pause && set->given_up_epoch == set->epoch))
         pod->waited_us = 0;
     else if (!seen_spec_now(set)->pause && pod->scheduled)
         pod->waited_us += passed_us;
