@@ -401,7 +401,8 @@ static cJSON *grown_claims(const cJSON *neoset, const cJSON *manifest)
 
 enum { SETTING_DEPTH = 3 };
 
-/* What both kinds have, and people may change without a rollout. Paths are below spec. */
+/* What both kinds have, and people may change without a rollout. Paths are below spec. Not maxUnavailable:
+ * how many may be patched at once says nothing of how many may be deleted at once. */
 static const struct setting {
     const char *neoset[SETTING_DEPTH];
     const char *statefulset[SETTING_DEPTH];
@@ -414,7 +415,6 @@ static const struct setting {
     {{RETENTION, "whenDeleted"}, {RETENTION, "whenDeleted"}, "\"Retain\""},
     {{RETENTION, "whenScaled"}, {RETENTION, "whenScaled"}, "\"Retain\""},
     {{"updateStrategy", "partition"}, {"updateStrategy", "rollingUpdate", "partition"}, "0"},
-    {{"updateStrategy", "maxUnavailable"}, {"updateStrategy", "rollingUpdate", "maxUnavailable"}, "1"},
 };
 
 /* A member of the patch takes the place of the manifest's as a whole: it begins as a copy of that. */
