@@ -240,8 +240,6 @@ bool recreate_needs_managers(const cJSON *set, const cJSON *kept)
 
 const char *recreate_applier(const cJSON *set)
 {
-    if (PLANT("declared-in-our-own-name"))
-        return NULL;
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
         if (str_equal(json_str(entry, "operation"), "Apply") && json_str(entry, "manager") &&

@@ -60,7 +60,6 @@ static const struct plant plants[] = {
     {"grows-before-the-proof", 20, "claims grow before the server has agreed to the rest"},
     {"later-templates-may-shrink", 20, "only of the first template a smaller size is refused"},
     {"managers-are-not-given-back", 21, "the fields of the set that was made again are neosetctl's"},
-    {"declared-in-our-own-name", 21, "sizes are declared in the name of neosetctl"},
     {"adoption-is-not-awaited", 21, "a command is done before the set has its pods"},
     {"changes-on-its-way-out-are-lost", 22, "who scales a set on its way out is not heard"},
     {"replicas-as-declared", 22, "the set is made again with the manifest's replicas"},
