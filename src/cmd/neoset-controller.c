@@ -4,10 +4,10 @@
 #include "base/time_text.h"
 #include "cmd/controller_options.h"
 #include "cmd/open_files.h"
+#include "cmd/own_journal.h"
 #include "neoset/controller.h"
 #include "version.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -118,20 +118,6 @@ static int answer_get(void *context, const char *path, struct buf *body, const c
 
 /* --- the parts ------------------------------------------------------------------------------------------ */
 
-/* The folder of the default journal, for this user alone. */
-static int make_folders(const char *path, struct error **err)
-{
-    CLEANUP_FREE char *copy = xstrdup(path);
-    for (char *slash = strchr(copy + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        if (mkdir(copy, 0700) < 0 && errno != EEXIST)
-            return error_set_errno(err, errno,
-                                   "cannot make the folder %s for the journal; give --journal FILE", copy);
-        *slash = '/';
-    }
-    return 0;
-}
-
 /* The pod's name in a cluster, else the host's: with the run's nonce it says who holds the Lease. */
 static char *own_identity(struct env *env)
 {
@@ -177,28 +163,48 @@ static void warn_of_slow_disk(const struct program *program, int64_t took_us)
     say(program, LOG_WARNING, sentence);
 }
 
+struct opening {
+    const struct program *program;
+    bool has_waited;
+    int64_t begun_us; /* of the last try: a wait says nothing of the disk */
+};
+
+static bool wait_for_holder(void *context, int64_t delay_us)
+{
+    struct opening *opening = context;
+    if (!opening->has_waited) {
+        CLEANUP_FREE char *sentence =
+            xasprintf("another process holds it: waits up to %d s for that one to end", OWN_JOURNAL_WAIT_S);
+        say(opening->program, LOG_INFO, sentence);
+    }
+    usleep((useconds_t)delay_us);
+    opening->has_waited = true;
+    opening->begun_us = env_boot_us(opening->program->env);
+    return true;
+}
+
 static int open_journal(struct program *program, struct error **err)
 {
     const struct controller_settings *settings = &program->settings;
     if (settings->journal_path_is_default) {
-        int result = make_folders(settings->journal_path, err);
+        int result =
+            own_journal_make_folders(settings->journal_path, "the journal; give --journal FILE", err);
         if (result < 0)
             return result;
     }
     /* Said before: on a disk that takes seconds to sync, this takes several of them. */
-    CLEANUP_FREE char *opening = xasprintf("opens the journal %s", settings->journal_path);
-    say(program, LOG_INFO, opening);
-    int64_t begun_us = env_boot_us(program->env);
-    int result = journal_open(program->env,
-                              &(struct journal_options){.path = settings->journal_path,
-                                                        .identity = program->identity,
-                                                        .version = NEOSET_VERSION,
-                                                        .retention_us = settings->retention_us,
-                                                        .retention_bytes = settings->retention_bytes,
-                                                        .unsafe_file_system = settings->unsafe_file_system},
-                              &program->journal, err);
+    CLEANUP_FREE char *sentence = xasprintf("opens the journal %s", settings->journal_path);
+    say(program, LOG_INFO, sentence);
+    const struct journal_options options = {.path = settings->journal_path,
+                                            .identity = program->identity,
+                                            .version = NEOSET_VERSION,
+                                            .retention_us = settings->retention_us,
+                                            .retention_bytes = settings->retention_bytes,
+                                            .unsafe_file_system = settings->unsafe_file_system};
+    struct opening opening = {.program = program, .begun_us = env_boot_us(program->env)};
+    int result = own_journal_open(program->env, &options, wait_for_holder, &opening, &program->journal, err);
     if (result == 0)
-        warn_of_slow_disk(program, env_boot_us(program->env) - begun_us);
+        warn_of_slow_disk(program, env_boot_us(program->env) - opening.begun_us);
     return result;
 }
 
@@ -207,9 +213,10 @@ static int listen_on(struct program *program, struct error **err)
     if (!program->settings.listen)
         return 0;
     int result = env_listen(program->env, program->settings.listen, answer_get, program, err);
-    return result < 0 ? error_wrap(err, result, "--listen %s (give another address, or none)",
-                                   program->settings.listen)
-                      : 0;
+    if (result == 0)
+        return 0;
+    program->stop_reason = "could not listen";
+    return error_wrap(err, result, "--listen %s (give another address, or none)", program->settings.listen);
 }
 
 static void start_controller(struct program *program)
@@ -242,17 +249,18 @@ static int run(struct program *program, struct error **err)
 {
     program->identity = own_identity(program->env);
     int result = open_client(program, err);
-    if (result == 0)
-        result = listen_on(program, err);
+    /* The journal before the port: whom it waits for has both. */
     if (result == 0)
         result = open_journal(program, err);
+    if (result == 0)
+        result = listen_on(program, err);
     if (result < 0)
         return result;
+    env_on_stop_signal(program->env, on_signal, program);
     start_controller(program);
     CLEANUP_FREE char *sentence = xasprintf("neoset-controller %s, journal %s, run %s", NEOSET_VERSION,
                                             program->settings.journal_path, journal_nonce(program->journal));
     say(program, LOG_INFO, sentence);
-    env_on_stop_signal(program->env, on_signal, program);
     give_back(program);
     env_run(program->env);
     return 0;

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -90,6 +91,7 @@ struct scene {
     struct hostile_server *server;
     struct live_program controller;
     char folder[64];
+    char listen[32];
     char *kubeconfig;
     char *journal;
 };
@@ -112,7 +114,7 @@ static void write_kubeconfig(struct scene *scene, const char *url, const char *c
 
 static void begin(struct scene *scene, const struct hostile_options *options, const char *user)
 {
-    *scene = (struct scene){0};
+    *scene = (struct scene){.listen = "none"};
     snprintf(scene->folder, sizeof(scene->folder), "/tmp/neoset-test-controller.XXXXXX");
     assert_non_null(mkdtemp(scene->folder));
     scene->kubeconfig = xasprintf("%s/kubeconfig", scene->folder);
@@ -131,15 +133,9 @@ static void begin_with_rules(struct scene *scene, const struct rule *rules)
 
 static void start(struct scene *scene, const char *more)
 {
-    const char *argv[] = {"neoset-controller",
-                          "--kubeconfig",
-                          scene->kubeconfig,
-                          "--journal",
-                          scene->journal,
-                          "--listen",
-                          "none",
-                          more,
-                          NULL};
+    const char *argv[] = {"neoset-controller", "--kubeconfig", scene->kubeconfig,
+                          "--journal",         scene->journal, "--listen",
+                          scene->listen,       more,           NULL};
     live_start(&scene->controller, argv);
 }
 
@@ -536,6 +532,58 @@ static void a_second_controller_is_told_who_is_the_first(void **state)
     end(&scene);
 }
 
+/* An address of loopback that is this process's alone. */
+static void let_listen(struct scene *scene)
+{
+    unsigned pid = (unsigned)getpid();
+    snprintf(scene->listen, sizeof(scene->listen), "127.%u.%u.%u:18473", 1 + (pid >> 16), (pid >> 8) & 255,
+             pid & 255);
+}
+
+static void a_port_that_is_taken_is_named_and_no_crash_in_history(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin_with_rules(&scene, NULL);
+    let_listen(&scene);
+    start(&scene, "--no-lease");
+    assert_says(&scene, "listed 0 NeoSets");
+    struct scene second = scene;
+    CLEANUP_FREE char *journal = xasprintf("%s/second.db", scene.folder);
+    const char *argv[] = {"neoset-controller", "--kubeconfig", scene.kubeconfig, "--journal", journal,
+                          "--listen",          scene.listen,   "--no-lease",     NULL};
+    expect_end(&second, argv, 1, "give another address, or none");
+    assert_stops_well(&scene);
+    const char *runs[] = {"neoset-audit", "runs", "--journal", journal, NULL};
+    expect_end(&second, runs, 0, "could not listen");
+    end(&scene);
+}
+
+/* kill(2) returns before the process is gone: inside a sync it lives on, with its lock and port, as long as
+ * the disk takes. A stopped process stands for that one. */
+static void a_start_waits_for_a_controller_that_is_slow_to_die(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin_with_rules(&scene, NULL);
+    let_listen(&scene);
+    start(&scene, "--no-lease");
+    assert_says(&scene, "listed 0 NeoSets");
+    assert_int_equal(kill(scene.controller.pid, SIGSTOP), 0);
+    struct scene next = scene;
+    start(&next, "--no-lease");
+    bool waits = live_says(&next.controller, "another process holds it", SAYS_TIMEOUT_MS) &&
+                 live_goes_on(&next.controller, 500);
+    assert_int_equal(kill(scene.controller.pid, SIGKILL), 0);
+    assert_int_equal(live_stop(&scene.controller), -1);
+    if (!waits)
+        fail_msg("it does not wait:\n%s", live_log(&next.controller));
+    assert_says(&next, "listed 0 NeoSets");
+    assert_int_equal(live_count(&next.controller, "another process holds it"), 1);
+    assert_stops_well(&next);
+    end(&scene);
+}
+
 /* Root may do anything: then it is run as nobody. */
 static void a_folder_without_permission_is_named(void **state)
 {
@@ -655,6 +703,8 @@ int main(void)
         cmocka_unit_test(a_server_that_went_back_is_listed_anew_and_that_is_said_once),
         cmocka_unit_test(a_journal_that_cannot_be_used_is_named_and_nothing_is_asked),
         cmocka_unit_test(a_second_controller_is_told_who_is_the_first),
+        cmocka_unit_test(a_port_that_is_taken_is_named_and_no_crash_in_history),
+        cmocka_unit_test(a_start_waits_for_a_controller_that_is_slow_to_die),
         cmocka_unit_test(a_folder_without_permission_is_named),
         cmocka_unit_test(a_full_disk_is_named_with_what_to_do),
         cmocka_unit_test(an_option_that_does_not_exist_is_wrong_usage),

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/session.h"
 #include "base/time_text.h"
+#include "cmd/own_journal.h"
 #include "cmd/state_path.h"
 #include "version.h"
 
 #include <errno.h>
 #include <pwd.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { HOST_NAME_MAX_BYTES = 256 };
-#define LOCK_WAIT_US (5 * US_PER_S)
-#define LOCK_POLL_US (100 * US_PER_MS)
 #define REFUSED_POLL_US (250 * US_PER_MS)
 #define STOP_WAIT_US (1 * US_PER_S)
 #define RETENTION_US (400LL * 86400 * US_PER_S)
@@ -101,20 +99,6 @@ void ctl_session_pause(struct ctl_session *session, int64_t delay_us)
 /* --- the journal
  * -------------------------------------------------------------------------------------------- */
 
-static int make_folders(const char *path, struct error **err)
-{
-    CLEANUP_FREE char *folder = xstrdup(path);
-    for (char *at = folder + 1; *at; at++) {
-        if (*at != '/')
-            continue;
-        *at = '\0';
-        if (mkdir(folder, 0700) != 0 && errno != EEXIST)
-            return error_set_errno(err, errno, "cannot make the folder %s for your journal", folder);
-        *at = '/';
-    }
-    return 0;
-}
-
 char *ctl_identity(void)
 {
     char host[HOST_NAME_MAX_BYTES] = "";
@@ -150,6 +134,13 @@ int ctl_session_journal_unusable(const struct error *why, struct error **err)
                      "your journal cannot be used, so nothing is written: %s%s", error_text(why), rest);
 }
 
+static bool wait_for_holder(void *context, int64_t delay_us)
+{
+    struct ctl_session *session = context;
+    ctl_session_pause(session, delay_us);
+    return !ctl_session_is_over(session);
+}
+
 static int open_journal(struct ctl_session *session, struct error **err)
 {
     CLEANUP_FREE char *path = state_path_user(NULL, "neosetctl.db");
@@ -158,26 +149,17 @@ static int open_journal(struct ctl_session *session, struct error **err)
             err, ERROR_FAILED,
             "there is no place for your journal: set HOME or XDG_STATE_HOME (what neosetctl writes is "
             "journaled first)");
-    CLEANUP_ERROR struct error *no_folder = NULL;
-    int r = make_folders(path, &no_folder);
-    if (r < 0)
-        return ctl_session_journal_unusable(no_folder, err);
     CLEANUP_FREE char *who = ctl_identity();
     struct journal_options options = {.path = path,
                                       .identity = who,
                                       .version = NEOSET_VERSION,
                                       .retention_us = RETENTION_US,
                                       .retention_bytes = RETENTION_BYTES};
-    for (int64_t waited_us = 0;; waited_us += LOCK_POLL_US) {
-        CLEANUP_ERROR struct error *own = NULL;
-        r = journal_open(session->server->env, &options, &session->journal, &own);
-        if (r != -ERROR_LOCKED || waited_us >= LOCK_WAIT_US || ctl_session_is_over(session)) {
-            if (r < 0)
-                return ctl_session_journal_unusable(own, err);
-            break;
-        }
-        ctl_session_pause(session, LOCK_POLL_US);
-    }
+    CLEANUP_ERROR struct error *why = NULL;
+    if (own_journal_make_folders(path, "your journal", &why) < 0 ||
+        own_journal_open(session->server->env, &options, wait_for_holder, session, &session->journal, &why) <
+            0)
+        return ctl_session_journal_unusable(why, err);
     /* No lease: the epoch is our last + 1. */
     journal_set_epoch(session->journal, journal_epoch(session->journal) + 1);
     return 0;
