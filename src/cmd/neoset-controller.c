@@ -247,6 +247,8 @@ static void give_back(void *context)
 
 static int run(struct program *program, struct error **err)
 {
+    /* One that comes during the start is heard when the loop runs: a stop like any other, and no crash. */
+    env_on_stop_signal(program->env, on_signal, program);
     program->identity = own_identity(program->env);
     int result = open_client(program, err);
     /* The journal before the port: whom it waits for has both. */
@@ -256,7 +258,6 @@ static int run(struct program *program, struct error **err)
         result = listen_on(program, err);
     if (result < 0)
         return result;
-    env_on_stop_signal(program->env, on_signal, program);
     start_controller(program);
     CLEANUP_FREE char *sentence = xasprintf("neoset-controller %s, journal %s, run %s", NEOSET_VERSION,
                                             program->settings.journal_path, journal_nonce(program->journal));
