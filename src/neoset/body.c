@@ -4,6 +4,7 @@
 #include "base/plant.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
+#include "neoset/defaults.h"
 
 char *body_claim_name(const struct neoset_fact *set, const struct claim_template *template, int ordinal)
 {
@@ -119,6 +120,8 @@ cJSON *body_pod(const struct neoset_fact *set, const char *template_text, const 
     json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
     const cJSON *template_spec = json_get(template, "spec");
     cJSON *spec = cJSON_IsObject(template_spec) ? json_copy(template_spec) : json_new_object();
+    /* What makes no revision must make no refusal: a correction would not end it. */
+    defaults_drop_empty(spec);
     json_add_item(pod, "spec", spec);
     json_set_str(spec, "hostname", own_name);
     json_remove(spec, "subdomain");

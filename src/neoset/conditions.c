@@ -62,13 +62,13 @@ static struct wanted_condition progressing(const struct plan *plan)
     } else if (plan->spec->pause) {
         wanted.status = "Unknown";
         wanted.reason = "Paused";
-    } else if (plan->active) {
+    } else if (plan->active || plan_template_is_new(plan)) {
         wanted.reason = plan->phase;
     } else if (plan->complete) {
         wanted.reason = "Complete";
     }
-    wanted.message = xasprintf("%zu of %d pods are done", plan_count_in_range(plan, &plan->next.done),
-                               plan->spec->replicas);
+    size_t done = plan_template_is_new(plan) ? 0 : plan_count_in_range(plan, &plan->next.done);
+    wanted.message = xasprintf("%zu of %d pods are done", done, plan->spec->replicas);
     return wanted;
 }
 

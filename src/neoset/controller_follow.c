@@ -209,15 +209,16 @@ static void probe_answered(void *context, const struct kube_answer *answer)
     if (turn && turn->probe_ask == asked->number) {
         int64_t now_us = env_boot_us(controller->env);
         turn->probe_ask = 0;
-        bool accepted = accepts_template(answer);
-        if (group->memory && (accepted || judges_template(answer))) {
-            turn->probe_failures = 0;
-            neoset_note_probe(group->memory, asked->revision, accepted, accepted ? NULL : answer->summary,
-                              now_us);
-        } else {
+        enum probe_state state = accepts_template(answer)  ? PROBE_ACCEPTED
+                                 : judges_template(answer) ? PROBE_REFUSED
+                                                           : PROBE_UNANSWERED;
+        if (group->memory)
+            neoset_note_probe(group->memory, asked->revision, state, answer->summary, now_us);
+        if (state == PROBE_UNANSWERED)
             turn->probe_not_before_boot_us =
                 now_us + kube_backoff_us(controller->env, turn->probe_failures++, answer->retry_after_us);
-        }
+        else
+            turn->probe_failures = 0;
         loop_wake(controller->loop, group->key);
     }
     asked_free(asked);

@@ -70,7 +70,7 @@ static bool is_settled(const struct plan *plan)
 {
     return plan->now.present && str_equal(plan->now.target, plan->next.target) &&
            str_equal(plan->now.stable, plan->next.stable) && plan->target && plan->stable &&
-           (plan->wanted == plan->target || plan->refused);
+           (plan->wanted == plan->target || plan->refused || plan->unanswered);
 }
 
 /* --- creating ------------------------------------------------------------------------------------------- */
@@ -122,12 +122,14 @@ static void judge_first_pod(struct plan *plan, const struct slot *slot)
     CLEANUP_FREE char *name = slot_name(plan, slot);
     CLEANUP_FREE char *fingerprint = fingerprint_of(revision->name);
     const struct refusal *refusal = neoset_memory_refusal(plan->at->memory, KUBE_POD, name, STEP_CREATE_POD);
-    bool is_invalid = refusal && (refusal->http == 400 || refusal->http == 422) &&
-                      str_equal(refusal->fingerprint, fingerprint);
-    plan->refused = plan->refused || is_invalid;
+    bool is_refused = refusal && refusal->http != 409 && str_equal(refusal->fingerprint, fingerprint);
+    /* What is forbidden may only lack its ServiceAccount yet, or room in a quota. */
+    bool is_invalid = is_refused && (refusal->http == 400 || refusal->http == 422);
+    if (is_invalid)
+        plan_note_refusal(plan, refusal->words);
     if (!refusal)
-        (void)plan_repeat_refusal(plan);
-    else if (is_invalid && revision != plan->target)
+        plan_repeat_refusal(plan);
+    else if (is_refused && revision != plan->target)
         plan_say(plan, SAY_REFUSED,
                  "partition %d keeps %s on the first template, which the API server refuses (%s): set "
                  "spec.updateStrategy.partition to 0 until its pods are up.",

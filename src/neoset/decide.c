@@ -147,7 +147,7 @@ void plan_take_back(struct plan *plan)
 static void take_target(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
-    if (!plan->wanted || str_equal(next->target, plan->wanted->name))
+    if (!plan->wanted || plan->on_trial || str_equal(next->target, plan->wanted->name))
         return;
     plan_take_back(plan);
     next->stage = first_stage(plan, plan->wanted->name);
@@ -320,7 +320,7 @@ void plan_decide(struct plan *plan)
     /* The old target is judged by this turn's facts before a new one is taken. */
     complete(plan);
     take_target(plan);
-    if (plan->spec->pause)
+    if (plan->spec->pause || plan->refused || plan->unanswered)
         plan_take_back(plan);
     if (next->present) {
         note_done(plan);

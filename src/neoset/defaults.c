@@ -132,6 +132,18 @@ static bool says_nothing(const cJSON *node)
     return cJSON_IsNull(node) || (cJSON_IsArray(node) && !node->child);
 }
 
+void defaults_drop_empty(cJSON *tree)
+{
+    cJSON *next = NULL;
+    for (cJSON *child = tree->child; child; child = next) {
+        next = child->next;
+        if (cJSON_IsObject(tree) && says_nothing(child))
+            json_delete(cJSON_DetachItemViaPointer(tree, child));
+        else
+            defaults_drop_empty(child);
+    }
+}
+
 /* Depth is bounded by the parser. */
 static void strip(cJSON *node, const char *path)
 {

@@ -9,6 +9,8 @@
 
 /* A copy of a pod template without everything that says nothing; the caller's. */
 cJSON *defaults_normalise_template(const cJSON *template);
+/* Takes the members that are null or an empty list out of tree, at every depth. */
+void defaults_drop_empty(cJSON *tree);
 /* The imagePullPolicy of a container of this image that says none: Always for an image without tag and digest
  * or tagged latest, else IfNotPresent. NULL: without an image it has none. */
 const char *defaults_pull_policy(const char *image);

@@ -129,23 +129,6 @@ int plan_emit(struct plan *plan, struct step_request *request)
     return (int)out->step_count++;
 }
 
-bool plan_repeat_refusal(struct plan *plan)
-{
-    if (!plan->set->refusal)
-        return false;
-    plan->refused = true;
-    plan_say(plan, SAY_REFUSED, "%s", plan->set->refusal);
-    return true;
-}
-
-void plan_try(struct plan *plan, const char *template_text, const char *revision, int ordinal)
-{
-    PRE(!plan->out->probe_pod);
-    CLEANUP_FREE char *name = xasprintf("%s-try", plan->set->name);
-    plan->out->probe_pod = body_pod(plan->set, template_text, revision, ordinal, name);
-    plan->out->probe_revision = xstrdup(revision);
-}
-
 void plan_event(struct plan *plan, int after_step, bool warning, const char *reason, const struct slot *slot,
                 const char *format, ...)
 {

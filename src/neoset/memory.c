@@ -56,7 +56,7 @@ struct neoset_memory {
     size_t prefetch_count;
     char *probe_revision;
     char *probe_words;
-    bool probe_accepted;
+    enum probe_state probe_state;
     int probe_refused; /* in a row */
     int64_t probe_again_boot_us;
 };
@@ -506,30 +506,27 @@ void neoset_note_outcome(struct neoset_memory *memory, const struct step_outcome
 
 /* --- templates tried ------------------------------------------------------------------------------------ */
 
-void neoset_note_probe(struct neoset_memory *memory, const char *revision, bool accepted, const char *words,
-                       int64_t boot_us)
+void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum probe_state state,
+                       const char *words, int64_t boot_us)
 {
     if (!str_equal(memory->probe_revision, revision)) {
         str_replace(&memory->probe_revision, revision);
         memory->probe_refused = 0;
+    } else if (state == PROBE_UNANSWERED) {
+        return; /* what was said before stands, in the same words */
     }
-    memory->probe_accepted = accepted;
-    memory->probe_refused = accepted ? 0 : memory->probe_refused + 1;
+    memory->probe_state = state;
+    memory->probe_refused = state == PROBE_REFUSED ? memory->probe_refused + 1 : 0;
     str_replace(&memory->probe_words, words);
     memory->probe_again_boot_us =
         boot_us + refusals_backoff_us(PROBE_FIRST_US, PROBE_MOST_US, memory->probe_refused);
 }
 
-enum probe_state neoset_memory_probe(const struct neoset_memory *memory, const char *revision,
-                                     const char **ret_words, int64_t *ret_again_boot_us)
+struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision)
 {
     if (!revision || !str_equal(memory->probe_revision, revision))
-        return PROBE_UNKNOWN;
-    if (memory->probe_accepted)
-        return PROBE_ACCEPTED;
-    *ret_words = memory->probe_words;
-    *ret_again_boot_us = memory->probe_again_boot_us;
-    return PROBE_REFUSED;
+        return (struct probe){.state = PROBE_UNKNOWN};
+    return (struct probe){memory->probe_state, memory->probe_words, memory->probe_again_boot_us};
 }
 
 /* --- revisions looked up, owners of claims -------------------------------------------------------------- */

@@ -23,9 +23,15 @@ void neoset_observe_time(struct neoset_memory *memory, const struct pod_fact *co
 void neoset_forget_pod(struct neoset_memory *memory, int ordinal);
 /* The outcome of a step of this set (also JOURNAL_UNKNOWN): refusals are remembered with a back-off. */
 void neoset_note_outcome(struct neoset_memory *memory, const struct step_outcome *outcome, int64_t boot_us);
+enum probe_state {
+    PROBE_UNKNOWN,    /* not asked yet */
+    PROBE_UNANSWERED, /* what came, if anything, was no word on the template */
+    PROBE_ACCEPTED,
+    PROBE_REFUSED,
+};
 /* The server's answer to a dry-run create of a pod of this revision. words: what the server said, or NULL. */
-void neoset_note_probe(struct neoset_memory *memory, const char *revision, bool accepted, const char *words,
-                       int64_t boot_us);
+void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum probe_state state,
+                       const char *words, int64_t boot_us);
 
 /* Call for every version of a pod of the set that fetches images, as it arrives. */
 void neoset_observe_prefetch(struct neoset_memory *memory, const struct pod_fact *pod, int64_t boot_us);
@@ -112,7 +118,9 @@ struct prefetch_observation {
 const struct prefetch_observation *neoset_memory_prefetch(const struct neoset_memory *memory,
                                                           const char *name);
 
-enum probe_state { PROBE_UNKNOWN, PROBE_ACCEPTED, PROBE_REFUSED };
-/* ret_words and ret_again_boot_us are set when it was refused. */
-enum probe_state neoset_memory_probe(const struct neoset_memory *memory, const char *revision,
-                                     const char **ret_words, int64_t *ret_again_boot_us);
+struct probe {
+    enum probe_state state;
+    const char *words;     /* the server's, or NULL; they live until the next answer is noted */
+    int64_t again_boot_us; /* of a refusal: not asked again before */
+};
+struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision);

@@ -8,6 +8,7 @@
  *   ownership.c  pods and revisions that are taken over or let go
  *   retention.c  who owns the claims; volumes.c: how large they are
  *   target.c   the revision of the template: found, made, numbered; history cut
+ *   trial.c    what the server says to a pod of it
  *   decide.c   stable, target, stage, done and left ordinals
  *   create.c   missing pods and their claims, failed pods
  *   scale.c    pods outside the range
@@ -90,6 +91,8 @@ struct plan {
     bool gave_up;          /* nothing more is tried for it: a person has to do something */
     bool failed;           /* a moved pod ran out of time */
     bool refused;          /* the server takes no revision, or no pod, of the newest template */
+    bool on_trial;         /* wanted has not passed its dry run, and does not become the target */
+    bool unanswered;       /* and that may take long: it was asked for in vain */
     int available;         /* of the range */
     int unavailable;       /* of the range */
     int moved_unavailable; /* of those that were moved to the target */
@@ -160,6 +163,21 @@ void plan_advance(struct plan *plan);
 char *plan_version_text(const struct plan *plan, const struct revision_fact *revision,
                         const struct revision_fact *other);
 
+/* --- trial.c -------------------------------------------------------------------------------------------- */
+
+/* Whether wanted may become the target. */
+void plan_trial(struct plan *plan);
+/* Asks while the revision is being made: then the target is written together with the pod that goes first. */
+void plan_try_early(struct plan *plan, const char *revision);
+/* What the server has said to a pod of it. Anything but a yes is told, and asked again; once a turn. */
+enum probe_state plan_try(struct plan *plan, const struct revision_fact *revision);
+/* In this run; nothing is told or asked. */
+bool plan_target_has_passed(const struct plan *plan);
+/* The newest template is refused: the set has failed, in its status and in history. */
+void plan_note_refusal(struct plan *plan, const char *words);
+/* Until it has asked itself, a new run says of a refused template what status says, if anything. */
+void plan_repeat_refusal(struct plan *plan);
+
 /* --- create.c, scale.c ---------------------------------------------------------------------------------- */
 
 void plan_create(struct plan *plan);
@@ -214,6 +232,9 @@ void plan_ends(struct plan *plan);
 /* Phase, message and the whole status. It goes with the `advance` where there is one: what is decided and
  * what is said of it are never at odds, and one write does for both. */
 void plan_status(struct plan *plan);
+/* The template is new, and not the target yet. The status is of its generation already: whoever waits for
+ * that and for updatedReplicas must not take the old version's pods for the new one's. */
+bool plan_template_is_new(const struct plan *plan);
 /* status.conditions as it should be; the caller's. */
 cJSON *plan_conditions(struct plan *plan);
 
@@ -227,11 +248,6 @@ struct step_request *plan_request(const struct plan *plan, enum step_kind kind, 
 bool plan_lacks_room(struct plan *plan);
 /* Takes it over. Its index among the steps, or -1: not now (under way already, or refused lately). */
 int plan_emit(struct plan *plan, struct step_request *request);
-/* Until it has asked itself, a new run says of a refused template what status says. False: that is nothing.
- */
-bool plan_repeat_refusal(struct plan *plan);
-/* Asks the server what it would say to a pod of this template; once a turn. */
-void plan_try(struct plan *plan, const char *template_text, const char *revision, int ordinal);
 void plan_event(struct plan *plan, int after_step, bool warning, const char *reason, const struct slot *slot,
                 const char *format, ...) __attribute__((format(printf, 6, 7)));
 void plan_wake(struct plan *plan, int64_t boot_us);

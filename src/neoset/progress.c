@@ -312,8 +312,9 @@ void plan_ends(struct plan *plan)
     if (!neoset_deciding_equal(now, next) || plan->pod_write_open || plan->at->journal_is_full)
         return;
     bool whole = (plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan);
-    /* While the template's revision is being made, the rollout that its step has opened is only beginning. */
-    if (!plan->active && plan->complete && plan->wanted)
+    /* While the template's revision is being made and tried, the rollout that its step has opened is only
+     * beginning. */
+    if (!plan->active && plan->complete && plan->wanted && !plan->on_trial)
         end_operation(plan, "rollout", "completed", false, "every pod runs the target and is available");
     /* If it comes up after all, what follows is a rollout of its own in history. */
     if (plan->gave_up && plan->wanted == plan->target)

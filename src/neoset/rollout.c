@@ -81,12 +81,15 @@ static bool is_put_off(struct plan *plan, const struct slot *slot)
     return false;
 }
 
-/* It was taken out of service for another target, whose images may not be to be had: it serves again until
- * they are. */
+/* It was taken out of service for another target, and this one may be refused, or its images not to be had:
+ * it serves again until that is known. */
 static bool is_to_serve_again(struct plan *plan, const struct slot *slot)
 {
-    return !slot->broken && !str_equal(slot->pod->drained_for, plan->target->name) &&
-           !plan_fetch(plan, slot, false);
+    if (str_equal(slot->pod->drained_for, plan->target->name))
+        return false;
+    /* An open step can only be sent again as it was. */
+    bool is_untried = !slot->is_open && !plan_target_has_passed(plan);
+    return is_untried || (!slot->broken && !plan_fetch(plan, slot, false));
 }
 
 static void go_on(struct plan *plan)
@@ -164,32 +167,6 @@ static struct slot *find_available(struct plan *plan, const struct outlook *ahea
     return NULL;
 }
 
-/* What the server says to a pod of the target; one that is there is answer enough. */
-static enum probe_state look_up_trial(const struct plan *plan, const char **ret_words, int64_t *ret_again_us)
-{
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].live && plan->slots[i].on_target)
-            return PROBE_ACCEPTED;
-    return plan->at->can_probe
-               ? neoset_memory_probe(plan->at->memory, plan->target->name, ret_words, ret_again_us)
-               : PROBE_ACCEPTED;
-}
-
-/* A template that the server refuses fails before anything is drained; a policy may let it in one day. */
-static void fail_refused(struct plan *plan, const char *words, int64_t again_us)
-{
-    words = words && *words ? words : "no reason given";
-    plan->refused = true;
-    plan_say(plan, SAY_REFUSED, "the API server refuses a pod of the new template: %s. Nothing was touched.",
-             words);
-    plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server refuses a pod of %s: %s.",
-               plan->target->name, words);
-    if (again_us > plan->at->boot_us)
-        plan_wake(plan, again_us);
-    else
-        plan_try(plan, plan->target->template_text, plan->target->name, plan->spec->start);
-}
-
 /* A write to a pod of the set goes out with this turn. */
 static bool writes_pod(const struct plan *plan)
 {
@@ -234,13 +211,8 @@ static void begin(struct plan *plan, struct slot *slot, struct outlook *ahead)
 
 static void begin_next(struct plan *plan)
 {
-    const char *words = NULL;
-    int64_t again_us = 0;
-    enum probe_state trial = look_up_trial(plan, &words, &again_us);
-    if (trial == PROBE_REFUSED)
-        fail_refused(plan, words, again_us);
-    if (trial == PROBE_UNKNOWN && plan_repeat_refusal(plan))
-        plan_try(plan, plan->target->template_text, plan->target->name, plan->spec->start);
+    /* Again in each run: status may have been lost, or a policy changed, since it became the target. */
+    bool has_passed = plan_try(plan, plan->target) == PROBE_ACCEPTED;
     if (plan->refused || plan->pod_write_open || writes_pod(plan))
         return;
     struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count};
@@ -249,9 +221,7 @@ static void begin_next(struct plan *plan)
         /* Budget or fence may have changed since more were let go. */
         if (plan->target != plan->stable)
             plan_take_back(plan);
-    } else if (trial == PROBE_UNKNOWN) {
-        plan_try(plan, plan->target->template_text, plan->target->name, slot->ordinal);
-    } else if (slot->broken || plan_fetch(plan, slot, true)) {
+    } else if (has_passed && (slot->broken || plan_fetch(plan, slot, true))) {
         begin(plan, slot, &ahead);
     }
     if (slot)

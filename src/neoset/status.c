@@ -23,9 +23,7 @@ static bool is_target_outdated(const struct plan *plan)
     return plan->next.present && (!plan->wanted || plan->wanted != plan->target);
 }
 
-/* The template is new, and its revision is not made yet. The status is of its generation already: whoever
- * waits for that and for updatedReplicas must not take the old version's pods for the new one's. */
-static bool is_template_new(const struct plan *plan)
+bool plan_template_is_new(const struct plan *plan)
 {
     return is_target_outdated(plan) && !plan->wanted_is_free && !plan->set->problem && !plan->set->deleting;
 }
@@ -33,7 +31,7 @@ static bool is_template_new(const struct plan *plan)
 static struct counts count(const struct plan *plan)
 {
     struct counts counts = {0};
-    bool is_new = is_template_new(plan);
+    bool is_new = plan_template_is_new(plan);
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (!slot->ours)
@@ -124,7 +122,7 @@ static void tell_rest(struct plan *plan)
     CLEANUP_FREE char *version = plan_version_text(plan, plan->target, plan->stable);
     if (plan->spec->replicas == 0)
         plan_say(plan, SAY_STEADY, "no pod is asked for (replicas is 0).");
-    else if (is_template_new(plan))
+    else if (plan_template_is_new(plan))
         plan_say(plan, SAY_STEADY, "the template is new: its revision is being made.");
     else if (plan->complete && !plan->active)
         plan_say(plan, SAY_STEADY, "all %d pods run %s.", plan->spec->replicas, version);

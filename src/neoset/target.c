@@ -34,22 +34,12 @@ static bool is_taken(const struct plan *plan, const char *name)
 }
 
 /* For what it says, or by a quota: it is asked for again, but nothing waits for that. */
-static bool is_refused(const struct plan *plan, const char *name)
+static void note_refused(struct plan *plan, const char *name)
 {
     const struct refusal *refusal =
         neoset_memory_refusal(plan->at->memory, KUBE_REVISION, name, STEP_CREATE_REVISION);
-    return refusal && refusal->http >= 400 && refusal->http != 409;
-}
-
-/* There will be a rollout: the server's word on the template is there when its revision is, and the target is
- * written together with the pod that goes first. */
-static void try_early(struct plan *plan, const char *name)
-{
-    const char *words = NULL;
-    int64_t again_us = 0;
-    if (plan->at->can_probe && plan->now.present && plan->now.stable_proven && !plan->spec->pause &&
-        neoset_memory_probe(plan->at->memory, name, &words, &again_us) == PROBE_UNKNOWN)
-        plan_try(plan, plan->set->template_text, name, plan->spec->start);
+    if (refusal && refusal->http >= 400 && refusal->http != 409)
+        plan_note_refusal(plan, refusal->words);
 }
 
 static void make_revision(struct plan *plan)
@@ -68,12 +58,12 @@ static void make_revision(struct plan *plan)
     request->fingerprint = xasprintf("revision/%s/%lld", plan->set->template_digest, (long long)number);
     request->reason =
         xasprintf("the template of %s became revision %lld", plan->set->name, (long long)number);
-    plan->refused = is_refused(plan, name);
+    note_refused(plan, name);
     struct neoset_open_step open = {0};
     bool is_being_made = at->open_step(at->context, KUBE_REVISION, name, &open) && !open.in_doubt;
     plan->advance_is_near = plan_emit(plan, request) >= 0 || is_being_made;
     if (plan->advance_is_near)
-        try_early(plan, name);
+        plan_try_early(plan, name);
 }
 
 /* Stable, the target, or what a pod runs. */

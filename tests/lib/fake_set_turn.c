@@ -205,7 +205,8 @@ int fake_turn(struct fake *fake)
     note_events(fake, &decision);
     note_waits(fake, &decision);
     if (decision.probe_pod) {
-        neoset_note_probe(fake->memory, decision.probe_revision, !fake->probe_refused,
+        neoset_note_probe(fake->memory, decision.probe_revision,
+                          fake->probe_refused ? PROBE_REFUSED : PROBE_ACCEPTED,
                           fake->probe_refused ? "422 Invalid" : NULL, fake->boot_us);
         steps++; /* ask again */
     }

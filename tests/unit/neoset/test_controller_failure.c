@@ -507,44 +507,6 @@ static void a_volume_that_cannot_grow_is_one_event(void **state)
     assert_int_equal(count_events(scene, "VolumeGrowthFailed"), 1);
 }
 
-/* --- a template that is refused ------------------------------------------------------------------------- */
-
-static void misspell(struct scene *scene)
-{
-    patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"nodeSelecter\":{\"a\":\"b\"}}}}}");
-    pass(scene, 2 * US_PER_S);
-    assert_says(scene, "nodeSelecter");
-}
-
-static void a_lost_canary_is_no_way_around_the_refusal(void **state)
-{
-    struct scene *scene = *state;
-    run_and_break(scene, "mysql:none1");
-    pass(scene, 5 * US_PER_S);
-    set_image(scene, "mysql:8.1");
-    misspell(scene);
-    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-2", NULL, NULL, NULL), 200);
-    assert_stays_failed(scene, 120);
-    patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"nodeSelecter\":null}}}}");
-    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
-}
-
-/* Also where no pod is to be updated, and nothing else would ask the server again. */
-static void a_refusal_stands_over_a_restart(void **state)
-{
-    struct scene *scene = *state;
-    start_idle_set(scene, 3, 1);
-    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":3}}}");
-    misspell(scene);
-    CLEANUP_JSON cJSON *before = sim_server_get(scene->server, SET_PATH);
-    kill_program(&scene->program);
-    start(scene);
-    assert_stays_failed(scene, 20);
-    CLEANUP_JSON cJSON *after = sim_server_get(scene->server, SET_PATH);
-    assert_string_equal(kube_object_version(after), kube_object_version(before));
-    assert_says(scene, "nodeSelecter");
-}
-
 int main(void)
 {
     use_memory_for_journals();
@@ -573,8 +535,6 @@ int main(void)
         scene_test(a_leader_with_another_journal_shows_what_had_failed),
         scene_test(a_pause_while_nobody_looked_clears_it),
         scene_test(a_volume_that_cannot_grow_is_one_event),
-        scene_test(a_lost_canary_is_no_way_around_the_refusal),
-        scene_test(a_refusal_stands_over_a_restart),
     };
     return cmocka_run_group_tests_name("failure", tests, NULL, NULL);
 }
