@@ -99,7 +99,7 @@ void flight_give_up(struct flight *flight)
         flight_read(flight, 0);
         return;
     }
-    if (!gateway_has_room(flight->gateway)) {
+    if (!flight_has_room(flight)) {
         flight->block_wanted = false; /* the plans are asked again */
         return;
     }

@@ -132,9 +132,10 @@ static bool has_room(const struct gateway *gateway, bool in_reserve)
     return (!options->may_write || options->may_write(options->context)) && !gateway_is_busy(gateway);
 }
 
-bool gateway_has_room(const struct gateway *gateway)
+bool flight_has_room(const struct flight *flight)
 {
-    return has_room(gateway, false);
+    const struct flight *step = flight->blocks ? flight->blocks : flight;
+    return has_room(flight->gateway, step->keeps_from_service);
 }
 
 static void hold_is_over(void *context)
@@ -275,7 +276,9 @@ static bool has_same_bytes(struct flight *flight, const struct step_request *req
 static int submit_again(struct flight *flight, const struct step_request *request, step_done *done,
                         void *context)
 {
-    if (flight->state != FLIGHT_OPEN || !is_same_step(flight, request))
+    bool is_same = is_same_step(flight, request);
+    flight->keeps_from_service = !is_same && request->restores_service;
+    if (flight->state != FLIGHT_OPEN || !is_same)
         return -ERROR_CONFLICT;
     if (!has_room(flight->gateway, request->restores_service))
         return -ERROR_REFUSED;
@@ -547,14 +550,14 @@ void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operati
                              const char *namespace, const char *name)
 {
     const struct workload *workload = gateway_find_workload(gateway, operation_resource, namespace, name);
-    /* Without room the turn's own submits may have been refused: what it did not submit may be wanted. */
-    if (!workload || !gateway_has_room(gateway))
+    if (!workload)
         return;
     struct flight *next = NULL;
     /* The workload is gone with its last flight: what comes next is looked at before. */
     for (struct flight *flight = workload->flights; flight; flight = next) {
         next = flight->workload_next;
-        if (flight->state == FLIGHT_OPEN && flight->kind != STEP_BLOCK)
+        /* Without room the turn's own submits may have been refused: what it did not submit may be wanted. */
+        if (flight->state == FLIGHT_OPEN && flight->kind != STEP_BLOCK && flight_has_room(flight))
             flight_give_up(flight);
     }
 }

@@ -87,6 +87,7 @@ struct flight {
     unsigned reads_failed;       /* in a row */
     unsigned blocks_refused;     /* in a row */
     int64_t block_after_boot_us; /* no block before this moment */
+    bool keeps_from_service;     /* a write that lets its pod serve waits for its end */
     bool block_wanted;           /* if still open after this reading, make it impossible */
     int64_t open_since_boot_us;
 
@@ -183,9 +184,10 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
                   const char *reason);
 void flight_tell(struct flight *flight, enum journal_kind kind, int http, const cJSON *object);
 void flight_wake_operation(const struct flight *flight);
-/* Something new may be sent: it leads, is neither stopping nor held, its journal is well, and not too much is
- * under way. What every write asks, the first attempt as well as the next. */
-bool gateway_has_room(const struct gateway *gateway);
+/* The block of this step, or this block again, may be sent: the gateway leads, is neither stopping nor held,
+ * not too much is under way, and its journal is well - or only full, where the step keeps a pod from service.
+ */
+bool flight_has_room(const struct flight *flight);
 void gateway_hold_until(struct gateway *gateway, int64_t until_boot_us);
 /* Appends the intent (the bytes are in flight->body already or made here) and waits for it to be durable. */
 void flight_append_intent(struct flight *flight, const struct step_request *request);

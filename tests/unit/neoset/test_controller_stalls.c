@@ -323,6 +323,55 @@ static void no_rollout_is_called_complete_while_that_cannot_be_stored(void **sta
     wait_for(scene, "Completed", "mysql:8.1", 1, 60 * US_PER_S);
 }
 
+static void lose_images(void *context, const struct env_sim_call *call, struct env_sim_route *route)
+{
+    latency(context, call, route);
+    if (strstr(call->path, "/pods/mysql-1?") && call->body && strstr(call->body, "mysql:8.1"))
+        route->request_us = 3600 * US_PER_S;
+}
+
+/* The gate cannot be written before that step is made impossible. */
+static void a_full_disk_leaves_no_pod_out_of_service_whose_patch_is_in_doubt(void **state)
+{
+    struct scene *scene = *state;
+    vfs_fault_register();
+    vfs_fault_set_default(true);
+    start_idle_set(scene, 2, 1);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":20}}}}");
+    env_sim_on_route(scene->world, lose_images, NULL);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 45 * US_PER_S);
+    assert_false(serves(scene, PODS_PATH "/mysql-1"));
+    assert_string_equal(
+        sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent' AND action = 'update-in-place'"), "1");
+    fill_disk();
+    pass(scene, 120 * US_PER_S);
+    limit_files(RLIM_INFINITY);
+    vfs_fault_set_default(false);
+    assert_true(serves(scene, PODS_PATH "/mysql-1"));
+    env_sim_on_route(scene->world, latency, NULL);
+    wait_for(scene, "Completed", "mysql:8.1", 2, 600 * US_PER_S);
+    assert_history_agrees(scene);
+}
+
+static void a_template_that_is_not_begun_is_not_called_complete(void **state)
+{
+    struct scene *scene = *state;
+    vfs_fault_register();
+    vfs_fault_set_default(true);
+    start_idle_set(scene, 1, 1);
+    pass(scene, 5 * US_PER_S);
+    fill_disk();
+    set_image(scene, "mysql:8.1");
+    pass(scene, 30 * US_PER_S);
+    limit_files(RLIM_INFINITY);
+    vfs_fault_set_default(false);
+    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
+    assert_string_equal(json_str(condition(set, "Progressing"), "reason"), "Canary");
+    assert_string_equal(json_str(condition(set, "Progressing"), "message"), "0 of 1 pods are done");
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -337,6 +386,8 @@ int main(void)
         scene_test(a_status_that_a_stranger_overwrote_is_put_right_soon),
         cmocka_unit_test(a_full_disk_is_told_and_leaves_no_pod_out_of_service),
         scene_test(no_rollout_is_called_complete_while_that_cannot_be_stored),
+        scene_test(a_full_disk_leaves_no_pod_out_of_service_whose_patch_is_in_doubt),
+        scene_test(a_template_that_is_not_begun_is_not_called_complete),
     };
     return cmocka_run_group_tests_name("stalls", tests, NULL, NULL);
 }
