@@ -101,7 +101,8 @@ void plan_try_early(struct plan *plan, const char *revision)
 
 void plan_trial(struct plan *plan)
 {
-    if (!plan->wanted || str_equal(plan->wanted->name, plan->now.target) || !has_something_to_lose(plan))
+    if (!plan->wanted || str_equal(plan->wanted->name, plan->now.target) || !has_something_to_lose(plan) ||
+        PLANT("target-before-trial"))
         return;
     enum probe_state state = plan_try(plan, plan->wanted);
     plan->on_trial = state != PROBE_ACCEPTED;

@@ -425,6 +425,8 @@ void draw_make(uint64_t seed, struct draw *ret)
             ret->operations[i++] = pattern[k];
     }
     draw_more(ret);
+    if (!avoided[DO_SLIP])
+        draw_slips(ret);
 }
 
 void draw_keep(struct draw *draw, uint64_t bits)
@@ -492,6 +494,7 @@ static const char *const kind_names[OPERATION_KIND_COUNT] = {
     [DO_SNAPSHOT] = "snapshot",
     [DO_REWIND] = "rewind",
     [DO_STRANGER] = "stranger",
+    [DO_SLIP] = "slip",
     [DO_CONVERGE] = "converge",
     [DO_CONTINUE] = "continue",
     [DO_RECOVER] = "recover",
@@ -628,6 +631,8 @@ char *operation_tell(const struct operation *operation)
         return xasprintf("a person sets the init image of %s to %s", set, operation->text);
     case DO_TERMINATION:
         return xasprintf("a person sets terminationGracePeriodSeconds of %s to %d", set, a);
+    case DO_SLIP:
+        return xasprintf("a person %s a field in the template of %s", a ? "corrects" : "misspells", set);
     case DO_SNAPSHOT:
         return xstrdup("a copy of the server's storage is kept");
     case DO_REWIND:

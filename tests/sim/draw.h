@@ -10,6 +10,8 @@
 enum { SETS_MAX = 2, OPERATIONS_MAX = 48, TEXT_MAX = 160, POD_ORDINALS_MAX = 16 };
 enum { TEMPLATES_MAX = 3, USERS_MAX = 2 };
 
+#define SLIP_FIELD "nodeSelecter"
+
 /* What may befall a world. set, a, b, c mean what the comment says. */
 enum operation_kind {
     DO_IMAGE,       /* image text for container a */
@@ -59,6 +61,7 @@ enum operation_kind {
     DO_SNAPSHOT,    /* a copy of the server's storage is kept */
     DO_REWIND,      /* and takes its place */
     DO_STRANGER,    /* somebody makes a pod: of which kind b says (strangers.h), ordinal a */
+    DO_SLIP,        /* the template gets a field that no pod has (SLIP_FIELD); a: it is corrected */
     /* What draw_resize.c draws: of worlds of a StatefulSet. Sizes are texts as "data=2Gi,logs=1Gi". */
     DO_CONVERGE,     /* user a runs `resize converge` with these sizes; b: bits of enum converge_flag */
     DO_CONTINUE,     /* user a runs `continue` */
@@ -154,6 +157,8 @@ void draw_make(uint64_t seed, struct draw *ret);
 void draw_keep(struct draw *draw, uint64_t bits);
 /* Part of draw_make(): what half of all worlds have beside the rest, by dice of its own. */
 void draw_more(struct draw *draw);
+/* Part of draw_make(): slips in the template of a quarter of all worlds, by dice of their own. */
+void draw_slips(struct draw *draw);
 /* Part of draw_make(): the world of a seed of which this is true. */
 bool draw_is_resize(uint64_t seed);
 void draw_resize(struct draw *draw);

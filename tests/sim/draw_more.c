@@ -131,3 +131,19 @@ void draw_more(struct draw *draw)
             insert(draw, at, &operations[i]);
     }
 }
+
+/* Made and corrected in turns, so that a revision of one may be there already. */
+void draw_slips(struct draw *draw)
+{
+    struct dice dice = {.state = draw->seed * 0xD1342543DE82EF95ULL + 23};
+    if (plain || !dice_one_in(&dice, 4))
+        return;
+    int set = (int)dice_below(&dice, (uint32_t)draw->set_count);
+    int at = (int)dice_below(&dice, (uint32_t)draw->count + 1);
+    int count = 1 + (int)dice_below(&dice, 4);
+    for (int i = 0; i < count; i++) {
+        insert(draw, MIN(at, draw->count),
+               &(struct operation){.after_us = dice_pause(&dice), .kind = DO_SLIP, .set = set, .a = i % 2});
+        at += 1 + (int)dice_below(&dice, 3);
+    }
+}

@@ -252,6 +252,9 @@ static void check_decision(const struct move *move)
 
 static void judge_update(const struct move *move)
 {
+    if (move->at && judge_is_misspelt(move->judge, move->at->target))
+        judge_break(move->judge, 1, "%s is touched (%s) for a template on which it cannot come back",
+                    name_of(move), move->key->action);
     check_fence(move);
     check_decision(move);
     check_once(move);

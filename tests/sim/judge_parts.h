@@ -226,6 +226,10 @@ const cJSON *judge_find(struct judge *judge, const char *group, const char *plur
 void judge_equals_template(struct judge *judge, const struct seen_set *set, const cJSON *pod,
                            const char *revision);
 
+/* No pod can be what this revision says. */
+bool judge_is_misspelt(struct judge *judge, const char *revision);
+/* The server has refused a pod of the template that this set has now, or would. */
+bool judge_template_is_refused(struct judge *judge, const cJSON *set);
 /* Two revisions say the same, by meaning. */
 bool judge_same_template(const cJSON *a, const cJSON *b);
 

@@ -212,6 +212,16 @@ static void check_stable_names(struct judge *judge, const struct seen_set *set, 
     }
 }
 
+/* Pods that have left stable come back on the target. */
+static void check_new_target(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
+                             const struct seen_status *now)
+{
+    if (old && old->present && old->proven && now->left && judge_is_misspelt(judge, now->target) &&
+        judge_find(judge, "apps", "controllerrevisions", old->target))
+        judge_break(judge, 7, "the target of %s becomes %s, on which no lost pod can come back",
+                    set_name(set->index), now->target);
+}
+
 static void take_status(struct judge *judge, struct seen_set *set, const cJSON *object, bool by_us,
                         bool exempt, const char *audit_id)
 {
@@ -237,6 +247,8 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
     set->was_proven = (set->was_proven && by_us) || now.proven;
     report_tell(judge->report, "    status of %s: stable %s, target %s, stage %d, done %x, left %x",
                 set_name(set->index), now.stable, now.target, now.stage, now.done, now.left);
+    if (by_us && new_target)
+        check_new_target(judge, set, old, &now);
     if (by_us)
         check_decision(judge, set, old, &now);
     if (by_us)
@@ -385,7 +397,7 @@ static void take_phase(struct judge *judge, struct seen_set *set, const cJSON *o
     const struct seen_status *now = seen_status_now(set);
     bool is_refused =
         str_equal(json_str(kube_object_condition(object, "Progressing"), "reason"), "TemplateRefused") &&
-        (json_has_str(judge->refused, now->target) ||
+        (judge_template_is_refused(judge, object) || json_has_str(judge->refused, now->target) ||
          (!now->proven && json_has_str(judge->refused, now->stable)));
     if (!phase || (strcmp(set->phase_text, phase) == 0 && set->is_refused == is_refused))
         return;

@@ -60,6 +60,12 @@ static void compare_containers(struct judge *judge, const char *pod, const char 
         judge_break(judge, 13, "%s carries %s, and has not as many containers", pod, revision);
 }
 
+bool judge_is_misspelt(struct judge *judge, const char *revision)
+{
+    const cJSON *object = judge_find(judge, "apps", "controllerrevisions", revision);
+    return json_path(object, "data", "spec", "template", "spec", SLIP_FIELD, NULL) != NULL;
+}
+
 void judge_equals_template(struct judge *judge, const struct seen_set *set, const cJSON *pod,
                            const char *revision)
 {
@@ -71,6 +77,8 @@ void judge_equals_template(struct judge *judge, const struct seen_set *set, cons
     const cJSON *template = json_path(object, "data", "spec", "template", NULL);
     if (!template)
         report_break(judge->report, INVARIANT_NONE_OF_THEM, "revision %s has no template", revision);
+    if (judge_is_misspelt(judge, revision))
+        judge_break(judge, 13, "%s carries %s, of which the server has dropped a field", name, revision);
     compare_metadata(judge, name, revision, pod, template);
     expect_number(judge, name, revision, "terminationGracePeriodSeconds", json_get(pod, "spec"),
                   json_get(template, "spec"));
@@ -92,13 +100,28 @@ static cJSON *meaning_of(const cJSON *template)
     return copy;
 }
 
-bool judge_same_template(const cJSON *a, const cJSON *b)
+static bool mean_the_same(const cJSON *left, const cJSON *right)
 {
-    const cJSON *left = json_path(a, "data", "spec", "template", NULL);
-    const cJSON *right = json_path(b, "data", "spec", "template", NULL);
     if (!left || !right)
         return false;
     CLEANUP_JSON cJSON *one = meaning_of(left);
     CLEANUP_JSON cJSON *two = meaning_of(right);
     return json_equal(one, two);
+}
+
+bool judge_same_template(const cJSON *a, const cJSON *b)
+{
+    return mean_the_same(json_path(a, "data", "spec", "template", NULL),
+                         json_path(b, "data", "spec", "template", NULL));
+}
+
+bool judge_template_is_refused(struct judge *judge, const cJSON *set)
+{
+    const cJSON *template = json_path(set, "spec", "template", NULL), *name = NULL;
+    cJSON_ArrayForEach (name, judge->refused) {
+        const cJSON *revision = judge_find(judge, "apps", "controllerrevisions", name->valuestring);
+        if (mean_the_same(json_path(revision, "data", "spec", "template", NULL), template))
+            return true;
+    }
+    return json_path(template, "spec", SLIP_FIELD, NULL) != NULL;
 }

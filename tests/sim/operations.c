@@ -234,6 +234,12 @@ static void spell_out(struct world *world, int set, bool out)
                "\"/dev/termination-log\"");
 }
 
+static void misspell(struct world *world, int set, bool is_corrected)
+{
+    (void)merge(world, set, "{\"spec\":{\"template\":{\"spec\":{\"" SLIP_FIELD "\":%s}}}}",
+                is_corrected ? "null" : "{\"disk\":\"ssd\"}");
+}
+
 /* More of what a person may change in a spec. */
 static bool edit(struct world *world, const struct operation *operation)
 {
@@ -265,6 +271,9 @@ static bool edit(struct world *world, const struct operation *operation)
             CLEANUP_FREE char *image = xasprintf("\"%s\"", operation->text);
             json_patch(world, set, "replace", "/spec/template/spec/initContainers/0/image", image);
         }
+        return true;
+    case DO_SLIP:
+        misspell(world, set, a);
         return true;
     case DO_TERMINATION: {
         CLEANUP_FREE char *seconds = xasprintf("%d", a);
@@ -611,6 +620,8 @@ static void heal_set(struct world *world, int set)
         world_create_set(world, set);
         return;
     }
+    if (json_path(there, "spec", "template", "spec", SLIP_FIELD, NULL))
+        misspell(world, set, true);
     int replicas = (int)json_int64_or(json_get(there, "spec"), "replicas", 1);
     for (int i = 0; i < world->draw->sets[set].containers; i++)
         set_image(world, set, i, i == 0 ? "db:good" : "log:good");
