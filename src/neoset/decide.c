@@ -56,7 +56,7 @@ static void settle_stable(struct plan *plan)
         return;
     bool lost = next->stable != NULL;
     const struct revision_fact *stable = lost ? find(plan, next->target) : guess_stable(plan);
-    if (!stable)
+    if (!stable && !plan->on_trial)
         stable = plan->wanted;
     if (!stable)
         return;

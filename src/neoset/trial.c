@@ -88,9 +88,7 @@ enum probe_state plan_try(struct plan *plan, const struct revision_fact *revisio
 /* A set that has nothing to lose tries its template with its first pod. */
 static bool has_something_to_lose(const struct plan *plan)
 {
-    const struct neoset_snapshot *at = plan->at;
-    return plan->now.present && (plan->now.stable_proven || plan_has_pods(plan)) &&
-           (plan->restoring || revision_find(at->revisions, at->revision_count, plan->now.target));
+    return plan->now.present && (plan->now.stable_proven || plan_has_pods(plan));
 }
 
 void plan_try_early(struct plan *plan, const char *revision)

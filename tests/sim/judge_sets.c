@@ -216,8 +216,7 @@ static void check_stable_names(struct judge *judge, const struct seen_set *set, 
 static void check_new_target(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
                              const struct seen_status *now)
 {
-    if (old && old->present && old->proven && now->left && judge_is_misspelt(judge, now->target) &&
-        judge_find(judge, "apps", "controllerrevisions", old->target))
+    if (old && old->present && old->proven && now->left && judge_is_misspelt(judge, now->target))
         judge_break(judge, 7, "the target of %s becomes %s, on which no lost pod can come back",
                     set_name(set->index), now->target);
 }
