@@ -5,6 +5,7 @@
 #pragma once
 
 #include "../audit/history.h"
+#include "journal_fixture.h"
 #include "program.h"
 
 #include "base/json.h"
@@ -109,7 +110,10 @@ static inline void stage_write(const struct stage *stage, const char *method, co
 static inline int stage_setup(void **state)
 {
     struct stage *stage = xcalloc(1, sizeof *stage);
-    stage->folder = xstrdup("/tmp/neoset-ctl-XXXXXX");
+    /* A --timeout runs while the journal is made, and a busy disk takes seconds to sync. */
+    journal_fixture_use_memory();
+    const char *base = getenv("TMPDIR");
+    stage->folder = xasprintf("%s/neoset-ctl-XXXXXX", base && base[0] ? base : "/tmp");
     assert_non_null(mkdtemp(stage->folder));
     stage->kubeconfig = xasprintf("%s/kubeconfig", stage->folder);
     stage->state_variable = xasprintf("XDG_STATE_HOME=%s", stage->folder);

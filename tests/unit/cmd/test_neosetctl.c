@@ -284,9 +284,10 @@ static void help_lists_the_exit_codes_that_a_command_has(void **state)
 static void a_write_without_an_answer_in_time_is_settled_by_the_next(void **state)
 {
     struct stage *stage = *state;
-    start_server(stage, "late=1500ms,verb=patch,resource=neosets,nth=1", true);
+    /* Seconds to spare on both sides: for the requests before it, and for noticing that the time is over. */
+    start_server(stage, "late=8s,verb=patch,resource=neosets,nth=1", true);
     make_set(stage, "default", "mysql");
-    expect_run(stage, "pause mysql --request-timeout 1s", 1, "", "nobody knows yet");
+    expect_run(stage, "pause mysql --request-timeout 4s", 1, "", "nobody knows yet");
     expect_run(stage, "pause mysql", 0, "neoset/mysql", NULL);
     expect_run(stage, "get mysql -o json", 0, "\"paused\":true", NULL);
     CLEANUP_FREE char *steps = journaled_steps(stage);

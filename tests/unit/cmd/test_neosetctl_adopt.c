@@ -216,7 +216,7 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
     stage_end(&stage->controller);
     wait_for_old_pods();
     CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, "adopt statefulset/db --yes --timeout 3s", 1, NULL,
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "neoset-controller has not seen NeoSet db");
     assert_non_null(strstr(stage->run.errors,
                            "`neosetctl adopt statefulset/db -n default` goes on, `neosetctl "
@@ -316,7 +316,7 @@ static void begin(struct stage *stage)
 {
     stage_end(&stage->controller);
     wait_for_old_pods();
-    expect_run(stage, "adopt statefulset/db --yes --timeout 1s", 1, NULL,
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "neoset-controller has not seen NeoSet db");
 }
 
@@ -349,7 +349,7 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
     begin(stage);
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
-    expect_run(stage, "adopt statefulset/db --yes --timeout 5s", 1, NULL,
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "ALARM: StatefulSet db is being deleted together");
     /* Nothing was kept: nobody says that there is a way back. */
     expect_run(

@@ -113,7 +113,7 @@ static void only_what_is_half_done_beside_it_is_noted(void **state)
     static const char note[] = "growing the volumes of StatefulSet db in namespace default was begun";
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", " --timeout 1s", 1, NULL, "goes on");
+    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "goes on");
     stage_write(stage, "POST", "/api/v1/namespaces", "{'metadata':{'name':'other'}}");
     grow_quiet_set(stage, "other", "cache");
     assert_null(strstr(stage->run.output, note));
@@ -148,7 +148,7 @@ static void file_systems_that_were_to_be_waited_for_are(void **state)
     expect_resize(stage, "converge", " --wait-for-filesystem --timeout 10s", 1, "made again",
                   "claims do not have their size yet");
     expect_run(stage, "continue --dry-run", 0, "half grown to data=2Gi", NULL);
-    expect_run(stage, "continue --timeout 2s", 1, NULL, "claims do not have their size yet");
+    expect_run(stage, "continue" IN_VAIN, 1, NULL, "claims do not have their size yet");
     assert_int_equal(count_of_size(stage, "2Gi"), 0);
     set_resizer(stage, "ok");
     expect_run(stage, "continue" IN_TIME, 0, "half grown to data=2Gi", NULL);
@@ -169,7 +169,7 @@ static void a_way_back_that_was_begun_is_gone_on_with(void **state)
         fail_msg("not what the resizer said: %s", stage->run.errors);
     set_resizer(stage, "never");
     write_manifest(stage, 1, "3Gi", THREE);
-    expect_resize(stage, "recover", " --timeout 2s", 1, "data-db-0: " TOO_LARGE " -> 3Gi", "goes on");
+    expect_resize(stage, "recover", IN_VAIN, 1, "data-db-0: " TOO_LARGE " -> 3Gi", "goes on");
     expect_run(stage, "continue --dry-run", 0,
                "its volumes are half led back to data=3Gi: the StatefulSet is there, and has its pods\n",
                NULL);
@@ -187,7 +187,7 @@ static void what_somebody_deleted_is_only_closed(void **state)
 {
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", " --timeout 1s", 1, NULL, "goes on");
+    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "goes on");
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
     expect_run(
