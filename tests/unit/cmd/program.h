@@ -16,7 +16,16 @@
 
 enum { PROGRAM_OUTPUT_MAX = 16 * 1024 * 1024, PROGRAM_ARGUMENTS_MAX = 64, PROGRAM_TIMEOUT_MS = 60000 };
 
+/* What somebody else does, once, as soon as the program's output has these words. */
+struct program_cue {
+    const char *words; /* NULL: nothing, or it is done */
+    void (*act)(pid_t program, void *context, const void *argument);
+    void *context;
+    const void *argument;
+};
+
 struct program_run {
+    struct program_cue cue;
     const char *environment[8]; /* "NAME=value", "NAME" removes; ended by NULL */
     unsigned short columns;     /* of the terminal; 0: stdout and stderr are pipes */
     unsigned short rows;        /* of the terminal; 0: 24 */
@@ -112,6 +121,10 @@ static inline void program_run(struct program_run *run, const char *name, const 
                 close(fds[i]);
                 fds[i] = -1;
             }
+        }
+        if (run->cue.words && strstr(buf_text(&texts[0]), run->cue.words)) {
+            run->cue.words = NULL;
+            run->cue.act(pid, run->cue.context, run->cue.argument);
         }
     }
     int status = 0;

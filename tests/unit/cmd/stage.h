@@ -148,6 +148,9 @@ static inline const struct program_run *stage_run(struct stage *stage, const cha
 {
     CLEANUP_FREE char *line = xasprintf("%s --kubeconfig %s", words, stage->kubeconfig);
     program_run(&stage->run, program, line);
+    if (stage->run.cue.words)
+        fail_msg("%s: never said \"%s\", out: %s err: %s", words, stage->run.cue.words, stage->run.output,
+                 stage->run.errors);
     return &stage->run;
 }
 

@@ -59,13 +59,21 @@ static int setup_with_slow_sets(void **state)
         state, 1, (const char *const[]){"--faults", "late=2s,verb=list,resource=statefulsets,nth=1", NULL});
 }
 
+/* It asks for NeoSets when it is done with volumes, and just before the list that is slow. */
+static bool adoptions_are_looked_for(const struct stage *stage)
+{
+    CLEANUP_FREE char *grep = xasprintf("grep -q /neosets %s/audit.log", stage->folder);
+    return system(grep) == 0;
+}
+
 /* Whoever has just begun it is at it: it is no adoption that waits for a word. */
 static void volumes_that_begin_to_grow_meanwhile_are_no_adoption(void **state)
 {
     struct stage *stage = *state;
     pid_t other = fork();
     if (other == 0) {
-        usleep(1000 * 1000);
+        setenv("CMOCKA_TEST_ABORT", "1", 1); /* else a child that fails runs the other tests */
+        wait_until(stage, "adoptions are looked for", adoptions_are_looked_for);
         keep(stage, "other", "mysql:8.0");
         _exit(0);
     }

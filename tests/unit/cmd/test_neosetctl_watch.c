@@ -33,19 +33,19 @@ static void make_watched(struct stage *stage, const char *status)
     stage_write(stage, "PATCH", SETS "/mysql/status", status);
 }
 
-/* Somebody else changes the status in a moment. */
-static pid_t change_soon(const struct stage *stage, const char *method, const char *status)
+static void change_status(pid_t program, void *stage, const void *status)
 {
-    pid_t pid = fork();
-    if (pid == 0) {
-        usleep(1500 * 1000);
-        if (str_equal(method, "DELETE"))
-            request(stage, "DELETE", SETS "/mysql", "application/json", "{}");
-        else
-            stage_write(stage, "PATCH", SETS "/mysql/status", status);
-        _exit(0);
-    }
-    return pid;
+    (void)program;
+    if (!status)
+        request(stage, "DELETE", SETS "/mysql", "application/json", "{}");
+    else
+        stage_write(stage, "PATCH", SETS "/mysql/status", status);
+}
+
+/* Somebody else changes the status when the next command has shown the one before; NULL: deletes the set. */
+static void change_once_shown(struct stage *stage, const char *status)
+{
+    stage->run.cue = (struct program_cue){"NeoSet mysql in default: ", change_status, stage, status};
 }
 
 static void a_watch_appends_a_line_for_each_change_and_ends(void **state)
@@ -53,10 +53,9 @@ static void a_watch_appends_a_line_for_each_change_and_ends(void **state)
     struct stage *stage = *state;
     start_server(stage, "503,verb=get,resource=neosets,nth=2", true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = change_soon(stage, "PATCH", AT_REST);
+    change_once_shown(stage, AT_REST);
     expect_run(stage, "status mysql -w", 0,
                "Z NeoSet mysql in default: changed, and no controller has seen that yet\n", "503");
-    waitpid(other, NULL, 0);
     assert_non_null(strstr(stage->run.errors, "; trying again\n"));
     const char *second = strchr(stage->run.output, '\n');
     assert_non_null(second);
@@ -72,12 +71,11 @@ static void a_watch_is_redrawn_in_place_on_a_terminal(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = change_soon(stage, "PATCH", AT_REST);
+    change_once_shown(stage, AT_REST);
     stage->run.columns = 80;
     stage->run.environment[3] = "NO_COLOR=1";
     stage->run.environment[4] = "TERM=xterm";
     const struct program_run *ended = stage_run(stage, "neosetctl", "status mysql -w");
-    waitpid(other, NULL, 0);
     assert_int_equal(ended->exit_code, 0);
     const char *first =
         strstr(ended->output, "NeoSet mysql in default: changed, and no controller has seen that yet");
@@ -104,11 +102,10 @@ static void a_watch_draws_nothing_over_on_a_terminal_that_cannot(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = change_soon(stage, "PATCH", AT_REST);
+    change_once_shown(stage, AT_REST);
     stage->run.columns = 200;
     stage->run.environment[3] = "TERM=dumb";
     const struct program_run *ended = stage_run(stage, "neosetctl", "status mysql -w");
-    waitpid(other, NULL, 0);
     assert_int_equal(ended->exit_code, 0);
     assert_null(strchr(ended->output, '\x1b'));
     assert_non_null(strstr(ended->output, "Z NeoSet mysql in default: changed, and no controller has"));
@@ -195,7 +192,6 @@ static void a_watch_that_no_controller_answers_says_where_to_look(void **state)
         stage, "status mysql -w", 0, "Z NeoSet mysql in default: Completed",
         "no neoset-controller has seen the newest spec of NeoSet mysql for 10 s; still watching. Look: "
         "kubectl get lease -A ");
-    waitpid(other, NULL, 0);
     /* Once. */
     assert_int_equal(lines_of(stage->run.errors), 1);
 }
@@ -239,10 +235,9 @@ static void a_watch_of_a_set_that_goes_away_says_so(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = change_soon(stage, "DELETE", NULL);
+    change_once_shown(stage, NULL);
     expect_run(stage, "status mysql -w", 1,
                "Z NeoSet mysql in default: ", "no NeoSet mysql in namespace default");
-    waitpid(other, NULL, 0);
 }
 
 /* --- a rollout that failed ------------------------------------------------------------------------------ */
@@ -252,10 +247,9 @@ static void a_failed_rollout_ends_with_its_own_exit_code(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = change_soon(stage, "PATCH", FAILED_BY_NOW);
+    change_once_shown(stage, FAILED_BY_NOW);
     expect_run(stage, "status mysql -w", 3,
                "Failed, 0 of 0 updated, 0 ready, stage 0: mysql-1 does not come up.\n", NULL);
-    waitpid(other, NULL, 0);
     expect_run(stage, "status mysql", 3, "NeoSet mysql in default: Failed", NULL);
     expect_run(stage, "status mysql -o json", 3, "\"phase\":\"Failed\"", NULL);
     expect_run(stage, "why mysql", 3, "because mysql-1 does not come up.\n", NULL);
@@ -270,11 +264,10 @@ static void a_failure_of_an_older_spec_is_none(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, FAILED_BEFORE);
-    pid_t other = change_soon(stage, "PATCH", AT_REST);
     expect_run(stage, "status mysql", 0, "Failed", NULL);
     expect_run(stage, "why mysql", 0, "no controller has seen its newest spec", NULL);
+    change_once_shown(stage, AT_REST);
     expect_run(stage, "status mysql -w", 0, "Completed", NULL);
-    waitpid(other, NULL, 0);
 }
 
 /* --- the controller is away ----------------------------------------------------------------------------- */
@@ -331,9 +324,7 @@ static void a_lease_that_was_given_back_is_told_at_once(void **state)
     make_lease(stage, LEASES("default"), "", 5, HEAD);
     expect_run(stage, "status mysql", 0,
                "No neoset-controller is at work: it was stopped, and was last seen at ", NULL);
-    pid_t other = change_soon(stage, "PATCH", UNDER_WAY);
     expect_run(stage, "status mysql -w", 0, "Z no neoset-controller is at work: it was stopped", NULL);
-    waitpid(other, NULL, 0);
 }
 
 /* A journal that this process writes, as a controller would that was started with --no-lease; leads: else it
@@ -381,10 +372,9 @@ static void a_live_journal_is_believed_before_the_lease_of_another(void **state)
         expect_run(stage, why, 0, other, NULL);
         assert_null(strstr(stage->run.output, "no neoset-controller is at work"));
         assert_null(strstr(stage->run.output, "is neoset-controller running?"));
-        pid_t changer = change_soon(stage, "PATCH", AT_REST);
+        change_once_shown(stage, AT_REST);
         expect_run(stage, watch, 0, "Z NeoSet mysql in default: ", NULL);
         assert_null(strstr(stage->run.output, "no neoset-controller"));
-        waitpid(changer, NULL, 0);
         journal_close(journal, "done");
         /* And nobody holds it any more. */
         expect_run(stage, status, 0, "No neoset-controller is at work: ", NULL);
