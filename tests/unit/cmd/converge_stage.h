@@ -112,6 +112,56 @@ static inline void expect_resize(struct stage *stage, const char *words, const c
 
 #define IN_TIME " --timeout 60s"
 
+/* --- a converge that waits ------------------------------------------------------------------------------ */
+
+#define WAITS_FOR_A_POD "waiting: db-"
+
+static inline bool one_pod_is_unready(const struct stage *stage)
+{
+    return status_is(stage, SETS "/db", "readyReplicas", REPLICAS - 1);
+}
+
+/* A converge waits until release_pod(). It does for young pods, too, but those age while a test stalls. */
+static inline void hold_pod(const struct stage *stage)
+{
+    stage_write(stage, "PATCH", PODS "/db-2",
+                "{'metadata':{'annotations':{'kubesim.neo.io/behaviour':'never-ready'}}}");
+    wait_until(stage, "a pod is not ready", one_pod_is_unready);
+}
+
+static inline void release_pod(const struct stage *stage)
+{
+    stage_write(stage, "PATCH", PODS "/db-2",
+                "{'metadata':{'annotations':{'kubesim.neo.io/behaviour':'ok'}}}");
+    wait_until(stage, "three ready pods", set_is_ready);
+}
+
+/* The claims are asked to grow, and the time runs out before the set is deleted. The pods are old by then. */
+static inline void converge_halfway(struct stage *stage)
+{
+    hold_pod(stage);
+    expect_resize(stage, "converge", IN_VAIN, 1, WAITS_FOR_A_POD, "goes on");
+    release_pod(stage);
+}
+
+static inline void signal_and_release(pid_t program, void *stage, const void *number)
+{
+    assert_int_equal(kill(program, *(const int *)number), 0);
+    release_pod(stage);
+}
+
+/* Sends the signal to a converge that waits for a pod; inherited: SIG_DFL, or SIG_IGN as from nohup. */
+static inline void signal_converge(struct stage *stage, int number, sighandler_t inherited, int exit_code,
+                                   const char *errors)
+{
+    hold_pod(stage);
+    stage->run.cue = (struct program_cue){WAITS_FOR_A_POD, signal_and_release, stage, &number};
+    sighandler_t before = signal(number, inherited);
+    expect_resize(stage, "converge", IN_TIME, exit_code, NULL, errors);
+    signal(number, before);
+    stage->run.cue = (struct program_cue){0};
+}
+
 /* --- what is seen --------------------------------------------------------------------------------------- */
 
 /* "name request\n" of each claim; the caller's. */

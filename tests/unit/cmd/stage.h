@@ -10,6 +10,7 @@
 
 #include "base/json.h"
 
+#include <regex.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
@@ -169,6 +170,17 @@ static inline void expect_said(const struct stage *stage, const char *words)
 {
     if (!strstr(stage->run.output, words))
         fail_msg("no \"%s\" in: %s", words, stage->run.output);
+}
+
+/* A line of the errors that were said last matches, as for grep. */
+static inline void expect_error_line(const struct stage *stage, const char *pattern)
+{
+    regex_t regex;
+    assert_int_equal(regcomp(&regex, pattern, REG_NEWLINE | REG_NOSUB), 0);
+    int result = regexec(&regex, stage->run.errors, 0, NULL, 0);
+    regfree(&regex);
+    if (result != 0)
+        fail_msg("no \"%s\" in: %s", pattern, stage->run.errors);
 }
 
 /* "../gcc-crash/neosetctl"; NULL when it was not built. The caller's. */

@@ -184,10 +184,9 @@ static void it_waits_for_quiet_pods_says_so_and_is_gone_on_with(void **state)
 {
     struct stage *stage = *state;
     CLEANUP_FREE char *pods = pods_text(stage, false);
-    expect_resize(stage, "converge", " --timeout 2s", 1, "waiting: db-", "goes on");
+    converge_halfway(stage);
     CLEANUP_FREE char *claims = claims_text(stage);
     assert_string_equal(claims, "data-db-0 2Gi\ndata-db-1 2Gi\ndata-db-2 2Gi\n");
-    wait_for_old_pods();
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_converged(stage, pods, "2Gi");
 }
@@ -197,8 +196,7 @@ static void a_journal_that_dies_ends_it_at_once_with_its_reason(void **state)
 {
     struct stage *stage = *state;
     CLEANUP_FREE char *pods = pods_text(stage, false);
-    expect_resize(stage, "converge", " --timeout 2s", 1, "waiting: db-", "goes on");
-    wait_for_old_pods();
+    converge_halfway(stage);
     CLEANUP_FREE char *line = command(stage, "converge", IN_TIME);
     CLEANUP_FREE char *path = program_path("neosetctl");
     CLEANUP_FREE char *script =
@@ -219,18 +217,8 @@ static void on_ctrl_c_it_says_how_to_go_on(void **state)
 {
     struct stage *stage = *state;
     CLEANUP_FREE char *pods = pods_text(stage, false);
-    CLEANUP_FREE char *line = command(stage, "converge", IN_TIME);
-    CLEANUP_FREE char *path = program_path("neosetctl");
-    CLEANUP_FREE char *script =
-        xasprintf("exec >%s/out 2>&1; %s '%s' %s --kubeconfig %s & for i in $(seq 100); do grep "
-                  "-q waiting: %s/out && break; sleep 0.05; done; kill -INT $!; wait $!; "
-                  "test $? -eq 1",
-                  stage->folder, stage->state_variable, path, line, stage->kubeconfig, stage->folder);
-    assert_int_equal(system(script), 0);
-    CLEANUP_FREE char *grep =
-        xasprintf("grep -q 'interrupted: .*neosetctl continue -n default' %s/out", stage->folder);
-    assert_int_equal(system(grep), 0);
-    wait_for_old_pods();
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "interrupted");
+    expect_error_line(stage, "interrupted: .*neosetctl continue -n default");
     expect_run(stage, "continue --dry-run", 0, "its volumes are half grown to data=2Gi", NULL);
     expect_run(stage, "continue" IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_converged(stage, pods, "2Gi");

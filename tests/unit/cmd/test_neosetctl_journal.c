@@ -145,8 +145,7 @@ static void no_command_can_use_it(struct stage *stage, const char *words)
 static void with_a_journal_that_cannot_be_used_every_command_says_the_same(void **state)
 {
     struct stage *stage = *state;
-    expect_resize(stage, "converge", " --timeout 2s", 1, "waiting: db-", "goes on");
-    wait_for_old_pods();
+    converge_halfway(stage);
     CLEANUP_FREE char *pods = pods_text(stage, false);
     CLEANUP_FREE char *before = set_text(stage);
     shell("mkdir %s/good && cp %s* %s/good/", stage->folder, stage->journal, stage->folder);
@@ -167,23 +166,27 @@ static void with_a_journal_that_cannot_be_used_every_command_says_the_same(void 
 /* --- one that goes while it is used ----------------------------------------------------------------------
  */
 
-/* While converge waits for the young pods, its journal is spoilt with this (%s: its path). */
+static void spoil_and_release(pid_t program, void *context, const void *how)
+{
+    (void)program;
+    const struct stage *stage = context;
+    shell("cd %s/neoset && %s", stage->folder, (const char *)how);
+    release_pod(stage);
+}
+
+/* While converge waits for a pod, its journal is spoilt with this command, run in its folder. */
 static void spoil_while_it_waits(struct stage *stage, const char *how, const char *words)
 {
     CLEANUP_FREE char *pods = pods_text(stage, false);
-    CLEANUP_FREE char *line = command(stage, "converge", IN_TIME);
-    CLEANUP_FREE char *path = program_path("neosetctl");
-    shell("exec >%s/out 2>&1; %s '%s' %s --kubeconfig %s & for i in $(seq 200); do grep -q 'waiting: db-' "
-          "%s/out "
-          "&& break; sleep 0.05; done; cd %s/neoset && %s; wait $!; test $? -eq 1",
-          stage->folder, stage->state_variable, path, line, stage->kubeconfig, stage->folder, stage->folder,
-          how);
-    shell("grep -q 'StatefulSet db in namespace default: your journal takes nothing any more, so nothing "
-          "more is "
-          "written: .*%s.*the command that began it' %s/out || { cat %s/out; false; }",
-          words, stage->folder, stage->folder);
+    hold_pod(stage);
+    stage->run.cue = (struct program_cue){WAITS_FOR_A_POD, spoil_and_release, stage, how};
+    expect_resize(stage, "converge", IN_TIME, 1, NULL, words);
+    CLEANUP_FREE char *pattern =
+        xasprintf("StatefulSet db in namespace default: your journal takes nothing any more, so nothing "
+                  "more is written: .*%s.*the command that began it",
+                  words);
+    expect_error_line(stage, pattern);
     assert_int_equal(count_kept(stage), 0);
-    wait_for_old_pods();
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_converged(stage, pods, "2Gi");
     assert_history(stage);
