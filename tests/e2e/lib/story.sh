@@ -65,7 +65,14 @@ controller_is_ready() { tail -n 20 "$state/log/controller.log" | grep -q 'listed
 
 # --- questions ----------------------------------------------------------------------------------------------------
 status() { in_network kubectl get neo mysql -o "jsonpath={.status.$1}"; }
-status_is() { [ "$(status "$1")" = "$2" ]; }
+# Of the newest spec: just after an edit the status is still that of the rollout before.
+status_is() {
+    local answer generation
+    answer=$(in_network kubectl get neo mysql \
+        -o "jsonpath={.metadata.generation}/{.status.observedGeneration}/{.status.$1}") || return 1
+    generation=${answer%%/*}
+    [ "$answer" = "$generation/$generation/$2" ]
+}
 pods_are() { [ "$(in_network kubectl get pods -l app=mysql -o name | wc -l)" = "$1" ]; }
 images() { in_network kubectl get pods -l app=mysql -o jsonpath='{range .items[*]}{.spec.containers[0].image}{"\n"}{end}' | sort -u; }
 pod_image_is() { [ "$(in_network kubectl get pod "$1" -o jsonpath='{.spec.containers[0].image}')" = "$2" ]; }
