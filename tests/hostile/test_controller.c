@@ -29,6 +29,7 @@
 
 enum {
     SAYS_TIMEOUT_MS = 30000,
+    LOOK_MS = 50,
     /* How long a controller that cannot work is watched, and how often it may ask meanwhile: it follows five
      * kinds, each with a back-off that begins at a quarter of a second. */
     WATCHED_MS = 2000,
@@ -377,6 +378,7 @@ static void a_list_without_end_costs_no_memory(void **state)
     struct scene scene;
     begin_with_rules(&scene, rules);
     start(&scene, "--no-lease");
+    assert_says(&scene, ", run "); /* only from here on does it list, and stop when it is asked to */
     assert_true(live_goes_on(&scene.controller, 2 * WATCHED_MS));
     assert_in_range(live_peak_kib(&scene.controller), 1, PEAK_MAX_KIB);
     assert_stops_well(&scene);
@@ -683,6 +685,9 @@ static void a_server_that_went_back_is_listed_anew_and_that_is_said_once(void **
     begin(&scene, &(struct hostile_options){.serve = serve_a_restored_backup, .context = &lists}, "token: t");
     start(&scene, "--no-lease");
     assert_says(&scene, "the resourceVersions of the pods went back");
+    for (int ms = 0; lists < RESTORED_LISTS && ms < SAYS_TIMEOUT_MS; ms += LOOK_MS)
+        if (!live_goes_on(&scene.controller, LOOK_MS))
+            break;
     if (!live_goes_on(&scene.controller, WATCHED_MS))
         fail_msg("it ended:\n%s", live_log(&scene.controller));
     assert_int_equal(live_count(&scene.controller, "went back"), 1);

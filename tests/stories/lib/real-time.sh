@@ -13,6 +13,7 @@ journal=$folder/journal.db
 start_controller() {
     local program=$build/neoset-controller
     [ -z "${1:-}" ] || program=$build-crash/neoset-controller
+    log_bytes_before=$(stat -c %s "$folder/controller.log" 2>/dev/null || echo 0)
     NEOSET_CRASH=${1:-} exec_in_network "$program" --kubeconfig "$controller_kubeconfig" --journal "$journal" -n "$namespace" \
         --lease "$lease" --listen none >>"$folder/controller.log" 2>&1 &
     controller=$!
@@ -23,9 +24,14 @@ kill_controller() {
     kill -KILL "$controller" 2>/dev/null || true
     { wait "$controller" || true; } 2>/dev/null
 }
+# It names its run when it has its handler for TERM. The log is that of all its lives.
+controller_began_or_ended() {
+    grep -q ', run ' < <(tail -c "+$((log_bytes_before + 1))" "$folder/controller.log") || ! controller_lives
+}
 # It starts no new step, waits for answers and ends.
 stop_controller() {
     local code=0
+    wait_until 60 controller_began_or_ended
     kill -TERM "$controller" 2>/dev/null || true
     { wait "$controller" || code=$?; } 2>/dev/null
     [ "$code" -eq 0 ] || fail "the controller ended with $code"
