@@ -5,7 +5,8 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 build=${NEOSET_BUILD:-build/gcc}
 scratch=$(mktemp -d "${TMPDIR:-/tmp}/neoset-poor.XXXXXX")
-trap 'rm -rf "$scratch"' EXIT
+running=
+trap '[ -z "$running" ] || stop KILL; rm -rf "$scratch"' EXIT
 passed=0
 failed=0
 
@@ -20,6 +21,19 @@ is() {
 }
 # says WHAT WORDS FILE
 says() { is "$1" "$2" "$(grep -oF -m 1 -- "$2" "$3")"; }
+# comes_to_say WHAT WORDS FILE: the controller that is running does, within a minute.
+comes_to_say() {
+    local end=$((SECONDS + 60))
+    while ! grep -qsF -- "$2" "$3" && kill -0 "$running" 2>/dev/null && [ "$SECONDS" -lt "$end" ]; do
+        sleep 0.1
+    done
+    says "$@"
+}
+# stop SIGNAL
+stop() {
+    { kill "-$1" "$running" && wait "$running"; } 2>/dev/null
+    running=
+}
 
 cat >"$scratch/kubeconfig" <<'END'
 apiVersion: v1
@@ -41,9 +55,11 @@ done
 is "neosetctl with 12 files" 1 $?
 says "neosetctl with 12 files" "neosetctl needs 64" "$scratch/log"
 # A soft limit is no obstacle: it is raised.
-(ulimit -Sn 12 && exec timeout 5 "${controller[@]}" --journal "$scratch/soft.db") >"$scratch/log" 2>&1
-says "neoset-controller with a soft limit of 12" "opens the journal $scratch/soft.db" "$scratch/log"
-says "and goes on" "Connection refused" "$scratch/log"
+(ulimit -Sn 12 && exec "${controller[@]}" --journal "$scratch/soft.db") >"$scratch/soft" 2>&1 &
+running=$!
+comes_to_say "neoset-controller with a soft limit of 12" "opens the journal $scratch/soft.db" "$scratch/soft"
+comes_to_say "and goes on" "Connection refused" "$scratch/soft"
+stop TERM
 
 # A stream that was closed is none that a connection or a lock may take the number of.
 mkdir "$scratch/state"
@@ -63,22 +79,29 @@ says "neoset-audit without an output" "cannot write the output: Bad file descrip
 
 # A sync of two seconds. A sanitizer does not let anything be loaded before itself.
 if ! nm -D "$build/neoset-controller" 2>/dev/null | grep -q __asan; then
-    printf '#include <unistd.h>\n#include <sys/syscall.h>\nint fdatasync(int fd) { usleep(2100000); return (int)syscall(SYS_fdatasync, fd); }\nint fsync(int fd) { return fdatasync(fd); }\n' >"$scratch/slow.c"
+    # None ends before the file $GATE is there: what is said until then is said before the wait.
+    cat >"$scratch/slow.c" <<'END'
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int fd)
+{
+    do
+        usleep(2100000);
+    while (access(getenv("GATE"), F_OK) != 0);
+    return (int)syscall(SYS_fdatasync, fd);
+}
+int fsync(int fd) { return fdatasync(fd); }
+END
     "${CC:-cc}" -shared -fPIC -o "$scratch/slow.so" "$scratch/slow.c"
-    LD_PRELOAD=$scratch/slow.so timeout 60 "${controller[@]}" --journal "$scratch/slow.db" >"$scratch/log" 2>&1 &
-    slow=$!
-    for _ in $(seq 20); do
-        grep -q "opens the journal" "$scratch/log" && break
-        sleep 0.1
-    done
-    says "a slow disk, before it waits" "opens the journal $scratch/slow.db" "$scratch/log"
-    for _ in $(seq 300); do
-        grep -q "slow to sync" "$scratch/log" && break
-        sleep 0.1
-    done
-    says "a slow disk, afterwards" "its disk is slow to sync, and each step waits for that" "$scratch/log"
-    kill -9 "$slow" 2>/dev/null
-    wait "$slow" 2>/dev/null
+    GATE=$scratch/gate LD_PRELOAD=$scratch/slow.so "${controller[@]}" --journal "$scratch/slow.db" \
+        >"$scratch/slow" 2>&1 &
+    running=$!
+    comes_to_say "a slow disk, before it waits" "opens the journal $scratch/slow.db" "$scratch/slow"
+    touch "$scratch/gate"
+    comes_to_say "a slow disk, afterwards" "its disk is slow to sync, and each step waits for that" \
+        "$scratch/slow"
+    stop KILL
 fi
 
 echo "$passed passed, $failed failed"
