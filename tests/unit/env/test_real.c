@@ -23,7 +23,8 @@
 struct scene {
     struct env *env;
     char log[256];
-    int left; /* the loop stops at zero */
+    int left;         /* the loop stops at zero */
+    int64_t first_us; /* when the first was written down */
 };
 
 struct mark {
@@ -36,6 +37,8 @@ struct mark {
 static void log_mark(struct scene *scene, const char *text)
 {
     ENSURE(strlen(scene->log) + strlen(text) < sizeof(scene->log));
+    if (!scene->log[0])
+        scene->first_us = env_boot_us(scene->env);
     strcat(scene->log, text);
     if (--scene->left == 0)
         env_stop(scene->env);
@@ -66,9 +69,9 @@ static void clocks_tell_the_time(void **state)
     assert_memory_not_equal(first, second, sizeof(first));
 }
 
-static void timers_fire_in_order_and_never_early(void **state)
+/* False: it stalled before the first one fired, so that they may have been due in another order. */
+static bool judge_order_of_timers(void)
 {
-    (void)state;
     CLEANUP_ENV struct env *env = env_real_make();
     struct scene scene = {.env = env, .left = 4};
     struct mark marks[] = {{&scene, "d", NULL, NULL},
@@ -80,15 +83,27 @@ static void timers_fire_in_order_and_never_early(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
         marks[i].timer = env_timer_start(env, delays_us[i], on_mark, &marks[i]);
     env_run(env);
-    assert_string_equal(scene.log, "abcd");
     assert_true(env_boot_us(env) - begun_us >= 30500);
+    if (scene.first_us - begun_us > 5000)
+        return false;
+    assert_string_equal(scene.log, "abcd");
+    return true;
+}
+
+static void timers_fire_in_order_and_never_early(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 200; i++)
+        if (judge_order_of_timers())
+            return;
+    fail_msg("a timer without a delay never fired at once");
 }
 
 static void a_cancelled_timer_does_not_fire(void **state)
 {
     (void)state;
     CLEANUP_ENV struct env *env = env_real_make();
-    struct scene scene = {.env = env, .left = 2};
+    struct scene scene = {.env = env, .left = 1};
     struct mark never = {&scene, "never", NULL, NULL};
     struct mark nor = {&scene, "nor", NULL, NULL};
     struct mark first = {&scene, "a", NULL, &never.timer};
@@ -96,6 +111,9 @@ static void a_cancelled_timer_does_not_fire(void **state)
     first.timer = env_timer_start(env, 0, on_mark, &first);
     never.timer = env_timer_start(env, 0, on_mark, &never);
     nor.timer = env_timer_start(env, INT64_MAX, on_mark, &nor);
+    env_run(env);
+    /* Only now: once overdue, it could fire before the first. */
+    scene.left = 1;
     last.timer = env_timer_start(env, 2000, on_mark, &last);
     env_run(env);
     assert_string_equal(scene.log, "ab");
