@@ -517,7 +517,8 @@ static void what_waits_behind_a_stall_goes_out_after_it(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(heard); i++) {
         heard_init(&heard[i], scene.env);
         heard[i].left = &left;
-        scene.get.timeout_us = i < CONNECTIONS_MAX ? 500000 : 10000000;
+        /* Silence counts from the sending on: none is given up before it has its connection. */
+        scene.get.idle_timeout_us = i < CONNECTIONS_MAX ? 500000 : 0;
         heard_submit(&heard[i], &scene.get);
     }
     heard_wait(scene.env, &left);
@@ -537,6 +538,7 @@ static void what_waits_ends_at_its_own_time_unsent(void **state)
         heard_init(&heard[i], scene.env);
         heard_submit(&heard[i], &scene.get);
     }
+    hostile_scene_run_until(&scene, CONNECTIONS_MAX);
     scene.get.timeout_us = 300000;
     CLEANUP_HEARD struct heard waiting = heard_from(scene.env, &scene.get);
     assert_int_equal(waiting.answer.outcome, HTTP_NOT_SENT);

@@ -67,6 +67,9 @@ static void silence_ends_at_the_timeout(void **state)
     assert_non_null(strstr(heard.answer.problem, "did not answer within 1 s"));
 }
 
+/* So long that a stall of the server's thread is not taken for silence. */
+enum { IDLE_US = 4000000 };
+
 static void serve_frozen_stream(struct hostile_connection *connection, void *context)
 {
     (void)context;
@@ -82,7 +85,7 @@ static void a_frozen_stream_ends_at_the_idle_timeout(void **state)
     CLEANUP_HOSTILE_SCENE struct hostile_scene scene;
     begin(&scene, serve_frozen_stream, NULL);
     scene.get.timeout_us = 0;
-    scene.get.idle_timeout_us = 1000000;
+    scene.get.idle_timeout_us = IDLE_US;
     for (size_t i = 0; i < 2; i++) {
         CLEANUP_HEARD struct heard heard;
         heard_init(&heard, scene.env);
@@ -92,7 +95,7 @@ static void a_frozen_stream_ends_at_the_idle_timeout(void **state)
         assert_false(heard.answer.body_whole);
         assert_int_equal(heard.answer.code, ERROR_TIMED_OUT);
         assert_string_equal(buf_text(&heard.streamed), "one\n");
-        assert_non_null(strstr(heard.answer.problem, "sent nothing for 1 s"));
+        assert_non_null(strstr(heard.answer.problem, "sent nothing for 4 s"));
         assert_int_equal(hostile_connection_count(scene.server), i + 1);
         scene.get.fresh_connection = true;
     }
@@ -113,8 +116,8 @@ static void a_trickle_is_not_silence_but_ends_at_the_timeout(void **state)
     (void)state;
     CLEANUP_HOSTILE_SCENE struct hostile_scene scene;
     begin(&scene, serve_trickle, NULL);
-    scene.get.timeout_us = 2000000;
-    scene.get.idle_timeout_us = 1000000;
+    scene.get.timeout_us = IDLE_US + 1000000;
+    scene.get.idle_timeout_us = IDLE_US;
     CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.get);
     assert_int_equal(heard.answer.code, ERROR_TIMED_OUT);
     assert_non_null(strstr(heard.answer.problem, "did not answer within"));
