@@ -16,7 +16,7 @@
 
 enum { PROGRAM_OUTPUT_MAX = 16 * 1024 * 1024, PROGRAM_ARGUMENTS_MAX = 64, PROGRAM_TIMEOUT_MS = 60000 };
 
-/* What somebody else does, once, as soon as the program's output has these words. */
+/* What somebody else does, once, as soon as the program has said these words. */
 struct program_cue {
     const char *words; /* NULL: nothing, or it is done */
     void (*act)(pid_t program, void *context, const void *argument);
@@ -122,7 +122,8 @@ static inline void program_run(struct program_run *run, const char *name, const 
                 fds[i] = -1;
             }
         }
-        if (run->cue.words && strstr(buf_text(&texts[0]), run->cue.words)) {
+        if (run->cue.words &&
+            (strstr(buf_text(&texts[0]), run->cue.words) || strstr(buf_text(&texts[1]), run->cue.words))) {
             run->cue.words = NULL;
             run->cue.act(pid, run->cue.context, run->cue.argument);
         }

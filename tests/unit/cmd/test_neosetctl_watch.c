@@ -177,17 +177,19 @@ static void a_watch_that_nobody_reads_any_more_is_no_success(void **state)
     assert_int_equal(WEXITSTATUS(status), 1);
 }
 
+/* After some more looks, at each of which it could repeat itself. */
+static void change_status_later(pid_t program, void *stage, const void *status)
+{
+    sleep(3);
+    change_status(program, stage, status);
+}
+
 static void a_watch_that_no_controller_answers_says_where_to_look(void **state)
 {
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_watched(stage, UNDER_WAY);
-    pid_t other = fork();
-    if (other == 0) {
-        sleep(13);
-        stage_write(stage, "PATCH", SETS "/mysql/status", AT_REST);
-        _exit(0);
-    }
+    stage->run.cue = (struct program_cue){"still watching", change_status_later, stage, AT_REST};
     expect_run(
         stage, "status mysql -w", 0, "Z NeoSet mysql in default: Completed",
         "no neoset-controller has seen the newest spec of NeoSet mysql for 10 s; still watching. Look: "
