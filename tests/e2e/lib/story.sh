@@ -22,6 +22,8 @@ await() { # seconds what command...
         say "FAILED $2; status: $(in_network kubectl get neo mysql -o jsonpath='{.status}' 2>&1 || true)"
     fi
 }
+# What a runner says whose counts are added to ours: whoever adds up such lines must not find them twice.
+indented() { sed 's/^/    /'; }
 add_counts() { # "N passed, N failed", a runner's last line; one that ends with anything else has failed
     [[ $1 =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed ]] || BASH_REMATCH=('' 0 1)
     passed=$((passed + BASH_REMATCH[1]))
