@@ -55,6 +55,8 @@ path_of() { # kind [name] [subresource]
 }
 # api METHOD PATH [BODY [CONTENT-TYPE]]: the answer's body; fails unless it is 2xx, then the body says why.
 api() {
+    # Starting curl is a third of what a story costs in virtual time; it is asked for why something failed.
+    [ "$SERVER $1" != "sim GET" ] || ! timeout 20 busybox wget -qY off -O - "$server_url$2" 2>/dev/null || return 0
     local arguments=(-sS --noproxy '*' --max-time 20 --fail-with-body -X "$1")
     [ $# -lt 3 ] || arguments+=(--data-binary "$3" -H "Content-Type: ${4:-application/json}")
     in_network "${server_call[@]}" "${arguments[@]}" "$server_url$2"
