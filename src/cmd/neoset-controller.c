@@ -67,6 +67,11 @@ static void begin_to_stop(struct program *program, const char *reason)
 static void on_signal(void *context)
 {
     struct program *program = context;
+    if (!program->controller) {
+        say(program, LOG_INFO, "told to stop: nothing was begun");
+        program->stopping = true;
+        return;
+    }
     if (program->stopping) {
         say(program, LOG_WARNING, "told to stop again: leaving at once");
         env_stop(program->env);
@@ -164,7 +169,7 @@ static void warn_of_slow_disk(const struct program *program, int64_t took_us)
 }
 
 struct opening {
-    const struct program *program;
+    struct program *program;
     bool has_waited;
     int64_t begun_us; /* of the last try: a wait says nothing of the disk */
 };
@@ -177,10 +182,11 @@ static bool wait_for_holder(void *context, int64_t delay_us)
             xasprintf("another process holds it: waits up to %d s for that one to end", OWN_JOURNAL_WAIT_S);
         say(opening->program, LOG_INFO, sentence);
     }
-    usleep((useconds_t)delay_us);
+    env_timer_start(opening->program->env, delay_us, stopped, opening->program);
+    env_run(opening->program->env);
     opening->has_waited = true;
     opening->begun_us = env_boot_us(opening->program->env);
-    return true;
+    return !opening->program->stopping;
 }
 
 static int open_journal(struct program *program, struct error **err)
@@ -299,7 +305,7 @@ int main(int argc, char **argv)
         return 1;
     }
     program.env = env_real_make();
-    if (run(&program, &err) < 0) {
+    if (run(&program, &err) < 0 && !program.stopping) {
         say(&program, LOG_ERROR, error_text(err));
         program.exit_code = 1;
     }

@@ -586,6 +586,21 @@ static void a_start_waits_for_a_controller_that_is_slow_to_die(void **state)
     end(&scene);
 }
 
+static void a_start_that_waits_stops_as_asked(void **state)
+{
+    (void)state;
+    struct scene scene;
+    begin_with_rules(&scene, NULL);
+    start(&scene, "--no-lease");
+    assert_says(&scene, "listed 0 NeoSets");
+    struct scene next = scene;
+    start(&next, "--no-lease");
+    assert_says(&next, "another process holds it");
+    assert_stops_well(&next);
+    assert_stops_well(&scene);
+    end(&scene);
+}
+
 /* Root may do anything: then it is run as nobody. */
 static void a_folder_without_permission_is_named(void **state)
 {
@@ -713,6 +728,7 @@ int main(void)
         cmocka_unit_test(a_folder_without_permission_is_named),
         cmocka_unit_test(a_full_disk_is_named_with_what_to_do),
         cmocka_unit_test(an_option_that_does_not_exist_is_wrong_usage),
+        cmocka_unit_test(a_start_that_waits_stops_as_asked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
