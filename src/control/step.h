@@ -160,8 +160,8 @@ struct step_request {
     char *come_from;
     char *go_to;
     bool lowers_availability;
-    /* It only lets a pod serve: the one thing that the journal's reserve is spent on when its disk is full.
-     */
+    /* It only lets a pod serve, or brings one back that we took down. When its disk is full the journal's
+     * reserve is spent on these, and on blocking a step that is in their way. */
     bool restores_service;
     /* Of an apply: who is to own the fields (NULL: the gateway's), and whether others' are taken over. */
     char *field_manager;

@@ -103,25 +103,50 @@ static void add_claim_volumes(cJSON *spec, const struct neoset_fact *set, int or
     json_set_item(spec, "volumes", volumes);
 }
 
+/* The members of ObjectMeta that a pod does not get from its template. */
+static bool is_pods_own(const char *key)
+{
+    static const char *const own[] = {"name",
+                                      "generateName",
+                                      "namespace",
+                                      "selfLink",
+                                      "uid",
+                                      "resourceVersion",
+                                      "generation",
+                                      "creationTimestamp",
+                                      "deletionTimestamp",
+                                      "deletionGracePeriodSeconds",
+                                      "ownerReferences",
+                                      "managedFields"};
+    for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+        if (str_equal(own[i], key))
+            return true;
+    return false;
+}
+
+/* Labels, annotations, finalizers; and what ObjectMeta does not have, for the server to name as a slip. */
+static void add_metadata(cJSON *metadata, const cJSON *of_template)
+{
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, of_template)
+        if (member->string && !is_pods_own(member->string))
+            json_set_item(metadata, member->string, json_copy(member));
+}
+
 cJSON *body_pod(const struct neoset_fact *set, const char *template_text, const char *revision, int ordinal,
                 const char *name)
 {
     CLEANUP_JSON cJSON *template = parse_object(template_text);
+    /* What makes no revision must make no refusal: a correction would not end it. */
+    defaults_drop_empty(template);
     CLEANUP_FREE char *own_name = body_pod_name(set, ordinal);
     cJSON *pod = kube_manifest(KUBE_POD, set->namespace, name ? name : own_name);
     cJSON *metadata = json_get(pod, "metadata");
-    static const char *const maps[] = {"labels", "annotations", "finalizers"};
-    for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
-        const cJSON *value = json_path(template, "metadata", maps[i], NULL);
-        if (value && !cJSON_IsNull(value))
-            json_add_item(metadata, maps[i], json_copy(value));
-    }
+    add_metadata(metadata, json_get(template, "metadata"));
     add_identity(json_ensure_object(metadata, "labels"), set, revision, ordinal);
     json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
     const cJSON *template_spec = json_get(template, "spec");
     cJSON *spec = cJSON_IsObject(template_spec) ? json_copy(template_spec) : json_new_object();
-    /* What makes no revision must make no refusal: a correction would not end it. */
-    defaults_drop_empty(spec);
     json_add_item(pod, "spec", spec);
     json_set_str(spec, "hostname", own_name);
     json_remove(spec, "subdomain");

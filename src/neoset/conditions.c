@@ -62,7 +62,9 @@ static struct wanted_condition progressing(const struct plan *plan)
     } else if (plan->spec->pause) {
         wanted.status = "Unknown";
         wanted.reason = "Paused";
-    } else if (plan->active || plan_template_is_new(plan)) {
+    } else if (plan_template_is_new(plan)) {
+        wanted.reason = NEOSET_TEMPLATE_PENDING;
+    } else if (plan->active) {
         wanted.reason = plan->phase;
     } else if (plan->complete) {
         wanted.reason = "Complete";

@@ -230,7 +230,14 @@ void follow_probe(struct controller *controller, struct set_group *group, const 
     struct turn *turn = group->turn;
     if (!pod || turn->probe_ask)
         return;
-    if (env_boot_us(controller->env) < turn->probe_not_before_boot_us) {
+    int64_t now_us = env_boot_us(controller->env);
+    if (now_us < turn->probe_not_before_boot_us) {
+        /* Repair waits for a first answer, and this one is not even asked for. */
+        if (neoset_memory_probe(group->memory, revision).state == PROBE_UNKNOWN) {
+            neoset_note_probe(group->memory, revision, PROBE_UNANSWERED, "it failed to for the one before",
+                              now_us);
+            loop_wake(controller->loop, group->key);
+        }
         loop_wake_at(controller->loop, group->key, turn->probe_not_before_boot_us);
         return;
     }

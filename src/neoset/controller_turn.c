@@ -164,6 +164,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     snapshot.prefetches = prefetches;
     snapshot.prefetch_count = group->prefetch_count;
     snapshot.revisions = revisions;
+    neoset_observe_generation(group->memory, group->set->generation);
     neoset_observe_time(group->memory, pods, group->pod_count, snapshot.wall_us, snapshot.boot_us);
     neoset_plan(&snapshot, ret);
     free(pods);

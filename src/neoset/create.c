@@ -65,12 +65,13 @@ static const struct revision_fact *revision_for(const struct plan *plan, const s
     return target ? plan->target : plan->stable;
 }
 
-/* What a create goes by is stored, and no other target is about to come. */
+/* What a create goes by is stored, and no other target is about to come: a template that is refused, or of
+ * which the server does not say, may never. */
 static bool is_settled(const struct plan *plan)
 {
     return plan->now.present && str_equal(plan->now.target, plan->next.target) &&
-           str_equal(plan->now.stable, plan->next.stable) && plan->target && plan->stable &&
-           (plan->wanted == plan->target || plan->refused || plan->unanswered);
+           str_equal(plan->now.stable, plan->next.stable) && (plan->target || plan->on_trial) &&
+           plan->stable && (plan->wanted == plan->target || plan->refused || plan->unanswered);
 }
 
 /* --- creating ------------------------------------------------------------------------------------------- */
@@ -152,6 +153,7 @@ static void create_pod(struct plan *plan, const struct slot *slot)
                              PLANT("second-name") ? name : NULL);
     request->fingerprint = fingerprint_of(revision->name);
     request->is_strict = is_untried(plan, revision);
+    request->restores_service = is_taken_down(plan, slot);
     request->reason =
         xasprintf("create %s with %s", name, revision->first_image ? revision->first_image : "its image");
     plan_emit(plan, request);

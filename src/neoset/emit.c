@@ -106,7 +106,7 @@ bool plan_lacks_room(struct plan *plan)
     if (plan->at->journal_is_full)
         plan_say(
             plan, SAY_FULL,
-            "the disk of the controller's journal is full: no pod is made, updated or deleted. Make room "
+            "the disk of the controller's journal is full: no update, repair or scaling begins. Make room "
             "there, and it goes on by itself.");
     return plan->at->journal_is_full;
 }

@@ -30,6 +30,7 @@
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
 /* Reasons of conditions that are read again. */
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
+#define NEOSET_TEMPLATE_PENDING "TemplatePending"
 #define NEOSET_JOURNAL_FULL "JournalFull"
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 

@@ -56,6 +56,7 @@ struct neoset_memory {
     size_t prefetch_count;
     char *probe_revision;
     char *probe_words;
+    int64_t generation; /* of the set, in its last turn */
     enum probe_state probe_state;
     int probe_refused; /* in a row */
     int64_t probe_again_boot_us;
@@ -520,6 +521,13 @@ void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum 
     str_replace(&memory->probe_words, words);
     memory->probe_again_boot_us =
         boot_us + refusals_backoff_us(PROBE_FIRST_US, PROBE_MOST_US, memory->probe_refused);
+}
+
+void neoset_observe_generation(struct neoset_memory *memory, int64_t generation)
+{
+    if (memory->generation != generation && memory->probe_state == PROBE_ACCEPTED)
+        str_replace(&memory->probe_revision, NULL);
+    memory->generation = generation;
 }
 
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision)

@@ -33,6 +33,10 @@ enum probe_state {
 void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum probe_state state,
                        const char *words, int64_t boot_us);
 
+/* At the start of each turn. A yes of the server holds for one generation of the spec: a pause or a partition
+ * may be ended weeks later. */
+void neoset_observe_generation(struct neoset_memory *memory, int64_t generation);
+
 /* Call for every version of a pod of the set that fetches images, as it arrives. */
 void neoset_observe_prefetch(struct neoset_memory *memory, const struct pod_fact *pod, int64_t boot_us);
 

@@ -6,7 +6,7 @@
  * How the loop uses it, for one set:
  *   each object that a watch or an answer delivers → a fact; a pod also → neoset_observe_pod()
  *   each outcome of a step                        → neoset_note_outcome(), and its object → a fact, at once
- *   neoset_observe_time(), then
+ *   neoset_observe_generation() and neoset_observe_time(), then
  *   neoset_plan() → submit decision.steps in their order (a conflict or refusal by the gateway is no error:
  * ask again when something changed) → gateway_settle_unwanted() → write decision.status_patch as an exempt
  * write when it is not NULL → journal waits, ends of operations, events → a timer for wake_boot_us. Rules:

@@ -83,11 +83,17 @@ static bool is_nearly_done(const struct slot *slot)
     return (slot->proven && slot->ready) || (!slot->proven && slot->completion.waiting == COMPLETION_STARTUP);
 }
 
-static bool has_wait(const struct plan *plan, const char *action, const char *pod)
+static bool has_wait_on(const struct plan *plan, const char *action, enum kube_resource resource,
+                        const char *name)
 {
     struct neoset_wait_view view;
     return plan->at->has_waits && plan->at->wait &&
-           plan->at->wait(plan->at->context, action, KUBE_POD, pod, 0, &view);
+           plan->at->wait(plan->at->context, action, resource, name, 0, &view);
+}
+
+static bool has_wait(const struct plan *plan, const char *action, const char *pod)
+{
+    return has_wait_on(plan, action, KUBE_POD, pod);
 }
 
 /* --- failures -------------------------------------------------------------------------------------------
@@ -247,6 +253,16 @@ static void follow_moved(struct plan *plan, struct slot *slot)
         plan->failed = true;
 }
 
+/* The spec has left the target, and what it names cannot take its place yet. Nothing is tried again for the
+ * one or blamed on the other; what was counted stays, should the spec come back. */
+static void keep_waits(struct plan *plan, const struct slot *slot)
+{
+    keep_failure(plan, slot);
+    (void)plan_keep_retries(plan, slot);
+    if (slot->live && has_wait(plan, wait_ready, slot->pod->name))
+        want_ready(plan, slot);
+}
+
 static void add_done(struct plan *plan, const struct slot *slot, const char *action)
 {
     plan_add_wait(
@@ -263,7 +279,9 @@ void plan_progress(struct plan *plan)
         bool done = ordinals_has(&plan->next.done, slot->ordinal);
         if (!slot->in_range)
             continue;
-        if (!done && slot->moved) {
+        if (!slot->available && (plan->on_trial || plan->refused)) {
+            keep_waits(plan, slot);
+        } else if (!done && slot->moved) {
             follow_moved(plan, slot);
         } else if (!plan->next.stable_proven && !slot->moved && slot->live && slot->on_target &&
                    !slot->available) {
@@ -300,6 +318,15 @@ static bool has_extra_pods(const struct plan *plan)
     return false;
 }
 
+/* Every pod runs the template: it was rolled out, or one that was refused is taken back. */
+static void end_rollout(struct plan *plan)
+{
+    if (has_wait_on(plan, JOURNAL_WAIT_FAILED, KUBE_NEOSET, plan->set->name))
+        end_operation(plan, "rollout", "failed", false, "the API server refused it, and it was taken back");
+    else
+        end_operation(plan, "rollout", "completed", false, "every pod runs the target and is available");
+}
+
 void plan_ends(struct plan *plan)
 {
     const struct neoset_deciding *now = &plan->now, *next = &plan->next;
@@ -315,7 +342,7 @@ void plan_ends(struct plan *plan)
     /* While the template's revision is being made and tried, the rollout that its step has opened is only
      * beginning. */
     if (!plan->active && plan->complete && plan->wanted && !plan->on_trial)
-        end_operation(plan, "rollout", "completed", false, "every pod runs the target and is available");
+        end_rollout(plan);
     /* If it comes up after all, what follows is a rollout of its own in history. */
     if (plan->gave_up && plan->wanted == plan->target)
         end_operation(plan, "rollout", "failed", false, plan->message ? plan->message : "it did not come up");

@@ -67,7 +67,7 @@ static const char *phase_of(const struct plan *plan)
         return "Paused";
     if (plan->failed || plan->refused)
         return "Failed";
-    /* The newest template has no revision yet: what is complete is the one before, and its rollout is about
+    /* The newest template is not the target yet: what is complete is the one before, and its rollout is about
      * to begin. */
     if (is_target_outdated(plan))
         return "Canary";
@@ -123,7 +123,7 @@ static void tell_rest(struct plan *plan)
     if (plan->spec->replicas == 0)
         plan_say(plan, SAY_STEADY, "no pod is asked for (replicas is 0).");
     else if (plan_template_is_new(plan))
-        plan_say(plan, SAY_STEADY, "the template is new: its revision is being made.");
+        plan_say(plan, SAY_STEADY, "the template is new: its revision is being made and tried.");
     else if (plan->complete && !plan->active)
         plan_say(plan, SAY_STEADY, "all %d pods run %s.", plan->spec->replicas, version);
     else

@@ -102,6 +102,10 @@ void plan_trial(struct plan *plan)
     if (!plan->wanted || str_equal(plan->wanted->name, plan->now.target) || !has_something_to_lose(plan) ||
         PLANT("target-before-trial"))
         return;
+    /* The way back is always open to lost pods; before one that lives is touched the server is asked anyway.
+     */
+    if (plan->now.stable_proven && str_equal(plan->wanted->name, plan->now.stable))
+        return;
     enum probe_state state = plan_try(plan, plan->wanted);
     plan->on_trial = state != PROBE_ACCEPTED;
     plan->unanswered = state == PROBE_UNANSWERED;

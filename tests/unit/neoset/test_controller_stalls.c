@@ -368,8 +368,30 @@ static void a_template_that_is_not_begun_is_not_called_complete(void **state)
     limit_files(RLIM_INFINITY);
     vfs_fault_set_default(false);
     CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
-    assert_string_equal(json_str(condition(set, "Progressing"), "reason"), "Canary");
+    assert_string_equal(json_str(condition(set, "Progressing"), "reason"), "TemplatePending");
     assert_string_equal(json_str(condition(set, "Progressing"), "message"), "0 of 1 pods are done");
+}
+
+static void a_full_disk_keeps_no_pod_away_that_we_have_deleted(void **state)
+{
+    struct scene *scene = *state;
+    vfs_fault_register();
+    vfs_fault_set_default(true);
+    start_idle_set(scene, 2, 1);
+    merge(scene, PODS_PATH "/mysql-1", "{\"metadata\":{\"finalizers\":[\"a.b/c\"]}}");
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"type\":\"Recreate\"}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 15 * US_PER_S);
+    assert_false(serves(scene, PODS_PATH "/mysql-1"));
+    fill_disk();
+    patch_set(scene, "{\"spec\":{\"replicas\":3}}");
+    pass(scene, 15 * US_PER_S);
+    merge(scene, PODS_PATH "/mysql-1", "{\"metadata\":{\"finalizers\":null}}");
+    pass(scene, 60 * US_PER_S);
+    limit_files(RLIM_INFINITY);
+    vfs_fault_set_default(false);
+    assert_condition(scene, "Stalled", "True", "the disk of the controller's journal is full");
+    assert_true(serves(scene, PODS_PATH "/mysql-1"));
 }
 
 int main(void)
@@ -388,6 +410,7 @@ int main(void)
         scene_test(no_rollout_is_called_complete_while_that_cannot_be_stored),
         scene_test(a_full_disk_leaves_no_pod_out_of_service_whose_patch_is_in_doubt),
         scene_test(a_template_that_is_not_begun_is_not_called_complete),
+        scene_test(a_full_disk_keeps_no_pod_away_that_we_have_deleted),
     };
     return cmocka_run_group_tests_name("stalls", tests, NULL, NULL);
 }
