@@ -240,7 +240,8 @@ static void describe(const struct choice *choice, const struct revision_fact *to
     CLEANUP_FREE char *text = template_diff_text(&diff);
     bool has_both = diff.image_count > 0 && diff.recreate;
     ret->change = has_both ? xasprintf("%s, and %s", text, diff.recreate) : STEAL(text);
-    ret->recreates = diff.recreate != NULL || set->spec.strategy == NEOSET_RECREATE;
+    /* No pod runs a template that is refused. */
+    ret->recreates = !set->refusal && (diff.recreate != NULL || set->spec.strategy == NEOSET_RECREATE);
     template_diff_done(&diff);
 }
 

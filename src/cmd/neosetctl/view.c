@@ -77,9 +77,12 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .patience_us = seconds_us(json_get(strategy, "inPlaceUpdateStrategy"), "readinessTimeoutSeconds",
                                   PATIENCE_DEFAULT_S),
     };
+    const char *progress = json_str(kube_object_condition(object, "Progressing"), "reason");
+    ret->is_pending =
+        str_equal(progress, NEOSET_TEMPLATE_PENDING) || str_equal(progress, NEOSET_TEMPLATE_REFUSED);
     bool differs = !str_equal(ret->target_revision, ret->stable_revision);
     /* Going back to stable is a rollout too, and only the phase tells it. */
-    ret->is_way_back = !differs && !str_equal(ret->target_revision, "-") &&
+    ret->is_way_back = !differs && !ret->is_pending && !str_equal(ret->target_revision, "-") &&
                        (str_equal(ret->phase, "RollingOut") || str_equal(ret->phase, "Canary"));
     ret->is_rolling = differs || ret->is_way_back;
 }

@@ -35,6 +35,8 @@ struct set_view {
     const cJSON *conditions; /* array or NULL */
     bool is_rolling;         /* target and stable differ, or it is on its way back to stable */
     bool is_way_back;
+    bool
+        is_pending; /* its template is refused, or not the target yet: what the pods run is no answer to it */
     /* From elsewhere, where it is known: of the controller, as neosetctl_leader.h says; and why pods are
      * re-created instead of patched, with the first field that forces it. */
     bool is_led;

@@ -1,0 +1,15 @@
+# Faults: 500,verb=create,name=db-try,times=0
+# The server fails at the dry run of a new template. Every pod is as the partition wants it, on the target before: a script that
+# waits for the canary must not take that for its success.
+needs faults clock
+
+Given three pods
+neoset db
+wait_until settled db 3
+When a canary is asked for
+edit db image=app:v2 updateStrategy.partition=2
+wait_until message_says db 'does not say whether it takes a pod'
+Then status -w waits until its time is over, and shows no way back
+check neosetctl_ends_with 1 status db -w --timeout 2s
+check is 0 "$(neosetctl status db | grep -c 'back to')"
+check is 1 "$(neosetctl status db | grep -c 'Next: kubectl edit')"
