@@ -21,8 +21,9 @@ static struct probe look_up(const struct plan *plan, const char *revision)
     bool is_known = !plan->at->can_probe || PLANT("template-not-tried");
     for (size_t i = 0; i < plan->slot_count && !is_known; i++)
         is_known = plan->slots[i].live && str_equal(plan->slots[i].carries, revision);
-    return is_known ? (struct probe){.state = PROBE_ACCEPTED}
-                    : neoset_memory_probe(plan->at->memory, revision);
+    if (is_known)
+        return (struct probe){.state = PROBE_ACCEPTED};
+    return neoset_memory_probe(plan->at->memory, revision);
 }
 
 bool plan_target_has_passed(const struct plan *plan)
