@@ -297,7 +297,7 @@ static void tell_undo(struct program *program, const struct ctl_undo *undo, bool
     if (undo->is_unproven)
         buf_addf(text,
                  "revision %" PRId64
-                 " was not seen stable, with all pods on it and available, since the status lists those\n",
+                 " was not seen stable, with all pods on it and available, as far as the status knows\n",
                  undo->number);
     if (is_dry) {
         buf_add_text(text, "nothing was written (--dry-run)\n");

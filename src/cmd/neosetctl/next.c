@@ -119,5 +119,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
                          set->name, set->namespace);
     if (is_rolling || set->is_pending || is_moving(set, pods, 0))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
+    if (set->grows)
+        return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m",
+                         set->name, set->namespace);
     return xasprintf("neosetctl history %s -n %s", set->name, set->namespace);
 }

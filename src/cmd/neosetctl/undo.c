@@ -148,7 +148,7 @@ static int refuse_unproven(const struct choice *choice, const struct revision_fa
 {
     const struct neoset_fact *set = choice->set;
     const char *why = choice->proven ? "none of the others was seen stable, with all pods on it and "
-                                       "available, since its status lists those"
+                                       "available, as far as its status knows"
                                      : "its status does not tell which of the others were stable";
     return error_set(err, ERROR_REFUSED,
                      "NeoSet %s has no earlier revision that is safe to go back to: %s "

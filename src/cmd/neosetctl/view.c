@@ -69,6 +69,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .is_stalled = kube_object_condition_is_true(object, "Stalled"),
         .lacks_room =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
+        .grows = str_equal(json_str(kube_object_condition(object, "VolumesConverged"), "status"), "False"),
         .is_adopting = kube_object_annotation(object, NEOSET_ADOPTS_ANNOTATION) != NULL,
         .conditions = json_get(status, "conditions"),
         .waited_for = text_or(json_str(status, "currentUpdatePod"), ""),

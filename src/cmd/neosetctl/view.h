@@ -31,6 +31,7 @@ struct set_view {
     bool is_paused;
     bool is_stalled;         /* its message names something that a person may have to mend */
     bool lacks_room;         /* on the disk of the controller's journal */
+    bool grows;              /* not all of its claims are as large as their templates say */
     bool is_adopting;        /* it takes a StatefulSet's pods over, and that is not finished */
     const cJSON *conditions; /* array or NULL */
     bool is_rolling;         /* target and stable differ, or it is on its way back to stable */

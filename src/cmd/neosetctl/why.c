@@ -484,7 +484,8 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     if (held > 0)
         return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are done",
                          set->fence, held, held == 1 ? "" : "s");
-    return (set->is_rolling || set->is_stalled) && *set->message ? without_stop(set->message) : NULL;
+    bool is_under_way = set->is_rolling || set->is_pending || set->is_stalled || set->grows;
+    return is_under_way && *set->message ? without_stop(set->message) : NULL;
 }
 
 /* One sentence; the caller's. */
