@@ -168,8 +168,7 @@ static void what_was_not_seen_stable_is_gone_to_only_when_asked(void **state)
         bool is_unproven_as_asked; /* revision 4 */
     } table[] = {
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a'"),
-         "none of the others was seen stable, with all pods on it and available, since its status lists "
-         "those "
+         "none of the others was seen stable, with all pods on it and available, as far as its status knows "
          "(`neosetctl history mysql -n "
          "prod`). If revision 4 (mysql-c) is meant: neosetctl undo mysql -n prod --to-revision 4",
          true},
