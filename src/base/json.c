@@ -333,6 +333,18 @@ void json_remove(cJSON *object, const char *key)
         cJSON_DeleteItemFromObjectCaseSensitive(object, key);
 }
 
+void json_prune(cJSON *tree, bool (*goes)(const cJSON *member))
+{
+    cJSON *next = NULL;
+    for (cJSON *child = tree->child; child; child = next) {
+        next = child->next;
+        if (cJSON_IsObject(tree) && goes(child))
+            json_delete(cJSON_DetachItemViaPointer(tree, child));
+        else
+            json_prune(child, goes);
+    }
+}
+
 static bool children_equal(const cJSON *a, const cJSON *b)
 {
     const cJSON *left = a->child;

@@ -87,6 +87,8 @@ void json_set_str(cJSON *object, const char *key, const char *text);
 /* The object at key, made when absent or not an object. */
 cJSON *json_ensure_object(cJSON *object, const char *key);
 void json_remove(cJSON *object, const char *key);
+/* Removes and frees the members of which `goes` is true, at every depth. Items of arrays stay. */
+void json_prune(cJSON *tree, bool (*goes)(const cJSON *member));
 /* Changes object as was was changed to become is: members that changed are set, those that went are removed,
  * and the rest stays. All three are objects; an array changes as a whole. */
 void json_carry(cJSON *object, const cJSON *was, const cJSON *is);

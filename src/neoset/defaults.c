@@ -134,14 +134,7 @@ static bool says_nothing(const cJSON *node)
 
 void defaults_drop_empty(cJSON *tree)
 {
-    cJSON *next = NULL;
-    for (cJSON *child = tree->child; child; child = next) {
-        next = child->next;
-        if (cJSON_IsObject(tree) && says_nothing(child))
-            json_delete(cJSON_DetachItemViaPointer(tree, child));
-        else
-            defaults_drop_empty(child);
-    }
+    json_prune(tree, says_nothing);
 }
 
 /* Depth is bounded by the parser. */

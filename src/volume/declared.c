@@ -5,16 +5,9 @@
 #include "volume/quantity.h"
 
 /* As kubectl does: what is null is not said. */
-static void drop_nulls(cJSON *node)
+static bool is_unsaid(const cJSON *member)
 {
-    cJSON *next = NULL;
-    for (cJSON *child = node->child; child; child = next) {
-        next = child->next;
-        if (cJSON_IsNull(child) && cJSON_IsObject(node))
-            json_delete(cJSON_DetachItemViaPointer(node, child));
-        else
-            drop_nulls(child);
-    }
+    return cJSON_IsNull(member);
 }
 
 static void copy_member(cJSON *to, const cJSON *from, const char *key)
@@ -98,7 +91,7 @@ int volume_declared_add(cJSON *array, const cJSON *set, struct error **err)
         if (r < 0)
             return r;
     }
-    drop_nulls(declared);
+    json_prune(declared, is_unsaid);
     json_append_item(array, STEAL(declared));
     return 0;
 }
