@@ -518,13 +518,22 @@ static void a_journal_that_cannot_be_used_is_named_and_nothing_is_asked(void **s
     }
 }
 
+/* A controller at work, on an address of loopback that is this process's alone. */
+static void begin_with_a_first(struct scene *scene)
+{
+    begin_with_rules(scene, NULL);
+    unsigned pid = (unsigned)getpid();
+    snprintf(scene->listen, sizeof(scene->listen), "127.%u.%u.%u:18473", 1 + (pid >> 16), (pid >> 8) & 255,
+             pid & 255);
+    start(scene, "--no-lease");
+    assert_says(scene, "listed 0 NeoSets");
+}
+
 static void a_second_controller_is_told_who_is_the_first(void **state)
 {
     (void)state;
     struct scene scene;
-    begin_with_rules(&scene, NULL);
-    start(&scene, "--no-lease");
-    assert_says(&scene, "listed 0 NeoSets");
+    begin_with_a_first(&scene);
     struct scene second = scene;
     CLEANUP_FREE char *words = xasprintf("is in use by process %d on ", (int)scene.controller.pid);
     const char *argv[] = {"neoset-controller", "--kubeconfig", scene.kubeconfig, "--journal", scene.journal,
@@ -534,22 +543,11 @@ static void a_second_controller_is_told_who_is_the_first(void **state)
     end(&scene);
 }
 
-/* An address of loopback that is this process's alone. */
-static void let_listen(struct scene *scene)
-{
-    unsigned pid = (unsigned)getpid();
-    snprintf(scene->listen, sizeof(scene->listen), "127.%u.%u.%u:18473", 1 + (pid >> 16), (pid >> 8) & 255,
-             pid & 255);
-}
-
 static void a_port_that_is_taken_is_named_and_no_crash_in_history(void **state)
 {
     (void)state;
     struct scene scene;
-    begin_with_rules(&scene, NULL);
-    let_listen(&scene);
-    start(&scene, "--no-lease");
-    assert_says(&scene, "listed 0 NeoSets");
+    begin_with_a_first(&scene);
     struct scene second = scene;
     CLEANUP_FREE char *journal = xasprintf("%s/second.db", scene.folder);
     const char *argv[] = {"neoset-controller", "--kubeconfig", scene.kubeconfig, "--journal", journal,
@@ -567,10 +565,7 @@ static void a_start_waits_for_a_controller_that_is_slow_to_die(void **state)
 {
     (void)state;
     struct scene scene;
-    begin_with_rules(&scene, NULL);
-    let_listen(&scene);
-    start(&scene, "--no-lease");
-    assert_says(&scene, "listed 0 NeoSets");
+    begin_with_a_first(&scene);
     assert_int_equal(kill(scene.controller.pid, SIGSTOP), 0);
     struct scene next = scene;
     start(&next, "--no-lease");
@@ -590,9 +585,7 @@ static void a_start_that_waits_stops_as_asked(void **state)
 {
     (void)state;
     struct scene scene;
-    begin_with_rules(&scene, NULL);
-    start(&scene, "--no-lease");
-    assert_says(&scene, "listed 0 NeoSets");
+    begin_with_a_first(&scene);
     struct scene next = scene;
     start(&next, "--no-lease");
     assert_says(&next, "another process holds it");

@@ -177,6 +177,11 @@ static inline void pass(struct scene *scene, int64_t duration_us)
     env_sim_run_for(scene->world, duration_us);
 }
 
+static inline void fault(struct scene *scene, const char *spec)
+{
+    assert_int_equal(kubesim_fault_add(sim_server_kubesim(scene->server), spec, NULL), 0);
+}
+
 static inline void create_set(struct scene *scene, int replicas, int budget, const char *image)
 {
     CLEANUP_FREE char *text = xasprintf(

@@ -20,11 +20,6 @@ static long entries_in(struct scene *scene, int seconds)
     return entries(scene) - before;
 }
 
-static void fault(struct scene *scene, const char *spec)
-{
-    assert_int_equal(kubesim_fault_add(sim_server_kubesim(scene->server), spec, NULL), 0);
-}
-
 static char *prefetch_path(struct scene *scene)
 {
     CLEANUP_JSON cJSON *list = sim_server_get(scene->server, PODS_PATH);

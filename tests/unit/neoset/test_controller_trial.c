@@ -15,11 +15,6 @@ static void correct(struct scene *scene)
     patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"nodeSelecter\":null}}}}");
 }
 
-static void fault(struct scene *scene, const char *spec)
-{
-    assert_int_equal(kubesim_fault_add(sim_server_kubesim(scene->server), spec, NULL), 0);
-}
-
 static void lose(struct scene *scene, const char *path)
 {
     assert_int_equal(sim_server_ask(scene->server, "DELETE", path, NULL, NULL, NULL), 200);
