@@ -93,7 +93,7 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (its adoption is not finished: how to go on, or back)",
                          set->namespace);
-    if (set->is_pending && set->is_stalled && set->available > 0)
+    if (set->template_waits && set->is_stalled && set->available > 0)
         return xasprintf("kubectl edit neo/%s -n %s   (or mend what the message names, or neosetctl undo)",
                          set->name, set->namespace);
     if (set->is_paused)
@@ -117,9 +117,9 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_stalled)
         return xasprintf("kubectl describe neo/%s -n %s   (it goes on when what the message names is mended)",
                          set->name, set->namespace);
-    if (is_rolling || set->is_pending || is_moving(set, pods, 0))
+    if (is_rolling || set->template_waits || is_moving(set, pods, 0))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
-    if (set->grows)
+    if (set->volumes_grow)
         return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m",
                          set->name, set->namespace);
     return xasprintf("neosetctl history %s -n %s", set->name, set->namespace);

@@ -250,7 +250,7 @@ static const char *standing_of(const struct set_view *set, const char *revision)
     if (str_equal(revision, set->stable_revision))
         return "stable";
     if (str_equal(revision, set->target_revision))
-        return set_view_has_failed(set) && !set->is_pending ? "target, failed" : "target";
+        return set_view_has_failed(set) && !set->template_waits ? "target, failed" : "target";
     if (json_has_str(set->proven, revision))
         return "was stable";
     return cJSON_IsArray(set->proven) ? "not seen stable" : NULL;

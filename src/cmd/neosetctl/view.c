@@ -69,7 +69,8 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .is_stalled = kube_object_condition_is_true(object, "Stalled"),
         .lacks_room =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
-        .grows = str_equal(json_str(kube_object_condition(object, "VolumesConverged"), "status"), "False"),
+        .volumes_grow =
+            str_equal(json_str(kube_object_condition(object, "VolumesConverged"), "status"), "False"),
         .is_adopting = kube_object_annotation(object, NEOSET_ADOPTS_ANNOTATION) != NULL,
         .conditions = json_get(status, "conditions"),
         .waited_for = text_or(json_str(status, "currentUpdatePod"), ""),
@@ -79,11 +80,11 @@ void set_view_make(const cJSON *object, struct set_view *ret)
                                   PATIENCE_DEFAULT_S),
     };
     const char *progress = json_str(kube_object_condition(object, "Progressing"), "reason");
-    ret->is_pending =
+    ret->template_waits =
         str_equal(progress, NEOSET_TEMPLATE_PENDING) || str_equal(progress, NEOSET_TEMPLATE_REFUSED);
     bool differs = !str_equal(ret->target_revision, ret->stable_revision);
     /* Going back to stable is a rollout too, and only the phase tells it. */
-    ret->is_way_back = !differs && !ret->is_pending && !str_equal(ret->target_revision, "-") &&
+    ret->is_way_back = !differs && !ret->template_waits && !str_equal(ret->target_revision, "-") &&
                        (str_equal(ret->phase, "RollingOut") || str_equal(ret->phase, "Canary"));
     ret->is_rolling = differs || ret->is_way_back;
 }

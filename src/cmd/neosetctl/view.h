@@ -31,13 +31,13 @@ struct set_view {
     bool is_paused;
     bool is_stalled;         /* its message names something that a person may have to mend */
     bool lacks_room;         /* on the disk of the controller's journal */
-    bool grows;              /* not all of its claims are as large as their templates say */
+    bool volumes_grow;       /* not all of its claims are as large as their templates say */
     bool is_adopting;        /* it takes a StatefulSet's pods over, and that is not finished */
     const cJSON *conditions; /* array or NULL */
     bool is_rolling;         /* target and stable differ, or it is on its way back to stable */
     bool is_way_back;
-    bool
-        is_pending; /* its template is refused, or not the target yet: what the pods run is no answer to it */
+    /* It is refused, or not the target yet: what the pods run is no answer to it. */
+    bool template_waits;
     /* From elsewhere, where it is known: of the controller, as neosetctl_leader.h says; and why pods are
      * re-created instead of patched, with the first field that forces it. */
     bool is_led;

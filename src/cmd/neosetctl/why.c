@@ -484,7 +484,7 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     if (held > 0)
         return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are done",
                          set->fence, held, held == 1 ? "" : "s");
-    bool is_under_way = set->is_rolling || set->is_pending || set->is_stalled || set->grows;
+    bool is_under_way = set->is_rolling || set->template_waits || set->is_stalled || set->volumes_grow;
     return is_under_way && *set->message ? without_stop(set->message) : NULL;
 }
 
