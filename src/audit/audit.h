@@ -7,7 +7,7 @@
  * is written (the reader sees to that). */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "journal/reader.h"
 #include "journal/verify.h"
 

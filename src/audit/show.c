@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `show`: one operation, with every step's before and after. */
-#include "audit/escape.h"
 #include "audit/story.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 
 #include <inttypes.h>
 #include <stdio.h>

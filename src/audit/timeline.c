@@ -2,9 +2,9 @@
  *
  * `timeline`: operations on a time axis, a bar for each step and each wait, restarts of the controller
  * marked. As text for a terminal or a file, or as rows. */
-#include "audit/escape.h"
 #include "audit/story.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `verify` and `backup`. */
-#include "audit/escape.h"
 #include "audit/parts.h"
+#include "cli/escape.h"
 
 #include <inttypes.h>
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "audit/audit.h"
-#include "cmd/option.h"
+#include "cli/option.h"
 
 /* Exit codes (audit.md). */
 enum {

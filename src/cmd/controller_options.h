@@ -3,8 +3,8 @@
  * The command line of neoset-controller: its table, and what it says, checked. */
 #pragma once
 
-#include "cmd/log.h"
-#include "cmd/option.h"
+#include "cli/log.h"
+#include "cli/option.h"
 
 extern const struct option_program controller_program;
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/json.h"
-#include "cmd/option.h"
+#include "cli/option.h"
 
 struct manifest {
     cJSON *object;

@@ -3,11 +3,11 @@
  * neoset-audit: what the controller did, when, why and how long it took. Reads journals, writes nothing but
  * its output, a cursor and a backup. */
 #include "audit/audit.h"
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
+#include "cli/look.h"
+#include "cli/open_files.h"
 #include "cmd/audit_options.h"
-#include "cmd/look.h"
-#include "cmd/open_files.h"
 #include "cmd/state_path.h"
 #include "env/file.h"
 

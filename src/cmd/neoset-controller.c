@@ -2,8 +2,8 @@
  *
  * neoset-controller: the long-running program. Options, wiring, the log, exit codes. */
 #include "base/time_text.h"
+#include "cli/open_files.h"
 #include "cmd/controller_options.h"
-#include "cmd/open_files.h"
 #include "cmd/own_journal.h"
 #include "neoset/controller.h"
 #include "version.h"

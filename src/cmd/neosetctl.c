@@ -2,9 +2,10 @@
  *
  * neosetctl, also `kubectl neoset`: look at NeoSets and steer their rollouts, with the user's own identity.
  */
-#include "audit/escape.h"
 #include "base/time_text.h"
-#include "cmd/look.h"
+#include "cli/escape.h"
+#include "cli/look.h"
+#include "cli/open_files.h"
 #include "cmd/neosetctl/adopt.h"
 #include "cmd/neosetctl/apply.h"
 #include "cmd/neosetctl/continue.h"
@@ -18,7 +19,6 @@
 #include "cmd/neosetctl/settle.h"
 #include "cmd/neosetctl/undo.h"
 #include "cmd/neosetctl/write.h"
-#include "cmd/open_files.h"
 
 #include <inttypes.h>
 #include <signal.h>

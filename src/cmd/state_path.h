@@ -4,7 +4,7 @@
  * nothing. */
 #pragma once
 
-#include "cmd/option.h"
+#include "cli/option.h"
 
 /* The controller's: $STATE_DIRECTORY/journal.db, or /var/lib/neoset/journal.db as root, else in the user's
  * state folder. variable NULL: the process environment. The caller's; NULL when not even HOME is set. */

@@ -7,7 +7,7 @@
  * StatefulSet is deleted, its pods left behind; neoset-controller adopts them; the NeoSet is let go. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 
 struct ctl_adopt {

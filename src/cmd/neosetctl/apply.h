@@ -7,7 +7,7 @@
  * because its volumes grew is converged on the way. Deletes nothing else. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/server.h"
 

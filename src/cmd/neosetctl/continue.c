@@ -3,7 +3,7 @@
 #include "cmd/neosetctl/continue_resize.h"
 #include "cmd/neosetctl/report.h"
 
-#include "audit/escape.h"
+#include "cli/escape.h"
 #include "kube/object.h"
 #include "neoset/migration.h"
 #include "volume/keep.h"

@@ -5,7 +5,7 @@
  * own journal. Writes nothing; what has one way only is ended by neosetctl_continue_resize.h before. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 
 /* *ret_count: how many there are. has_resizes false: of adoptions only, as volumes that were half grown have

@@ -4,7 +4,7 @@
  * in the user's own journal - and ends it. There is one way only: forward. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 #include "volume/goal.h"
 

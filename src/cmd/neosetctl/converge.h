@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 
 struct ctl_converge {

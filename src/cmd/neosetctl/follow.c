@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/follow.h"
 
-#include "audit/escape.h"
 #include "base/time_text.h"
-#include "cmd/look.h"
+#include "cli/escape.h"
+#include "cli/look.h"
 #include "cmd/neosetctl/picture.h"
 #include "cmd/neosetctl/report.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/options.h"
-#include "audit/sheet.h"
 #include "base/time_text.h"
+#include "cli/sheet.h"
 #include "cmd/library_text.h"
 
 enum {

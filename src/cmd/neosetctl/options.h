@@ -3,7 +3,7 @@
  * The command line of neosetctl (also `kubectl neoset`). */
 #pragma once
 
-#include "cmd/option.h"
+#include "cli/option.h"
 
 enum {
     NEOSETCTL_EXIT_DONE = 0,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/report.h"
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 
 #include <ctype.h>
 #include <inttypes.h>

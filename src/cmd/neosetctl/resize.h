@@ -4,7 +4,7 @@
  * in a file of its own; this finds it and says whether it talks to a server. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 
 /* One run of a command of the family. */

@@ -2,8 +2,8 @@
  *
  * One set as a picture of its pods, highest ordinal first, as a rollout goes: a line a pod, or of a large set
  * a bar with a sign a pod. Stage and fence are drawn where they are. */
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 #include "cmd/neosetctl/report.h"
 
 #include <inttypes.h>

@@ -2,8 +2,8 @@
  *
  * Why a set stands where it stands: the one cause that weighs most, what else is known, from the cluster and
  * from the controller's journal. */
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 #include "cmd/neosetctl/report.h"
 
 #include <inttypes.h>

@@ -8,8 +8,8 @@
 #include "../../lib/journal_fixture.h"
 
 #include "audit/audit.h"
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 
 #include <fcntl.h>
 #include <locale.h>

@@ -2,9 +2,9 @@
  *
  * Names and server texts are written by strangers: whatever bytes they hold, no format shows a terminal, a
  * spreadsheet or a parser anything but text. */
-#include "audit/escape.h"
-#include "audit/sheet.h"
 #include "base/json.h"
+#include "cli/escape.h"
+#include "cli/sheet.h"
 
 #include <locale.h>
 #include <setjmp.h>

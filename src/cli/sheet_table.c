@@ -2,8 +2,8 @@
  *
  * Tables for people. Rows are held back until their widths are known: all of a usual listing, the first
  * ROWS_HELD_MAX of a very long one; later rows use those widths. */
-#include "audit/escape.h"
-#include "audit/sheet_parts.h"
+#include "cli/escape.h"
+#include "cli/sheet_parts.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 
 struct sheet_table;
 

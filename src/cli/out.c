@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "audit/out.h"
+#include "cli/out.h"
 
-#include "audit/escape.h"
+#include "cli/escape.h"
 
 #include <errno.h>
 #include <poll.h>

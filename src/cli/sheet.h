@@ -5,7 +5,7 @@
  * API: new ones at the end. Knows nothing of journals. */
 #pragma once
 
-#include "audit/out.h"
+#include "cli/out.h"
 
 enum sheet_format {
     SHEET_TABLE,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * --help, the man page, the completions and --version, from the same table as the parser. */
-#include "cmd/option.h"
+#include "cli/option.h"
 #include "version.h"
 
 enum { TEXT_COLUMNS = 100, LEFT_COLUMN_MAX = 34 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cmd/open_files.h"
+#include "cli/open_files.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cmd/log.h"
+#include "cli/log.h"
 
-#include "audit/escape.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
 
 #include <stdio.h>
 

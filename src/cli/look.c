@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cmd/look.h"
+#include "cli/look.h"
 
 #include <langinfo.h>
 #include <locale.h>

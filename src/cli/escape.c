@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "audit/escape.h"
+#include "cli/escape.h"
 #include "base/json.h"
 
 #include <wchar.h>

@@ -4,7 +4,7 @@
  * Colours only on a terminal, never with NO_COLOR or TERM=dumb. */
 #pragma once
 
-#include "audit/sheet.h"
+#include "cli/sheet.h"
 
 enum { LOOK_COLUMNS_DEFAULT = 100, LOOK_COLUMNS_MAX = 10000 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cmd/option.h"
+#include "cli/option.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "audit/escape.h"
-#include "audit/sheet_parts.h"
 #include "base/time_text.h"
+#include "cli/escape.h"
+#include "cli/sheet_parts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
