@@ -4,7 +4,7 @@
 #include "base/time_text.h"
 #include "neoset/bounded_list.h"
 #include "neoset/completion.h"
-#include "neoset/prefetch.h"
+#include "neoset/prefetch_state.h"
 
 #define PROBE_FIRST_US (5 * US_PER_S)
 #define PROBE_MOST_US (300 * US_PER_S)
