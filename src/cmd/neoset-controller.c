@@ -5,7 +5,7 @@
 #include "cli/open_files.h"
 #include "cmd/controller_options.h"
 #include "cmd/own_journal.h"
-#include "neoset/controller.h"
+#include "neoset/controller/controller.h"
 #include "version.h"
 
 #include <stdio.h>

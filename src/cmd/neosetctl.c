@@ -17,8 +17,8 @@
 #include "cmd/neosetctl/resize.h"
 #include "cmd/neosetctl/server.h"
 #include "cmd/neosetctl/settle.h"
-#include "cmd/neosetctl/undo.h"
 #include "cmd/neosetctl/write.h"
+#include "neoset/undo.h"
 
 #include <inttypes.h>
 #include <signal.h>

@@ -4,9 +4,9 @@
 #include "base/buf.h"
 #include "kube/manifest.h"
 #include "kube/object.h"
-#include "neoset/defaults.h"
-#include "neoset/fact.h"
-#include "neoset/revision.h"
+#include "neoset/model/defaults.h"
+#include "neoset/model/fact.h"
+#include "neoset/model/revision.h"
 #include "volume/keep.h"
 
 #include <inttypes.h>

@@ -7,7 +7,7 @@
  * known here. */
 #pragma once
 
-#include "neoset/fact.h"
+#include "neoset/model/fact.h"
 
 /* Sentences without full stops, in the order of the object. */
 struct migration_list {

@@ -4,8 +4,8 @@
  * message) chooses which. Whatever an object looks like, a fact is made or refused; nothing else happens. */
 #include "modes.h"
 
-#include "neoset/completion.h"
-#include "neoset/fact.h"
+#include "neoset/model/completion.h"
+#include "neoset/model/fact.h"
 
 typedef void fuzz_mode(struct intern *pool, const cJSON *object, const char *text);
 

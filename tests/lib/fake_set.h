@@ -6,8 +6,8 @@
  */
 #pragma once
 
-#include "neoset/plan.h"
-#include "neoset/revision.h"
+#include "neoset/model/revision.h"
+#include "neoset/plan/plan.h"
 
 enum { FAKE_PODS_MAX = 64 };
 

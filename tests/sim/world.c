@@ -8,7 +8,7 @@
 
 #include "base/time_text.h"
 #include "kube/client.h"
-#include "neoset/controller.h"
+#include "neoset/controller/controller.h"
 
 #include <dirent.h>
 #include <fcntl.h>

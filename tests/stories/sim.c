@@ -25,7 +25,7 @@
 #include "control/crash.h"
 #include "kube/client.h"
 #include "kubesim/http.h"
-#include "neoset/controller.h"
+#include "neoset/controller/controller.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@
 
 #include "base/time_text.h"
 #include "cmd/neosetctl/yaml.h"
-#include "neoset/fact.h"
+#include "neoset/model/fact.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 #include "cmd/neosetctl/adopt_parts.h"
 
 #include "base/time_text.h"
-#include "neoset/selector.h"
+#include "neoset/model/selector.h"
 
 #include <inttypes.h>
 

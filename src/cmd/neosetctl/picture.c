@@ -2,8 +2,8 @@
 #include "cmd/neosetctl/picture.h"
 
 #include "kube/object.h"
-#include "neoset/fact.h"
-#include "neoset/template.h"
+#include "neoset/model/fact.h"
+#include "neoset/model/template.h"
 #include "volume/keep.h"
 
 void ctl_picture_done(struct ctl_picture *picture)

@@ -5,7 +5,7 @@
 
 #include "cmd/neosetctl/leader.h"
 #include "cmd/neosetctl/server.h"
-#include "cmd/neosetctl/view.h"
+#include "neoset/view.h"
 
 struct ctl_picture {
     cJSON *object;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "audit/audit.h"
-#include "cmd/neosetctl/view.h"
+#include "neoset/view.h"
 
 /* A table (or any other format) of sets; objects is an array. Returns how many. */
 int64_t ctl_report_sets(struct out *out, const struct sheet_look *look, const cJSON *objects, int64_t now_us,

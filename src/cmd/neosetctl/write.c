@@ -2,9 +2,9 @@
 #include "cmd/neosetctl/write.h"
 #include "base/time_text.h"
 #include "cmd/neosetctl/session.h"
-#include "cmd/neosetctl/undo.h"
-#include "cmd/neosetctl/view.h"
 #include "kube/object.h"
+#include "neoset/undo.h"
+#include "neoset/view.h"
 
 #include <inttypes.h>
 

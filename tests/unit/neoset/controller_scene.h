@@ -4,7 +4,7 @@
  * person, in virtual time. */
 #pragma once
 
-#include "neoset/controller.h"
+#include "neoset/controller/controller.h"
 
 #include "../../lib/journal_fixture.h"
 #include "../../lib/sim_server.h"

@@ -4,8 +4,8 @@
  * and revisions full of nonsense. Nothing loops at the speed of the network, nothing ends the program. */
 #include "controller_scene.h"
 
-#include "neoset/body.h"
-#include "neoset/revision.h"
+#include "neoset/model/body.h"
+#include "neoset/model/revision.h"
 
 static long entries(struct scene *scene)
 {

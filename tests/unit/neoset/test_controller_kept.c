@@ -6,7 +6,7 @@
 #include "controller_scene.h"
 
 #include "kube/object.h"
-#include "neoset/controller_parts.h"
+#include "neoset/controller/controller_parts.h"
 #include "volume/drive.h"
 #include "volume/keep.h"
 #include "volume/verify.h"

@@ -6,7 +6,7 @@
 
 #include "base/time_text.h"
 #include "kube/object.h"
-#include "neoset/revision.h"
+#include "neoset/model/revision.h"
 #include "volume/keep.h"
 #include "volume/quiet.h"
 

@@ -4,7 +4,7 @@
  * status means, and when an update waits for it. */
 #include "fake_set.h"
 
-#include "neoset/prefetch.h"
+#include "neoset/plan/prefetch.h"
 
 #include <setjmp.h>
 #include <stdio.h>

@@ -2,10 +2,10 @@
  *
  * When templates mean the same, what changes between two, how revisions are named and cut, what selectors
  * match. */
-#include "neoset/defaults.h"
-#include "neoset/revision.h"
-#include "neoset/selector.h"
-#include "neoset/template.h"
+#include "neoset/model/defaults.h"
+#include "neoset/model/revision.h"
+#include "neoset/model/selector.h"
+#include "neoset/model/template.h"
 
 #include <setjmp.h>
 #include <stdio.h>
