@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Metrics in the Prometheus text format. */
+#pragma once
+
+#include "control/exempt.h"
+#include "control/gateway.h"
+
+/* One metric without labels. type is "counter" or "gauge". */
+void metrics_write(struct buf *text, const char *name, const char *type, const char *help, int64_t value);
+
+void metrics_write_gateway(struct buf *text, const struct gateway *gateway);
+void metrics_write_journal(struct buf *text, struct journal *journal);
+void metrics_write_exempt(struct buf *text, const struct exempt *exempt);
