@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The seam: everything that is not our own memory. Clock, random, HTTP, child process, timer, files, a
- * listener, one worker. Two implementations: env_real_make() (libuv, libcurl multi) and the simulator's with
+ * listener, two workers. Two implementations: env_real_make() (libuv, libcurl multi) and the simulator's with
  * virtual time. One thread calls all of this; callbacks run on that thread, from the loop, never inside the
- * call that started them. Only a job given to env_work runs elsewhere. Nothing here knows Kubernetes or
+ * call that started them. Only a job given to a worker runs elsewhere. Nothing here knows Kubernetes or
  * SQLite. */
 #pragma once
 
@@ -18,26 +18,43 @@ struct env_child;
 
 typedef void env_callback(void *context);
 
+/* For a program that runs other people's input. It gets child_spec.environment and nothing of ours, writes no
+ * core file, and dies when we do. Needs setpriv and prlimit (util-linux) in PATH. */
+struct child_limits {
+    size_t data_bytes; /* RLIMIT_DATA */
+    unsigned cpu_s;    /* RLIMIT_CPU */
+};
+
 /* What a child process is: an argument vector, never a shell. */
 struct child_spec {
-    const char *const *argv;        /* NULL-terminated; argv[0] is looked up in PATH */
-    const char *const *environment; /* NULL-terminated "NAME=value", added to ours; may be NULL */
-    const char *input;              /* written to its stdin, then closed; may be NULL */
-    size_t output_max;              /* bytes of stdout (and of stderr) kept; more kills it */
-    int64_t timeout_us;             /* killed after that; > 0 */
+    const char *const *argv;           /* NULL-terminated; argv[0] is looked up in PATH */
+    const char *const *environment;    /* NULL-terminated "NAME=value", added to ours; may be NULL */
+    const char *input;                 /* written to its stdin, then closed; may be NULL */
+    size_t output_max;                 /* bytes of stdout (and of stderr) kept; more kills it */
+    int64_t timeout_us;                /* killed after that; > 0 */
+    const struct child_limits *limits; /* NULL: none */
 };
 struct child_result {
     int exit_code;      /* -1: could not be started, was killed by a signal, or ran out of time or output */
     const char *output; /* stdout, NUL-terminated, valid during the callback */
     size_t output_length;
-    const char *errors;  /* stderr, NUL-terminated, at most 4 KiB */
-    const char *problem; /* a sentence when exit_code is -1, else NULL */
+    const char *errors;      /* the last 4 KiB of stderr, NUL-terminated */
+    const char *errors_head; /* its first 4 KiB when it was longer than that, else NULL */
+    const char *problem;     /* a sentence when exit_code is -1, else NULL */
 };
 typedef void env_child_done(void *context, const struct child_result *result);
 
 /* A plain GET on our listener: answer into body (at most its max), return the status. */
 typedef int env_listen_handler(void *context, const char *path, struct buf *body,
                                const char **ret_content_type);
+
+struct file_status {
+    bool is_directory;
+    uint64_t size;
+    int64_t modified_us; /* on the wall clock */
+    uint64_t stamp;      /* changes whenever the file is written or replaced */
+};
+typedef void env_directory_entry(void *context, const char *name);
 
 struct env_ops {
     void (*free)(struct env *env);
@@ -48,6 +65,8 @@ struct env_ops {
     void (*timer_cancel)(struct env_timer *timer);
     void (*work)(struct env *env, env_callback *job, env_callback *done, env_callback *dropped,
                  void *context);
+    void (*background)(struct env *env, env_callback *job, env_callback *done, env_callback *dropped,
+                       void *context);
     struct env_http *(*http_submit)(struct env *env, const struct http_request *request,
                                     const struct http_callbacks *callbacks, void *context);
     void (*http_cancel)(struct env_http *http);
@@ -59,6 +78,11 @@ struct env_ops {
     int (*read_file)(struct env *env, const char *path, struct buf *ret, struct error **err);
     int (*write_file)(struct env *env, const char *path, unsigned mode, const void *bytes, size_t length,
                       struct error **err);
+    int (*stat_file)(struct env *env, const char *path, struct file_status *ret, struct error **err);
+    int (*remove_file)(struct env *env, const char *path, struct error **err);
+    int (*make_directory)(struct env *env, const char *path, char **ret_absolute, struct error **err);
+    int (*list_directory)(struct env *env, const char *path, env_directory_entry *each, void *context,
+                          struct error **err);
     const char *(*variable)(struct env *env, const char *name);
     void (*on_stop_signal)(struct env *env, env_callback *stop, void *context);
     void (*run)(struct env *env);
@@ -107,7 +131,7 @@ static inline void env_timer_cancel(struct env *env, struct env_timer **timer)
         env->ops->timer_cancel(*timer);
     *timer = NULL;
 }
-/* Runs job on the one worker, jobs in the order given, then done on the loop. job may block; it shares
+/* Runs job on the journal's worker, jobs in the order given, then done on the loop. job may block; it shares
  * nothing with the loop but what context hands over. Cannot be cancelled; env_free waits for a running job.
  */
 static inline void env_work(struct env *env, env_callback *job, env_callback *done, void *context)
@@ -120,6 +144,15 @@ static inline void env_work_or_drop(struct env *env, env_callback *job, env_call
                                     env_callback *dropped, void *context)
 {
     env->ops->work(env, job, done, dropped, context);
+}
+/* As env_work_or_drop, on a second worker, so that parsing, hashing and key generation delay no journal
+ * commit. Of env, a job may call the file and directory functions only. A JSON tree may be handed over whole,
+ * but its nodes share memory without a lock: give the job a json_copy, never a part detached from another
+ * tree. */
+static inline void env_background(struct env *env, env_callback *job, env_callback *done,
+                                  env_callback *dropped, void *context)
+{
+    env->ops->background(env, job, done, dropped, context);
 }
 /* Starts a request; everything in *request is copied. on_done is called exactly once unless it is cancelled
  * first. */
@@ -164,6 +197,29 @@ static inline int env_write_file(struct env *env, const char *path, unsigned mod
                                  size_t length, struct error **err)
 {
     return env->ops->write_file(env, path, mode, bytes, length, err);
+}
+/* Follows symbolic links. */
+static inline int env_stat_file(struct env *env, const char *path, struct file_status *ret,
+                                struct error **err)
+{
+    return env->ops->stat_file(env, path, ret, err);
+}
+/* Removes a file or an empty directory. It is no error when there is none. */
+static inline int env_remove_file(struct env *env, const char *path, struct error **err)
+{
+    return env->ops->remove_file(env, path, err);
+}
+/* Creates a directory and its missing parents, mode 0700. ret_absolute (optional) is the caller's. */
+static inline int env_make_directory(struct env *env, const char *path, char **ret_absolute,
+                                     struct error **err)
+{
+    return env->ops->make_directory(env, path, ret_absolute, err);
+}
+/* Calls each for every name but "." and "..", in no particular order. each may remove files. */
+static inline int env_list_directory(struct env *env, const char *path, env_directory_entry *each,
+                                     void *context, struct error **err)
+{
+    return env->ops->list_directory(env, path, each, context, err);
 }
 /* An environment variable, or NULL when unset or empty. */
 static inline const char *env_variable(struct env *env, const char *name)

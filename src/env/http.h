@@ -8,8 +8,8 @@
 #include "base/error.h"
 
 /* Separate connection pools: a starving watch must not hold up a write, nor either of them a lease renewal.
- */
-enum http_pool { HTTP_POOL_REQUEST, HTTP_POOL_WATCH, HTTP_POOL_LEASE, HTTP_POOL_COUNT };
+ * DOWNLOAD is for servers other than the API server. */
+enum http_pool { HTTP_POOL_REQUEST, HTTP_POOL_WATCH, HTTP_POOL_LEASE, HTTP_POOL_DOWNLOAD, HTTP_POOL_COUNT };
 
 /* How to reach and trust one server. Owned by the caller, must outlive requests that point to it. */
 struct http_server {
@@ -61,6 +61,8 @@ struct http_answer {
     size_t body_length;
     int64_t retry_after_us; /* from Retry-After (seconds or a date); -1: absent */
     const char *audit_id;   /* the Audit-ID header of the answer, or NULL */
+    const char *etag;       /* the ETag header, or NULL */
+    const char *location;   /* the Location header, or NULL; redirects are the caller's to follow */
     const char *problem;    /* a sentence when not ANSWERED, or when the body is not whole; else NULL */
     /* NONE when whole. UNREACHABLE; TIMED_OUT; TOO_LARGE; CANCELLED: by before_send or on_data; FORBIDDEN:
      * the server's certificate is not trusted; INVALID: the request or the credentials cannot be used, or it

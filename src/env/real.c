@@ -202,6 +202,8 @@ static void free_real(struct env *env)
     struct real *real = real_of(env);
     /* The worker first: its running job may still use what a callback's owner holds. */
     real_worker_free(real->worker);
+    if (real->background)
+        real_worker_free(real->background);
     real_http_free(real->http);
     real_children_free(real);
     real_listeners_free(real);
@@ -226,6 +228,7 @@ static const struct env_ops real_ops = {
     .timer_start = real_timer_start,
     .timer_cancel = real_timer_cancel,
     .work = real_work,
+    .background = real_background,
     .http_submit = real_http_submit,
     .http_cancel = real_http_cancel,
     .child_start = real_child_start,
@@ -233,6 +236,10 @@ static const struct env_ops real_ops = {
     .listen = real_listen,
     .read_file = real_read_file,
     .write_file = real_write_file,
+    .stat_file = real_stat_file,
+    .remove_file = real_remove_file,
+    .make_directory = real_make_directory,
+    .list_directory = real_list_directory,
     .variable = variable,
     .on_stop_signal = on_stop_signal,
     .run = run,

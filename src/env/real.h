@@ -40,6 +40,7 @@ struct real {
     env_callback *on_stop;
     void *on_stop_context;
     struct real_worker *worker;
+    struct real_worker *background; /* NULL until its first job */
     struct real_http *http;
     struct env_child *children;
     struct real_listener *listeners;
@@ -61,6 +62,8 @@ void real_timer_cancel(struct env_timer *timer);
 struct real_worker *real_worker_make(struct real *real);
 void real_worker_free(struct real_worker *worker);
 void real_work(struct env *env, env_callback *job, env_callback *done, env_callback *dropped, void *context);
+void real_background(struct env *env, env_callback *job, env_callback *done, env_callback *dropped,
+                     void *context);
 
 struct real_http *real_http_make(struct real *real);
 void real_http_free(struct real_http *http);

@@ -30,6 +30,7 @@ struct env_child {
     char *input;
     struct buf output;
     struct buf errors;
+    struct buf errors_head;
     size_t errors_seen;
     size_t output_max;
     int64_t timeout_us;
@@ -53,6 +54,7 @@ static void free_child(struct env_child *child)
 {
     buf_done(&child->output);
     buf_done(&child->errors);
+    buf_done(&child->errors_head);
     free(child->input);
     free(child->name);
     free(child->problem);
@@ -111,6 +113,7 @@ static void report(struct env_child *child)
         .output = buf_text(&child->output),
         .output_length = child->output.length,
         .errors = buf_text(&child->errors),
+        .errors_head = child->errors_seen > ERRORS_MAX ? buf_text(&child->errors_head) : NULL,
         .problem = child->problem,
     };
     env_child_done *done = child->done;
@@ -171,10 +174,11 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
     *buf = uv_buf_init(xmalloc(READ_SIZE), READ_SIZE);
 }
 
-/* Keeps the end: that is where programs say what went wrong. */
+/* Keeps the beginning and the end: that is where programs say what went wrong. */
 static void keep_errors(struct env_child *child, const char *bytes, size_t length)
 {
     child->errors_seen += length;
+    ENSURE(buf_add(&child->errors_head, bytes, MIN(length, ERRORS_MAX - child->errors_head.length)) == 0);
     if (length > ERRORS_MAX) {
         bytes += length - ERRORS_MAX;
         length = ERRORS_MAX;
@@ -254,9 +258,8 @@ static char **merge_environment(const char *const *added)
     return merged;
 }
 
-static int spawn(struct env_child *child, const struct child_spec *spec)
+static int spawn(struct env_child *child, const char *const *argv, char **environment)
 {
-    CLEANUP_FREE char **environment = merge_environment(spec->environment);
     uv_stdio_container_t stdio[PIPE_COUNT];
     for (int i = 0; i < PIPE_COUNT; i++) {
         unsigned flags = UV_CREATE_PIPE | (i == PIPE_IN ? UV_READABLE_PIPE : UV_WRITABLE_PIPE);
@@ -265,8 +268,8 @@ static int spawn(struct env_child *child, const struct child_spec *spec)
     }
     uv_process_options_t options = {
         .exit_cb = on_child_exit,
-        .file = spec->argv[0],
-        .args = (char **)spec->argv,
+        .file = argv[0],
+        .args = (char **)argv,
         .env = environment,
         .flags = UV_PROCESS_DETACHED, /* a session, and so a process group, of its own */
         .stdio_count = PIPE_COUNT,
@@ -276,6 +279,52 @@ static int spawn(struct env_child *child, const struct child_spec *spec)
      * before 5.11 do not know the flag; there the child merely inherits them. */
     (void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     return uv_spawn(&child->real->loop, &child->process, &options);
+}
+
+static int spawn_plain(struct env_child *child, const struct child_spec *spec)
+{
+    CLEANUP_FREE char **environment = merge_environment(spec->environment);
+    return spawn(child, spec->argv, environment);
+}
+
+/* The path of a program in our PATH, which a child with limits does not get. NULL: there is none. */
+static char *find_program(const char *name)
+{
+    if (strchr(name, '/'))
+        return access(name, X_OK) == 0 ? xstrdup(name) : NULL;
+    const char *variable = getenv("PATH");
+    CLEANUP_FREE char *directories = xstrdup(variable ? variable : "/usr/local/bin:/usr/bin:/bin");
+    for (char *rest = directories; rest;) {
+        CLEANUP_FREE char *path = xasprintf("%s/%s", strsep(&rest, ":"), name);
+        struct file_status status;
+        if (access(path, X_OK) == 0 && real_stat_file(NULL, path, &status, NULL) == 0 && !status.is_directory)
+            return STEAL(path);
+    }
+    return NULL;
+}
+
+/* libuv has no hook between fork and exec, so two programs set the limits, and each executes the next. */
+static int spawn_limited(struct env_child *child, const struct child_spec *spec)
+{
+    CLEANUP_FREE char *program = find_program(spec->argv[0]);
+    CLEANUP_FREE char *setpriv = find_program("setpriv");
+    CLEANUP_FREE char *prlimit = find_program("prlimit");
+    if (!program)
+        return UV_ENOENT;
+    if (!setpriv || !prlimit) {
+        str_replace(&child->name, setpriv ? "prlimit (from util-linux)" : "setpriv (from util-linux)");
+        return UV_ENOENT;
+    }
+    CLEANUP_FREE char *data = xasprintf("--data=%zu", spec->limits->data_bytes);
+    CLEANUP_FREE char *cpu = xasprintf("--cpu=%u", spec->limits->cpu_s);
+    const char *const prefix[] = {setpriv, "--pdeathsig=KILL", "--", prlimit, data,
+                                  cpu,     "--core=0",         "--", program};
+    size_t rest = count(spec->argv); /* the arguments and their NULL */
+    CLEANUP_FREE const char **argv = xcalloc(ARRAY_SIZE(prefix) + rest, sizeof(*argv));
+    memcpy(argv, prefix, sizeof(prefix));
+    memcpy(argv + ARRAY_SIZE(prefix), spec->argv + 1, rest * sizeof(*argv));
+    char *empty[] = {NULL};
+    return spawn(child, argv, spec->environment ? (char **)spec->environment : empty);
 }
 
 static void feed(struct env_child *child)
@@ -297,6 +346,7 @@ static struct env_child *make_child(struct real *real, const struct child_spec *
     child->name = xstrdup(spec->argv[0]);
     child->output = BUF_INIT(spec->output_max);
     child->errors = BUF_INIT(ERRORS_MAX);
+    child->errors_head = BUF_INIT(ERRORS_MAX);
     child->output_max = spec->output_max;
     child->timeout_us = spec->timeout_us;
     child->process.data = child;
@@ -316,7 +366,7 @@ struct env_child *real_child_start(struct env *env, const struct child_spec *spe
     struct env_child *child = make_child(real_of(env), spec);
     child->done = done;
     child->context = context;
-    int result = spawn(child, spec);
+    int result = spec->limits ? spawn_limited(child, spec) : spawn_plain(child, spec);
     if (result < 0) {
         child->problem = xasprintf("%s could not be started: %s", child->name, uv_strerror(result));
         child->timer = env_timer_start(env, 0, on_timer, child);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "env/file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -80,5 +81,67 @@ int real_write_file(struct env *env, const char *path, unsigned mode, const void
     result = sync_folder_of(path);
     if (result < 0)
         return error_set_errno(err, -result, "cannot sync the folder of %s", path);
+    return 0;
+}
+
+int real_stat_file(struct env *env, const char *path, struct file_status *ret, struct error **err)
+{
+    (void)env;
+    struct stat status;
+    if (stat(path, &status) < 0)
+        return error_set_errno(err, errno, "cannot read %s", path);
+    /* Unlike the modification time, the change time cannot be set back. */
+    uint64_t changed_ns = (uint64_t)status.st_ctim.tv_sec * 1000000000 + (uint64_t)status.st_ctim.tv_nsec;
+    *ret = (struct file_status){
+        .is_directory = S_ISDIR(status.st_mode),
+        .size = (uint64_t)status.st_size,
+        .modified_us = (int64_t)status.st_mtim.tv_sec * 1000000 + status.st_mtim.tv_nsec / 1000,
+        .stamp = (changed_ns * 1000003 + status.st_ino) * 1000003 + (uint64_t)status.st_size,
+    };
+    return 0;
+}
+
+int real_remove_file(struct env *env, const char *path, struct error **err)
+{
+    (void)env;
+    if (remove(path) < 0 && errno != ENOENT)
+        return error_set_errno(err, errno, "cannot remove %s", path);
+    return 0;
+}
+
+int real_make_directory(struct env *env, const char *path, char **ret_absolute, struct error **err)
+{
+    PRE(path && path[0]);
+    (void)env;
+    for (size_t end = 1; path[end - 1]; end++) {
+        if (path[end] != '/' && path[end] != '\0')
+            continue;
+        CLEANUP_FREE char *part = xstrndup(path, end);
+        if (mkdir(part, 0700) < 0 && errno != EEXIST)
+            return error_set_errno(err, errno, "cannot create the directory %s", part);
+    }
+    CLEANUP_FREE char *inside = xasprintf("%s/", path); /* fails when path is a file */
+    CLEANUP_FREE char *absolute = realpath(inside, NULL);
+    if (!absolute)
+        return error_set_errno(err, errno, "cannot use the directory %s", path);
+    if (ret_absolute)
+        *ret_absolute = STEAL(absolute);
+    return 0;
+}
+
+int real_list_directory(struct env *env, const char *path, env_directory_entry *each, void *context,
+                        struct error **err)
+{
+    (void)env;
+    struct dirent **entries = NULL;
+    int count = scandir(path, &entries, NULL, NULL);
+    if (count < 0)
+        return error_set_errno(err, errno, "cannot list %s", path);
+    for (int i = 0; i < count; i++) {
+        if (!str_equal(entries[i]->d_name, ".") && !str_equal(entries[i]->d_name, ".."))
+            each(context, entries[i]->d_name);
+        free(entries[i]);
+    }
+    free(entries);
     return 0;
 }

@@ -9,7 +9,7 @@
 /* Connections to one server, by pool. HTTP/2 needs one for about 100 requests; a server without it needs one
  * a request, and a watch holds its own for minutes. */
 static const long connections_max[HTTP_POOL_COUNT] = {
-    [HTTP_POOL_REQUEST] = 8, [HTTP_POOL_WATCH] = 32, [HTTP_POOL_LEASE] = 2};
+    [HTTP_POOL_REQUEST] = 8, [HTTP_POOL_WATCH] = 32, [HTTP_POOL_LEASE] = 2, [HTTP_POOL_DOWNLOAD] = 8};
 /* Requests side by side; a server that multiplexes takes more of them than it has connections. */
 enum { STREAMS_MAX = 32 };
 

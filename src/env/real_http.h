@@ -96,6 +96,8 @@ struct env_http {
     struct buf answer;
     int64_t retry_after_us;
     char *audit_id;
+    char *etag;
+    char *location;
     char *setup_problem;
     char error_text[CURL_ERROR_SIZE];
 

@@ -86,6 +86,8 @@ static void take_status_line(struct env_http *http, const char *line)
     http->status = status >= 100 && status <= 599 ? (int)status : 0;
     http->retry_after_us = -1;
     str_replace(&http->audit_id, NULL);
+    str_replace(&http->etag, NULL);
+    str_replace(&http->location, NULL);
 }
 
 /* The header block of the final answer is complete. */
@@ -120,6 +122,10 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *context)
         http->retry_after_us = parse_retry_after(value);
     else if ((value = header_value(line, "Audit-Id")) && strlen(value) <= HTTP_AUDIT_ID_MAX)
         str_replace(&http->audit_id, value);
+    else if ((value = header_value(line, "ETag")) && !str_has_control_character(value))
+        str_replace(&http->etag, value);
+    else if ((value = header_value(line, "Location")))
+        str_replace(&http->location, value);
     if (http->status == 0) {
         http->stopped = ERROR_INVALID;
         return CURL_WRITEFUNC_ERROR;
@@ -434,6 +440,8 @@ void http_request_free(struct env_http *http)
     free(http->host);
     free(http->body);
     free(http->audit_id);
+    free(http->etag);
+    free(http->location);
     free(http->setup_problem);
     free(http);
 }
@@ -460,6 +468,8 @@ void http_request_end(struct env_http *http, CURLcode code)
         .body_length = http->answer.length,
         .retry_after_us = http->retry_after_us,
         .audit_id = http->audit_id,
+        .etag = http->etag,
+        .location = http->location,
     };
     answer.status = answer.outcome == HTTP_ANSWERED ? http->status : 0;
     CLEANUP_FREE char *problem = code == CURLE_OK ? NULL : http_problem(http, code, &answer.code);

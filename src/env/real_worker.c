@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The one worker: a thread of our own, because libuv's pool has several threads and no order. */
+ * A worker: a thread of our own, because libuv's pool has several threads and no order. */
 #include "env/real.h"
 
 struct job {
@@ -102,15 +102,28 @@ void real_worker_free(struct real_worker *worker)
     uv_close((uv_handle_t *)&worker->async, on_closed);
 }
 
-void real_work(struct env *env, env_callback *job_run, env_callback *done, env_callback *dropped,
-               void *context)
+static void add_job(struct real_worker *worker, env_callback *job_run, env_callback *done,
+                    env_callback *dropped, void *context)
 {
     PRE(job_run);
-    struct real_worker *worker = real_of(env)->worker;
     struct job *job = xcalloc(1, sizeof(*job));
     *job = (struct job){.run = job_run, .done = done, .dropped = dropped, .context = context};
     uv_mutex_lock(&worker->mutex);
     DL_APPEND(worker->waiting, job);
     uv_cond_signal(&worker->wake);
     uv_mutex_unlock(&worker->mutex);
+}
+
+void real_work(struct env *env, env_callback *job, env_callback *done, env_callback *dropped, void *context)
+{
+    add_job(real_of(env)->worker, job, done, dropped, context);
+}
+
+void real_background(struct env *env, env_callback *job, env_callback *done, env_callback *dropped,
+                     void *context)
+{
+    struct real *real = real_of(env);
+    if (!real->background)
+        real->background = real_worker_make(real);
+    add_job(real->background, job, done, dropped, context);
 }

@@ -244,6 +244,15 @@ static void on_job_run(void *context)
     job->run(job->context);
 }
 
+static void add_job(struct sim *sim, int64_t delay_us, env_callback *run, env_callback *done,
+                    env_callback *dropped, void *context)
+{
+    struct sim_job *job = xcalloc(1, sizeof(*job));
+    *job = (struct sim_job){.sim = sim, .run = run, .done = done, .dropped = dropped, .context = context};
+    job->event = sim_schedule(sim->world, sim, delay_us, on_job_run, job);
+    DL_APPEND(sim->jobs, job);
+}
+
 static void work(struct env *env, env_callback *run, env_callback *done, env_callback *dropped, void *context)
 {
     PRE(run);
@@ -251,10 +260,15 @@ static void work(struct env *env, env_callback *run, env_callback *done, env_cal
     int64_t duration_us = sim->work_hook ? sim->work_hook(sim->work_context) : 0;
     PRE(duration_us >= 0);
     sim->worker_free_us = MAX(sim->worker_free_us, sim->world->boot_us) + duration_us;
-    struct sim_job *job = xcalloc(1, sizeof(*job));
-    *job = (struct sim_job){.sim = sim, .run = run, .done = done, .dropped = dropped, .context = context};
-    job->event = sim_schedule(sim->world, sim, sim->worker_free_us - sim->world->boot_us, on_job_run, job);
-    DL_APPEND(sim->jobs, job);
+    add_job(sim, sim->worker_free_us - sim->world->boot_us, run, done, dropped, context);
+}
+
+/* Takes no time, and does not wait for the other worker. */
+static void background(struct env *env, env_callback *run, env_callback *done, env_callback *dropped,
+                       void *context)
+{
+    PRE(run);
+    add_job(sim_of(env), 0, run, done, dropped, context);
 }
 
 void env_sim_on_work(struct env *env, env_sim_work_hook *hook, void *context)
@@ -292,10 +306,14 @@ static void on_child(void *context)
 {
     struct env_child *child = context;
     child->event = NULL;
+    enum { ERRORS_MAX = 4096 }; /* as the real child's */
+    size_t length = strlen(child->errors);
+    CLEANUP_FREE char *head = length > ERRORS_MAX ? xstrndup(child->errors, ERRORS_MAX) : NULL;
     struct child_result result = {.exit_code = child->exit_code,
                                   .output = child->output,
                                   .output_length = strlen(child->output),
-                                  .errors = child->errors,
+                                  .errors = child->errors + (head ? length - ERRORS_MAX : 0),
+                                  .errors_head = head,
                                   .problem = child->problem};
     env_child_done *done = child->done;
     child->done = NULL;
@@ -342,7 +360,7 @@ void env_sim_on_child(struct env *env, env_sim_child_hook *hook, void *context)
     sim_of(env)->child_context = context;
 }
 
-/* --- files, variables, listener, signals --- */
+/* --- variables, listener, signals --- */
 
 static struct sim_entry *find_entry(struct sim_entry *entries, const char *name)
 {
@@ -374,46 +392,6 @@ static void free_entries(struct sim_entry **entries)
         free(entry);
     }
     *entries = NULL;
-}
-
-void env_sim_file_put(struct env *env, const char *path, const char *text)
-{
-    str_replace(&ensure_entry(&sim_of(env)->world->files, path)->value, text);
-}
-
-const char *env_sim_file_get(struct env *env, const char *path)
-{
-    const struct sim_entry *file = find_entry(sim_of(env)->world->files, path);
-    return file ? file->value : NULL;
-}
-
-void env_sim_file_fail(struct env *env, const char *path, int errno_value)
-{
-    ensure_entry(&sim_of(env)->world->files, path)->errno_value = errno_value;
-}
-
-static int read_file(struct env *env, const char *path, struct buf *ret, struct error **err)
-{
-    const char *text = env_sim_file_get(env, path);
-    if (!text)
-        return error_set_errno(err, ENOENT, "cannot open %s", path);
-    if (buf_add_text(ret, text) < 0)
-        return error_set(err, ERROR_TOO_LARGE, "%s is larger than %zu bytes", path, ret->max);
-    return 0;
-}
-
-/* Files are text here: a zero byte would be lost, and nothing of ours writes one. */
-static int write_file(struct env *env, const char *path, unsigned mode, const void *bytes, size_t length,
-                      struct error **err)
-{
-    (void)mode;
-    struct sim_entry *file = ensure_entry(&sim_of(env)->world->files, path);
-    if (file->errno_value)
-        return error_set_errno(err, file->errno_value, "cannot write %s", path);
-    CLEANUP_FREE char *text = xmemdup0(bytes, length);
-    PRE(strlen(text) == length);
-    str_replace(&file->value, text);
-    return 0;
 }
 
 static const char *variable(struct env *env, const char *name)
@@ -497,7 +475,7 @@ static void free_world(struct sim_world *world)
     for (size_t i = 0; i < world->heap_length; i++)
         free(world->heap[i]);
     free(world->heap);
-    free_entries(&world->files);
+    sim_files_free(world);
     free(world);
 }
 
@@ -535,13 +513,18 @@ static const struct env_ops sim_ops = {
     .timer_start = timer_start,
     .timer_cancel = timer_cancel,
     .work = work,
+    .background = background,
     .http_submit = sim_http_submit,
     .http_cancel = sim_http_cancel,
     .child_start = child_start,
     .child_cancel = child_cancel,
     .listen = listen_on,
-    .read_file = read_file,
-    .write_file = write_file,
+    .read_file = sim_read_file,
+    .write_file = sim_write_file,
+    .stat_file = sim_stat_file,
+    .remove_file = sim_remove_file,
+    .make_directory = sim_make_directory,
+    .list_directory = sim_list_directory,
     .variable = variable,
     .on_stop_signal = on_stop_signal,
     .run = run,

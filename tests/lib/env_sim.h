@@ -103,8 +103,8 @@ struct env_sim_http_ops {
 void env_sim_http(struct env *env, const struct env_sim_http_ops *ops, void *context);
 void env_sim_on_route(struct env *env, env_sim_route_hook *hook, void *context);
 
-/* A whole answer; ends the call. headers may be NULL. "Retry-After" (seconds) and "Audit-Id" are read from
- * it, as by the real transport. All is copied. */
+/* A whole answer; ends the call. headers may be NULL. "Retry-After" (seconds), "Audit-Id", "ETag" and
+ * "Location" are read from it, as by the real transport. All is copied. */
 void env_sim_http_answer(struct env_sim_call *call, int status, const struct http_header *headers,
                          size_t header_count, const char *body, size_t body_length);
 /* The same in pieces: begin, any number of data (a watch), then end, cut or freeze. */
@@ -141,7 +141,7 @@ void env_sim_on_child(struct env *env, env_sim_child_hook *hook, void *context);
 void env_sim_file_put(struct env *env, const char *path, const char *text);
 /* The content, or NULL; the world's, valid until the file changes. */
 const char *env_sim_file_get(struct env *env, const char *path);
-/* Writing path fails with this errno from now on (0: no more). */
+/* Writing path, or anything below it, fails with this errno from now on (0: no more). */
 void env_sim_file_fail(struct env *env, const char *path, int errno_value);
 /* A GET on a listener of this process: its status, or 0 when nothing listens on address. */
 int env_sim_listen_get(struct env *env, const char *address, const char *path, struct buf *body);

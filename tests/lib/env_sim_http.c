@@ -18,6 +18,8 @@ struct piece {
     int status;
     int64_t retry_after_us;
     char *audit_id;
+    char *etag;
+    char *location;
     char *bytes;
     size_t length;
     struct sim_event *event;
@@ -65,6 +67,8 @@ struct env_http {
     bool streaming;
     int64_t retry_after_us;
     char *audit_id;
+    char *etag;
+    char *location;
     struct buf answer;
     struct env_http *prev;
     struct env_http *next;
@@ -77,6 +81,8 @@ static void free_piece(struct piece *piece)
     sim_unschedule(piece->call->world, &piece->event);
     DL_DELETE(piece->call->pieces, piece);
     free(piece->audit_id);
+    free(piece->etag);
+    free(piece->location);
     free(piece->bytes);
     free(piece);
 }
@@ -144,6 +150,8 @@ static void free_client(struct env_http *http)
 {
     buf_done(&http->answer);
     free(http->audit_id);
+    free(http->etag);
+    free(http->location);
     free(http);
 }
 
@@ -193,6 +201,8 @@ static void finish(struct env_http *http, bool whole, enum error_code code, cons
         .body_length = http->answer.length,
         .retry_after_us = http->retry_after_us,
         .audit_id = http->audit_id,
+        .etag = http->etag,
+        .location = http->location,
         .problem = problem,
         .code = code,
     };
@@ -305,6 +315,8 @@ static void receive_begin(struct env_http *http, struct piece *piece)
     http->status = piece->status;
     http->retry_after_us = piece->retry_after_us;
     http->audit_id = STEAL(piece->audit_id);
+    http->etag = STEAL(piece->etag);
+    http->location = STEAL(piece->location);
     http->streaming = http->callbacks.on_data && http->status >= 200 && http->status < 300;
     if (!http->callbacks.on_status)
         return;
@@ -362,6 +374,8 @@ static void on_piece(void *context)
     else
         free_call_if_over(call);
     free(piece->audit_id);
+    free(piece->etag);
+    free(piece->location);
     free(piece->bytes);
     free(piece);
 }
@@ -409,6 +423,10 @@ void env_sim_http_begin(struct env_sim_call *shown, int status, const struct htt
     for (size_t i = 0; i < header_count; i++) {
         if (strcasecmp(headers[i].name, "Audit-Id") == 0)
             str_replace(&piece->audit_id, headers[i].value);
+        if (strcasecmp(headers[i].name, "ETag") == 0)
+            str_replace(&piece->etag, headers[i].value);
+        if (strcasecmp(headers[i].name, "Location") == 0)
+            str_replace(&piece->location, headers[i].value);
         if (strcasecmp(headers[i].name, "Retry-After") == 0)
             piece->retry_after_us = atoll(headers[i].value) * US_PER_S;
     }

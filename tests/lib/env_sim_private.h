@@ -23,12 +23,12 @@ struct sim_event {
 struct sim_entry {
     char *name;
     char *value;
-    int errno_value;
     struct sim_entry *prev;
     struct sim_entry *next;
 };
 
 struct sim_call;
+struct sim_file;
 
 struct sim_world {
     int64_t boot_us;
@@ -39,7 +39,8 @@ struct sim_world {
     size_t heap_length;
     size_t heap_room;
     size_t processes;
-    struct sim_entry *files;
+    struct sim_file *files;
+    uint64_t file_writes;
     const struct env_sim_http_ops *http;
     void *http_context;
     env_sim_route_hook *route;
@@ -105,3 +106,13 @@ void sim_http_cancel(struct env_http *http);
 void sim_http_end_all(struct sim *sim);
 /* The world is ending. */
 void sim_http_free_calls(struct sim_world *world);
+
+int sim_read_file(struct env *env, const char *path, struct buf *ret, struct error **err);
+int sim_write_file(struct env *env, const char *path, unsigned mode, const void *bytes, size_t length,
+                   struct error **err);
+int sim_stat_file(struct env *env, const char *path, struct file_status *ret, struct error **err);
+int sim_remove_file(struct env *env, const char *path, struct error **err);
+int sim_make_directory(struct env *env, const char *path, char **ret_absolute, struct error **err);
+int sim_list_directory(struct env *env, const char *path, env_directory_entry *each, void *context,
+                       struct error **err);
+void sim_files_free(struct sim_world *world);

@@ -20,8 +20,8 @@ void chart_versions_done(struct chart_versions *versions);
 
 /* What spec.version selects when its type is Patch, Latest, Previous or OldestSupported. -ERROR_INVALID:
  * another type, or a bad minor or major. -ERROR_NOT_FOUND: no version fits. */
-int chart_versions_select(const struct chart_versions *versions, const cJSON *spec_version, struct semver *ret,
-                          struct error **err);
+int chart_versions_select(const struct chart_versions *versions, const cJSON *spec_version,
+                          struct semver *ret, struct error **err);
 /* status.upgradeVersions: the newest patch of each minor above running, newest first. The caller's array. */
 cJSON *chart_versions_upgrades(const struct chart_versions *versions, const struct semver *running);
 /* The next version on the way to target: target itself in the same or the next minor (versions may then be
