@@ -9,24 +9,30 @@ SHELL := /bin/bash
 
 # --- where and how ---------------------------------------------------------------------------------------------
 # SAN=address,undefined  build with sanitizers        CC=clang  build with another compiler
-# VARIANT=crash          with crash points and planted bugs (tests)
-# VARIANT=planted        with planted bugs (simulation)    VARIANT=nojournal  with a journal that does nothing (bench)
+# VARIANT=crash          with crash points and injected bugs (tests)
+# VARIANT=planted        with injected bugs only      VARIANT=nojournal  with a journal that does nothing (benchmarks)
+# BRIDGE=0               without GitLabCore, GitLabSecrets and the web page
+BRIDGE ?= 1
+ifeq ($(filter 0 1,$(BRIDGE)),)
+$(error BRIDGE must be 0 or 1)
+endif
 ifeq ($(origin CC),default)
 CC := gcc
 endif
 comma := ,
 FLAVOUR := $(notdir $(CC))$(if $(SAN),-$(subst $(comma),+,$(SAN)))$(if $(VARIANT),-$(VARIANT))
 BUILD := build/$(FLAVOUR)
+# The same build without VARIANT. A variant reuses its objects and generated headers.
+BASE := $(BUILD:%-$(VARIANT)=%)
 PREFIX ?= /usr/local
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prototypes -Wmissing-prototypes \
             -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference -Werror
-CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BUILD)/gen
+CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen
 CFLAGS ?= -O2 -g
-ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(VARIANT_FLAGS) \
-             $(PACKAGE_CFLAGS)
+ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g')
 LDLIBS := $(shell pkg-config --libs $(PACKAGES) 2>/dev/null) -lm -lpthread
 LDFLAGS += -Wl,--as-needed
@@ -36,16 +42,24 @@ VARIANT_FLAGS := $(if $(filter crash,$(VARIANT)),-DNEOSET_CRASH_POINTS) $(if $(f
                  $(if $(filter planted crash,$(VARIANT)),-DPLANTED)
 
 # --- what ------------------------------------------------------------------------------------------------------
+# BRIDGE=0 leaves out the folders with these names, and the test helpers, fuzzers and benchmarks named after them.
+LEFT_OUT := $(if $(filter 0,$(BRIDGE)),release secrets bridge)
+sources = $(filter-out $(foreach part,$(LEFT_OUT),$(addsuffix $(part)%,src/ tests/unit/ tests/lib/ tests/bench/ tests/fuzz/fuzz_)), \
+                       $(wildcard $(1)))
 PROGRAMS := neoset-controller neoset-audit neosetctl
 PROGRAM_SOURCES := $(PROGRAMS:%=src/cmd/%.c)
-LIBRARY_SOURCES := $(filter-out $(PROGRAM_SOURCES),$(wildcard src/*/*.c src/*/*/*.c))
+LIBRARY_SOURCES := $(filter-out $(PROGRAM_SOURCES),$(call sources,src/*/*.c src/*/*/*.c))
 KUBESIM_SOURCES := $(filter-out tools/kubesim/main.c,$(wildcard tools/kubesim/*.c))
-TEST_LIBRARY_SOURCES := $(wildcard tests/lib/*.c) tests/replay/trace.c
-TEST_SOURCES := $(wildcard tests/unit/*/test_*.c tests/sim/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
-FUZZ_SOURCES := $(wildcard tests/fuzz/fuzz_*.c)
+TEST_LIBRARY_SOURCES := $(call sources,tests/lib/*.c) tests/replay/trace.c
+TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/sim/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
+FUZZ_SOURCES := $(call sources,tests/fuzz/fuzz_*.c)
 
-object = $(patsubst %.c,$(BUILD)/obj/%.o,$(1))
-GENERATED := $(BUILD)/gen/journal_sql.h $(BUILD)/gen/resize_script.h $(BUILD)/gen/version.h
+# A variant compiles only the files that use its macros. All of src/control does, through gateway_parts.h.
+VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANT\b|PLANTED|CRASH_POINT)
+VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) \
+                   $(if $(filter crash,$(VARIANT)),src/control/%)
+object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
+GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
 TEST_LIBRARY := $(BUILD)/libtest.a
@@ -58,25 +72,38 @@ all: $(PROGRAM_FILES) $(BUILD)/replay ## (start) build the programs (default)
 .PHONY: tests
 tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD)/story-sim ## (develop) build the tests
 
-# Tests name what they share without a folder.
-$(BUILD)/obj/tests/%.o: CPPFLAGS += -Itests/lib
+# Tests include the headers of tests/lib without a folder.
+$(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
+# Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
+$(foreach folder,unit hostile power process volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O%,$(CFLAGS))
 
-# Who includes what is generated is in the .d files: a new version does not compile everything again.
-$(BUILD)/obj/%.o: %.c | $(GENERATED)
+COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/%,$(LIBRARY_SOURCES)))
+$(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
+$(COMMAND_OBJECTS): $(BASE)/gen/left-out
+
+define compile
 	@mkdir -p $(@D)
-	@echo "  CC    $<$(if $(VARIANT)$(SAN), ($(FLAVOUR)))"
-	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -MMD -MP -c $< -o $@
+	@echo "  CC    $<$(if $(1)$(SAN), ($(FLAVOUR)))"
+	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $(1) -MMD -MP -c $< -o $@
+endef
+# The .d files say which objects use a generated header, so a new version does not recompile everything.
+$(BASE)/obj/%.o: %.c | $(GENERATED)
+	$(call compile)
+ifdef VARIANT
+$(BUILD)/obj/%.o: %.c | $(GENERATED)
+	$(call compile,$(VARIANT_FLAGS))
+endif
 
 define archive
 	@mkdir -p $(@D)
 	@rm -f $@
-	@ar qcs $@ $^
+	@ar qcs $@ $(filter %.o,$^)
 endef
 $(LIBRARY): $(call object,$(LIBRARY_SOURCES))
 	$(archive)
 $(KUBESIM_LIBRARY): $(call object,$(KUBESIM_SOURCES))
 	$(archive)
-$(TEST_LIBRARY): $(call object,$(TEST_LIBRARY_SOURCES))
+$(TEST_LIBRARY): $(call object,$(TEST_LIBRARY_SOURCES)) $(BASE)/gen/left-out
 	$(archive)
 
 define link
@@ -106,29 +133,33 @@ $(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBR
 
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
 
-$(BUILD)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.sql)
+$(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.sql)
 	@mkdir -p $(@D)
 	@tools/embed-sql migrations > $@.new && mv $@.new $@
 
-$(BUILD)/gen/resize_script.h: tools/embed-script src/volume/resize.sh src/volume/resize.jq
+$(BASE)/gen/resize_script.h: tools/embed-script src/volume/resize.sh src/volume/resize.jq
 	@mkdir -p $(@D)
 	@tools/embed-script --header resize_script src/volume/resize.sh > $@.new && mv $@.new $@
 
-# Rewritten only when the version changed, so that a second `make` does nothing.
-$(BUILD)/gen/version.h: FORCE
+# Writes a line to the target only when it differs, so that a second `make` does nothing.
+define record
 	@mkdir -p $(@D)
-	@echo '#define NEOSET_VERSION "$(VERSION)"' > $@.new
-	@cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+	@cmp -s $@ - <<<'$(1)' || echo '$(1)' > $@
+endef
+VERSION_LINE := \#define NEOSET_VERSION "$(VERSION)"
+$(BASE)/gen/version.h: FORCE
+	$(call record,$(VERSION_LINE))
+$(BASE)/gen/left-out: FORCE
+	$(call record,$(LEFT_OUT))
 FORCE:
 
-
--include $(shell find $(BUILD)/obj -name '*.d' 2>/dev/null)
+-include $(shell find $(sort $(BASE) $(BUILD)) -name '*.d' -type f 2>/dev/null)
 
 # --- checks ----------------------------------------------------------------------------------------------------
 # What people type (check, demo, lint, bench, fuzz) first asks tools/deps for missing packages, then runs in a second make
 # that finds them.
 .PHONY: deps
-deps: ## (develop) install what is missing (apt as root or with sudo), else print the line to type
+deps: ## (develop) install missing Debian packages (as root or with sudo), or print the command that does
 	@tools/deps build
 
 define with_deps
@@ -138,62 +169,71 @@ endef
 JOBS ?= $(shell nproc)
 
 .PHONY: check check-now
-check: ## (start) build and run every test that needs no cluster and no root (SAN=address,undefined for sanitizers)
+check: ## (start) build and run the fast tests; needs no cluster (SAN=address,undefined: with sanitizers)
 	$(call with_deps,build,check-now)
 check-now: all tests $(if $(SAN)$(VARIANT),,crash-build)
 	@tests/run --build $(BUILD) $(CHECK_ARGS)
 
-.PHONY: crash-build nojournal-build
-crash-build:
-	@$(MAKE) --no-print-directory VARIANT=crash $(patsubst %,build/$(notdir $(CC))-crash/%,neoset-controller neosetctl story-sim)
-nojournal-build:
-	@$(MAKE) --no-print-directory VARIANT=nojournal build/$(notdir $(CC))-nojournal/neoset-controller
+.PHONY: check-full
+check-full: ## (test) run the slow tests that `make check` and .ci/run leave out (STAGES="a b": only those; STAGES=--list)
+	@tests/tier full $(STAGES)
 
-# The simulation: fresh seeds for MINUTES, and proof that it finds planted bugs. What breaks is replayed by its seed.
+# The prerequisites hold the objects that a variant reuses: two makes must not compile one file at the same time.
+.PHONY: crash-programs crash-build nojournal-build
+crash-programs: $(LIBRARY)
+	@$(MAKE) -s VARIANT=crash $(BASE)-crash/neoset-controller $(BASE)-crash/neosetctl
+crash-build: crash-programs $(BUILD)/sim
+	@$(MAKE) -s VARIANT=crash $(BASE)-crash/story-sim $(BASE)-crash/sim
+nojournal-build: $(LIBRARY)
+	@$(MAKE) -s VARIANT=nojournal $(BASE)-nojournal/neoset-controller
+
 MINUTES ?= 1
-.PHONY: sim soak planted
+.PHONY: sim soak planted pin-seeds
 sim: $(BUILD)/sim ## (test) build the simulation (build/gcc/sim --help)
-soak: ## (test) simulate fresh worlds for MINUTES=N, checking the invariants after every event
+soak: ## (test) run the simulation on random seeds (MINUTES=1)
 	$(call with_deps,build,sim)
 	@$(BUILD)/sim --minutes $(MINUTES) --jobs $(JOBS) $(SIM_ARGS)
-planted: ## (test) show that the simulation finds each planted bug, and how many runs that took (PLANT=NAME: only this one)
-	$(call with_deps,build,sim VARIANT=planted)
-	@build/$(FLAVOUR)-planted/sim --planted $(if $(PLANT),--plant $(PLANT))
+planted: ## (test) search for a seed that detects each injected bug (PLANT=NAME: only that bug)
+	$(call with_deps,build,crash-build)
+	@$(BASE)-crash/sim --planted $(if $(PLANT),--plant $(PLANT))
+pin-seeds: ## (develop) find a new seed for each injected bug that its pinned seed no longer detects
+	$(call with_deps,build,crash-build)
+	@NEOSET_BUILD=$(BASE) tests/sim/injected-bugs --pin
 
 .PHONY: replay
-replay: $(BUILD)/replay ## (test) run the completion rule over the traces of TRACES=DIR (default: those of a real kubelet)
+replay: $(BUILD)/replay ## (test) test update detection against recorded kubelet traces (TRACES=DIR: other traces)
 	@$(BUILD)/replay $(or $(TRACES),tests/replay/traces)
 
 .PHONY: quantity
-quantity: $(BUILD)/quantity ## (test) hold our reading of sizes against TSV=FILE (default: what the reference implementation printed)
+quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded Kubernetes results (TSV=FILE: other results)
 	@$(BUILD)/quantity $(or $(TSV),tests/volume/quantity.tsv)
 
 .PHONY: lint
-lint: ## (develop) floors, seam, formatting, clang-tidy, cppcheck, shellcheck, and a planted breach for each
+lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck and shellcheck
 	$(call with_deps,lint,lint-now)
 lint-now: $(GENERATED)
 	@tools/lint/all
 	@tests/lint/run
 
 .PHONY: format
-format: ## (develop) let clang-format rewrite the sources
+format: ## (develop) format the C sources with clang-format
 	@tools/lint/format --fix
 
 .PHONY: demo
-demo: ## (start) the main job on the embedded API server, the controller killed in the middle (CLUSTER=real: on a real one)
-	$(call with_deps,build,all crash-build)
+demo: ## (start) show a rollout that survives a controller crash, on a simulated cluster (CLUSTER=real: a real one)
+	$(call with_deps,build,all crash-programs)
 	@tools/demo $(if $(filter real,$(CLUSTER)),--real)
 
 KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.36.3)
 .PHONY: e2e e2e-node
-e2e: ## (real) rollouts and stories on a real kube-apiserver, controller-manager and etcd (built once, several minutes; KUBERNETES="1.36.3 1.37.2": on both)
-	$(call with_deps,build,all crash-build)
+e2e: ## (real) test on a real control plane, built on first use (KUBERNETES="1.36.3 1.37.2": on both versions)
+	$(call with_deps,build,all crash-programs)
 	@for version in $(KUBERNETES); do \
 	    export NEOSET_E2E_KUBERNETES=$$version; \
-	    for part in run adopt resize resize-killed; do tests/e2e/$$part; done; \
+	    for part in crd run adopt resize resize-killed; do tests/e2e/$$part; done; \
 	    NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server real $(STORY); \
 	done
-e2e-node: ## (real) and on a real kubelet and containerd (root; says so and skips where it may not run; STORAGE=none|part of a story's name)
+e2e-node: ## (real) test on a real kubelet and containerd; needs root (STORAGE=none: skip the CSI tests)
 	$(call with_deps,build,all)
 	@tests/e2e/run-node
 	@tests/e2e/resize-node
@@ -201,26 +241,26 @@ e2e-node: ## (real) and on a real kubelet and containerd (root; says so and skip
 	@NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server node $(STORY)
 
 .PHONY: stories
-stories: ## (test) tell the stories of tests/stories in virtual time, then on kubesim (SERVER=sim|kubesim|real|node: on one; STORY=part of a name)
+stories: ## (test) run the scenarios in virtual time and on kubesim (SERVER=sim|kubesim|real|node, STORY=part of a name)
 	$(call with_deps,build,all crash-build $(BUILD)/story-sim)
 	@for server in $(or $(SERVER),sim kubesim); do NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server $$server $(STORY); done
 
 .PHONY: crash-matrix
-crash-matrix: ## (test) tell every story with the controller killed at each edge of each of its writes (STORY=part of a name)
+crash-matrix: ## (test) run the scenarios, killing the controller at each crash point of each write (STORY=part of a name)
 	$(call with_deps,build,all crash-build)
 	@NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/crash-matrix $(STORY)
 
 .PHONY: bench
-bench: ## (measure) measure and print the figures as a table (SMOKE=1: small sizes, to see that it runs)
+bench: ## (measure) run the benchmarks and print a table (SMOKE=1: small sizes)
 	$(call with_deps,build,all tests benches nojournal-build)
 	@SMOKE=$(SMOKE) tests/bench/run --build $(BUILD)
 .PHONY: bench-real
-bench-real: ## (measure) the cost of a pod on a real control plane, beside kube-controller-manager's (SETS=200 REPLICAS=5)
+bench-real: ## (measure) compare the cost per pod with kube-controller-manager on a real control plane (SETS=200 REPLICAS=5)
 	$(call with_deps,build,all benches)
 	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/real
 	@NEOSET_BUILD=$(BUILD) tests/bench/apply
 
-BENCH_SOURCES := $(wildcard tests/bench/*.c)
+BENCH_SOURCES := $(call sources,tests/bench/*.c)
 BENCHES := $(patsubst %.c,$(BUILD)/%,$(BENCH_SOURCES))
 .PHONY: benches
 benches: $(BENCHES)
@@ -230,7 +270,7 @@ $(BENCHES): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LI
 # Fuzzers: one program a floor, the parser chosen by FUZZ_MODE. FUZZ_SECONDS is for each parser.
 FUZZ_SECONDS ?= 10
 .PHONY: fuzz fuzzers
-fuzz: ## (test) fuzz every parser for FUZZ_SECONDS (default 10) each, with clang
+fuzz: ## (test) fuzz each parser (FUZZ_SECONDS=10)
 	$(call with_deps,lint,fuzz-now CC=clang SAN=fuzzer-no-link$(comma)address$(comma)undefined)
 fuzz-now: $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES))
 	@tests/fuzz/run --build $(BUILD) --seconds $(FUZZ_SECONDS)
@@ -240,7 +280,7 @@ $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): $(BUILD)/%: $(BUILD)/obj/%.o $(LIBRA
 
 # --- installing ------------------------------------------------------------------------------------------------
 .PHONY: install uninstall
-install: all ## (install) install below PREFIX (default /usr/local), honours DESTDIR
+install: all ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
 	@install -d '$(DESTDIR)$(PREFIX)/bin' '$(DESTDIR)$(PREFIX)/share/neoset' '$(DESTDIR)$(PREFIX)/share/man/man1'
 	@install -m 0755 $(PROGRAMS:%=$(BUILD)/%) '$(DESTDIR)$(PREFIX)/bin/'
 	@ln -sf neosetctl '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset'
@@ -248,7 +288,7 @@ install: all ## (install) install below PREFIX (default /usr/local), honours DES
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man > "$(BUILD)/$$program.1"; \
 	    install -m 0644 "$(BUILD)/$$program.1" '$(DESTDIR)$(PREFIX)/share/man/man1/'; done
 	@echo "installed below $(DESTDIR)$(PREFIX)"
-uninstall: ## (install) remove what install put there
+uninstall: ## (install) remove the installed files
 	@rm -f $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/bin/%') '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset' \
 	    $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/share/man/man1/%.1')
 	@rm -rf '$(DESTDIR)$(PREFIX)/share/neoset'
@@ -257,8 +297,8 @@ uninstall: ## (install) remove what install put there
 clean: ## (develop) remove everything that was built
 	rm -rf build
 
-# A target's words begin with the group that it is shown in.
-HELP_GROUPS := start:first test:without_a_cluster real:real_servers measure:figures develop:to_work_on_it install:installing
+# A target's description begins with its group.
+HELP_GROUPS := start:Getting_started test:More_tests real:Tests_on_real_Kubernetes measure:Benchmarks develop:Development install:Installation
 .PHONY: help
 help: ## (start) list the targets
 	@for group in $(HELP_GROUPS); do \
