@@ -40,4 +40,5 @@ check restarts_are db 0 0
 check always_ready db 2
 When a smaller size is asked for
 Then the server refuses it
-check refused PATCH "$(path_of neoset db)" '[{"op":"replace","path":"/spec/volumeClaimTemplates/0/spec/resources/requests/storage","value":"1Gi"}]' application/json-patch+json
+# Only a real API server evaluates the CEL rule.
+[[ $SERVER_HAS != *cel* ]] || check refused PATCH "$(path_of neoset db)" '[{"op":"replace","path":"/spec/volumeClaimTemplates/0/spec/resources/requests/storage","value":"1Gi"}]' application/json-patch+json

@@ -13,7 +13,7 @@ static bool is_atomic_object(const struct schema *schema)
     if (!schema)
         return false;
     bool free_form = schema->type == SCHEMA_OBJECT && schema->preserve_unknown && !schema->properties &&
-                     !schema->additional && !schema->rule_count;
+                     !schema->additional;
     return schema->atomic_map || (free_form && schema->builtin);
 }
 

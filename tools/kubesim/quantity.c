@@ -19,16 +19,6 @@ char *quantity_canonical(const cJSON *node)
     return quantity_read(node, &quantity, &text, NULL) == 0 ? quantity_echo(text) : NULL;
 }
 
-bool quantity_integer(const struct quantity *quantity, int64_t *ret)
-{
-    const unsigned __int128 unit = 1000000000;
-    if (quantity->nano % unit != 0 || quantity->nano / unit > INT64_MAX)
-        return false;
-    int64_t value = (int64_t)(quantity->nano / unit);
-    *ret = quantity->negative ? -value : value;
-    return true;
-}
-
 char *quantity_text(const struct quantity *quantity, bool binary)
 {
     const unsigned __int128 kibi = (unsigned __int128)1024 * 1000000000;

@@ -11,8 +11,6 @@ bool quantity_from_text(const char *text, struct quantity *ret);
 bool quantity_from_node(const cJSON *node, struct quantity *ret);
 /* As Kubernetes prints it (1024Mi becomes 1Gi, 0.5 becomes 500m); the caller's. NULL when it is none. */
 char *quantity_canonical(const cJSON *node);
-/* The whole value when it is one and fits, as CEL's asInteger(). */
-bool quantity_integer(const struct quantity *quantity, int64_t *ret);
 /* A value that has no text yet as Kubernetes prints it: with Ki, Mi ... or in decimal. The caller's. */
 char *quantity_text(const struct quantity *quantity, bool binary);
 /* Adds to *sum; neither may be negative. */

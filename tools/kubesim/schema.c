@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kubesim/schema.h"
 
-#include "kubesim/cel.h"
-
 struct named {
     const char *name;
     const char *json;
@@ -56,9 +54,6 @@ static void schema_done(struct schema *schema)
     for (size_t i = 0; i < schema->map_key_count; i++)
         free(schema->map_keys[i]);
     free(schema->merge_key);
-    for (size_t i = 0; i < schema->rule_count; i++)
-        cel_rule_free(schema->rules[i]);
-    free(schema->rules);
     free(schema);
 }
 
@@ -230,22 +225,6 @@ static int read_pattern(struct schema *schema, const cJSON *tree, const char *at
     return 0;
 }
 
-static int read_rules(struct schema *schema, const cJSON *tree, const char *at, struct error **err)
-{
-    const cJSON *rule;
-    cJSON_ArrayForEach (rule, json_get(tree, "x-kubernetes-validations")) {
-        if (schema->rule_count == SCHEMA_RULES_MAX)
-            return error_set(err, ERROR_INVALID, "%s: more than %d rules", at, SCHEMA_RULES_MAX);
-        struct cel_rule *compiled;
-        int result = cel_rule_compile(rule, &compiled, err);
-        if (result < 0)
-            return error_wrap(err, result, "%s.x-kubernetes-validations", at);
-        schema->rules = xreallocarray(schema->rules, schema->rule_count + 1, sizeof(schema->rules[0]));
-        schema->rules[schema->rule_count++] = compiled;
-    }
-    return 0;
-}
-
 static void read_value_checks(struct schema *schema, const cJSON *tree)
 {
     static const char *const keys[] = {"allOf", "anyOf", "oneOf", "not"};
@@ -406,8 +385,6 @@ static int compile(struct schema_set *set, const cJSON *tree, struct schema *sch
     if (result == 0)
         result = read_pattern(schema, tree, at, err);
     if (result == 0)
-        result = read_rules(schema, tree, at, err);
-    if (result == 0)
         result = compile_children(set, tree, schema, at, depth + 1, err);
     /* RawExtension, FieldsV1: free-form. In a definition of a custom kind such an object is pruned empty. */
     if (set->builtin && schema->type == SCHEMA_OBJECT && !schema->properties && !schema->additional)
@@ -496,18 +473,6 @@ const struct schema *schema_member_raw(const struct schema *schema, const char *
 const struct schema *schema_member(const struct schema *schema, const char *name)
 {
     return schema_follow(schema_member_raw(schema, name));
-}
-
-bool schema_has_rules(const struct schema *schema)
-{
-    if (!schema || schema->reference)
-        return false;
-    if (schema->rule_count > 0 || schema_has_rules(schema->items) || schema_has_rules(schema->additional))
-        return true;
-    for (size_t i = 0; i < schema->property_count; i++)
-        if (schema_has_rules(schema->properties[i].schema))
-            return true;
-    return false;
 }
 
 void schema_visit_builtin(void (*visit)(void *context, const char *name, const char *json), void *context)

@@ -9,8 +9,6 @@
 
 #include <regex.h>
 
-struct cel_rule; /* cel.h */
-
 enum schema_type {
     SCHEMA_ANY,
     SCHEMA_OBJECT,
@@ -25,7 +23,7 @@ enum schema_type {
 
 enum schema_list { SCHEMA_LIST_ATOMIC, SCHEMA_LIST_SET, SCHEMA_LIST_MAP };
 
-enum { SCHEMA_MAP_KEYS_MAX = 4, SCHEMA_RULES_MAX = 64 };
+enum { SCHEMA_MAP_KEYS_MAX = 4 };
 
 struct schema_property {
     char *name;
@@ -63,8 +61,6 @@ struct schema {
     cJSON *value_checks; /* allOf, anyOf, oneOf, not: an object of these, or NULL */
     char *format;
     char *pattern;
-    struct cel_rule **rules;
-    size_t rule_count;
 
     const struct schema *own_metadata; /* of a custom kind: what its definition asks of metadata, or NULL */
     cJSON *default_value;
@@ -85,8 +81,7 @@ struct schema_set;
 /* The schemas of the built-in kinds. */
 struct schema_set *schema_set_builtin(void);
 /* One root from openAPIV3Schema of a definition; meta: the schema of ObjectMeta, or NULL. An unknown
- * construct, a bad pattern or a CEL rule that kubesim cannot evaluate is an error with the place and a
- * sentence. */
+ * construct or a bad pattern is an error that names its place. */
 int schema_set_custom(const cJSON *tree, const struct schema *meta, struct schema_set **ret,
                       const struct schema **ret_root, struct error **err);
 /* NULL when there is no such definition. */
@@ -108,9 +103,6 @@ static inline bool schema_is_foreign(const struct schema *schema, const struct s
 const struct schema *schema_member(const struct schema *schema, const char *name);
 /* The wrapper of a property, with its own merge settings. */
 const struct schema *schema_member_raw(const struct schema *schema, const char *name);
-
-/* True when a rule stands anywhere in it. */
-bool schema_has_rules(const struct schema *schema);
 
 /* The built-in definitions as JSON text, for /openapi/v3: calls visit for each. */
 void schema_visit_builtin(void (*visit)(void *context, const char *name, const char *json), void *context);

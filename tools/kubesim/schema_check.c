@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kubesim/schema_check.h"
 
-#include "kubesim/cel.h"
 #include "kubesim/jsonpath.h"
 #include "kubesim/quantity.h"
 
@@ -519,103 +518,6 @@ static void validate_at(const struct schema *schema, const cJSON *node, struct b
         check_combinations(schema, node, buf_text(path), causes);
 }
 
-/* --- rules
- * ---------------------------------------------------------------------------------------------------- */
-
-static enum cause_type rule_cause(const char *reason)
-{
-    if (str_equal(reason, "FieldValueForbidden"))
-        return CAUSE_FORBIDDEN;
-    if (str_equal(reason, "FieldValueRequired"))
-        return CAUSE_REQUIRED;
-    if (str_equal(reason, "FieldValueDuplicate"))
-        return CAUSE_DUPLICATE;
-    return CAUSE_INVALID;
-}
-
-static void report_rule(const struct cel_rule *rule, const cJSON *node, const cJSON *old, const char *path,
-                        struct causes *causes)
-{
-    CLEANUP_FREE char *message = cel_rule_message(rule, node, old);
-    const char *below = cel_rule_field(rule);
-    CLEANUP_FREE char *field = !below  ? xstrdup(path)
-                               : *path ? xasprintf("%s%s", path, below)
-                                       : xstrdup(below + 1);
-    enum cause_type type = rule_cause(cel_rule_reason(rule));
-    /* Scalars are shown; objects and lists are not. */
-    CLEANUP_FREE char *shown =
-        node->child || cJSON_IsObject(node) || cJSON_IsArray(node) ? NULL : json_print(node);
-    causes_add(causes, type, *field ? field : "<nil>", type == CAUSE_INVALID ? shown : NULL, "%s", message);
-}
-
-static void report_broken_rule(const cJSON *node, const char *path, const char *problem,
-                               struct causes *causes)
-{
-    CLEANUP_FREE char *shown = xasprintf("\"%s\"", node_type_name(node));
-    causes_add(causes, CAUSE_INVALID, *path ? path : "<nil>", shown, "%s", problem);
-}
-
-static void run_rules(const struct schema *schema, const cJSON *node, const cJSON *old, const char *path,
-                      struct causes *causes)
-{
-    for (size_t i = 0; i < schema->rule_count; i++) {
-        const struct cel_rule *rule = schema->rules[i];
-        if (cel_rule_is_transition(rule) && !old)
-            continue;
-        CLEANUP_ERROR struct error *err = NULL;
-        int result = cel_rule_holds(rule, node, old, &err);
-        if (result < 0)
-            report_broken_rule(node, path, error_text(err), causes);
-        else if (!result)
-            report_rule(rule, node, old, path, causes);
-    }
-}
-
-/* The counterpart of item in the old list: by map keys; items of other lists have none. */
-static const cJSON *old_item(const struct schema *schema, const cJSON *old, const cJSON *item)
-{
-    const cJSON *candidate;
-    if (schema->list == SCHEMA_LIST_MAP)
-        cJSON_ArrayForEach (candidate, old)
-            if (same_map_key(schema, candidate, item))
-                return candidate;
-    return NULL;
-}
-
-static void rules_at(const struct schema *schema, const cJSON *node, const cJSON *old, struct buf *path,
-                     struct causes *causes)
-{
-    schema = schema_follow(schema);
-    if (!schema)
-        return;
-    run_rules(schema, node, old, buf_text(path), causes);
-    int index = 0;
-    const cJSON *child;
-    cJSON_ArrayForEach (child, node) {
-        if (cJSON_IsArray(node)) {
-            size_t above = enter_item(path, index++);
-            rules_at(schema->items, child, old_item(schema, old, child), path, causes);
-            leave(path, above);
-        } else if (cJSON_IsObject(node)) {
-            size_t above = enter(path, child->string);
-            rules_at(schema_member(schema, child->string), child, json_get(old, child->string), path, causes);
-            leave(path, above);
-        }
-    }
-}
-
-/* Errors after which the values cannot be trusted to be what the rules think they are. */
-static bool is_blocked(const struct causes *causes)
-{
-    for (size_t i = 0; i < causes->count; i++) {
-        enum cause_type type = causes->items[i].type;
-        if (type == CAUSE_NOT_SUPPORTED || type == CAUSE_REQUIRED || type == CAUSE_TOO_LONG ||
-            type == CAUSE_TOO_MANY || type == CAUSE_TYPE_INVALID)
-            return true;
-    }
-    return false;
-}
-
 /* What the scale subresource reads must be a number that is not negative. */
 static void check_scale_numbers(const cJSON *object, const char *path, struct causes *causes)
 {
@@ -631,8 +533,8 @@ static void check_scale_numbers(const cJSON *object, const char *path, struct ca
         causes_add_node(causes, CAUSE_INVALID, path, node, "should be a non-negative integer");
 }
 
-void schema_validate(const struct schema *schema, const cJSON *object, const cJSON *old,
-                     const char *scale_path, struct causes *causes)
+void schema_validate(const struct schema *schema, const cJSON *object, const char *scale_path,
+                     struct causes *causes)
 {
     CLEANUP_BUF struct buf path = BUF_INIT(PATH_BYTES_MAX);
     validate_at(schema, object, &path, true, causes);
@@ -642,15 +544,6 @@ void schema_validate(const struct schema *schema, const cJSON *object, const cJS
         validate_at(schema->own_metadata, json_get(object, "metadata"), &metadata, false, causes);
     }
     check_scale_numbers(object, scale_path, causes);
-    if (!schema_has_rules(schema))
-        return;
-    if (is_blocked(causes))
-        causes_add(causes, CAUSE_INVALID, "<nil>", "null",
-                   "some validation rules were not checked because the object was invalid; correct the "
-                   "existing errors "
-                   "to complete validation");
-    else
-        rules_at(schema, object, old, &path, causes);
 }
 
 /* --- built-in kinds

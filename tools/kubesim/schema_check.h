@@ -26,10 +26,10 @@ void schema_prune(const struct schema *schema, cJSON *object, const cJSON *touch
 void schema_set_defaults(const struct schema *schema, cJSON *object, const cJSON *touched);
 /* Built-in kinds: null means absent (but in free-form data), quantities are spelt in their canonical form. */
 void schema_normalize(const struct schema *schema, cJSON *object, const cJSON *touched);
-/* Custom kinds: types, bounds, enums, rules. old is NULL on create. scale_path: where the scale subresource
- * finds its number, or NULL. Rules run only when the values have the right shape. */
-void schema_validate(const struct schema *schema, const cJSON *object, const cJSON *old,
-                     const char *scale_path, struct causes *causes);
+/* Custom kinds: types, bounds, enums. CEL rules are skipped. scale_path: where the scale subresource
+ * finds its number, or NULL. */
+void schema_validate(const struct schema *schema, const cJSON *object, const char *scale_path,
+                     struct causes *causes);
 /* Built-in kinds: only that each value can be decoded; -ERROR_INVALID with Go's words. */
 int schema_check_types(const struct schema *schema, const cJSON *object, const cJSON *touched,
                        struct error **err);

@@ -133,7 +133,7 @@ static int validate(struct call *call, const struct kind *kind, const cJSON *obj
     if (old && !call->sim->options.newer)
         meta_validate(kind, object, old, &causes);
     if (kind->flags & KIND_CUSTOM)
-        schema_validate(kind->schema, object, old,
+        schema_validate(kind->schema, object,
                         str_equal(call->subresource, "status") ? kind->scale_status_path
                                                                : kind->scale_spec_path,
                         &causes);

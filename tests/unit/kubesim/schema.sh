@@ -10,4 +10,4 @@ build=${NEOSET_BUILD:-build/gcc}
 need kubectl jq
 start_kubesim --kubelet ok
 export KUBECTL=$kubectl
-tests/schema/run
+tests/schema/run --without-cel
