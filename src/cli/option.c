@@ -139,13 +139,16 @@ static const char *nearest_option(const struct option_program *program, const ch
     return option_suggest(name, names);
 }
 
-static int unknown_option(const struct option_program *program, const char *shown, const char *name,
+static int unknown_option(const struct options *options, const char *shown, const char *name,
                           struct error **err)
 {
+    const struct option_program *program = options->program;
     const char *near = name ? nearest_option(program, name) : NULL;
     if (near)
         return error_set(err, ERROR_USAGE, "unknown option %s: did you mean --%s?", shown, near);
-    return error_set(err, ERROR_USAGE, "unknown option %s: `%s --help` lists them", shown, program->name);
+    const char *command = option_command_name(options);
+    return error_set(err, ERROR_USAGE, "unknown option %s: see `%s%s%s --help`", shown, program->name,
+                     command ? " " : "", command ? command : "");
 }
 
 static int unknown_command(const struct option_program *program, const char *family, const char *word,
@@ -163,7 +166,7 @@ static int unknown_command(const struct option_program *program, const char *fam
     if (near)
         return error_set(err, ERROR_USAGE, "unknown command %s%s%s: did you mean %s%s%s?", of, blank, word,
                          of, blank, near);
-    return error_set(err, ERROR_USAGE, "unknown command %s%s%s: `%s%s%s --help` lists them", of, blank, word,
+    return error_set(err, ERROR_USAGE, "unknown command %s%s%s: see `%s%s%s --help`", of, blank, word,
                      program->name, blank, of);
 }
 
@@ -216,7 +219,7 @@ static int check_choice(const struct option_spec *spec, const char *value, const
 {
     if (!spec->choices || is_one_of(spec->choices, value))
         return 0;
-    return error_set(err, ERROR_USAGE, "%s%s cannot be \"%s\": it is one of %s", source ? "" : "--",
+    return error_set(err, ERROR_USAGE, "%s%s cannot be \"%s\": use one of %s", source ? "" : "--",
                      source ? source : spec->name, value, spec->choices);
 }
 
@@ -284,7 +287,7 @@ static int read_long(struct reader *reader, const char *argument, struct error *
     if (!spec) {
         spec = find_in(common_options, name, length);
         if (!spec)
-            return unknown_option(program, shown, word, err);
+            return unknown_option(reader->options, shown, word, err);
         note_common(reader, spec);
         return 0;
     }
@@ -308,7 +311,7 @@ static int read_letters(struct reader *reader, const char *argument, struct erro
         if (!spec) {
             spec = find_letter_in(common_options, *at);
             if (!spec)
-                return unknown_option(program, strlen(argument) > 2 ? argument : shown,
+                return unknown_option(reader->options, strlen(argument) > 2 ? argument : shown,
                                       strlen(argument) > 3 ? argument + 1 : NULL, err);
             note_common(reader, spec);
             continue;
@@ -399,9 +402,8 @@ static int check_applies(const struct options *options, struct error **err)
     for (int i = 0; i < options->use_count; i++) {
         const struct option_spec *spec = options->uses[i].spec;
         if (!applies(spec, options->command))
-            return error_set(err, ERROR_USAGE, "--%s is not an option of %s: `%s %s --help` lists them",
-                             spec->name, command_of(options)->name, options->program->name,
-                             command_of(options)->name);
+            return error_set(err, ERROR_USAGE, "--%s is not an option of %s: see `%s %s --help`", spec->name,
+                             command_of(options)->name, options->program->name, command_of(options)->name);
     }
     for (const struct option_spec *spec = options->program->options; spec && spec->name; spec++) {
         const char *value = spec->variable && spec->choices && applies(spec, options->command)
@@ -425,15 +427,14 @@ static int check_arguments(const struct options *options, struct error **err)
     if (options->argument_count < min)
         return error_set(err, ERROR_USAGE, "%s needs %s", name, shape ? shape : "an argument");
     if (options->argument_count > max && max == 0)
-        return error_set(err, ERROR_USAGE, "%s takes no argument, but there is %s", name,
-                         options->arguments[0]);
+        return error_set(err, ERROR_USAGE, "%s takes no argument, but got %s", name, options->arguments[0]);
     if (options->argument_count > max)
-        return error_set(err, ERROR_USAGE, "%s takes no more than %s: %s is too much", name,
+        return error_set(err, ERROR_USAGE, "%s takes only %s: unexpected argument %s", name,
                          shape ? shape : "its arguments", options->arguments[max]);
     for (int i = 0; i < options->argument_count; i++)
         if (!*options->arguments[i])
-            return error_set(err, ERROR_USAGE, "%s: %s is empty: is the variable set that it comes from?",
-                             name, shape ? shape : "an argument");
+            return error_set(err, ERROR_USAGE, "%s: %s is empty: check for an unset shell variable", name,
+                             shape ? shape : "an argument");
     return 0;
 }
 
@@ -485,9 +486,8 @@ int option_parse(const struct option_program *program, int argc, char *const *ar
         return r;
     if (!answer(&reader, &r, err)) {
         if (program->commands && options->command < 0)
-            return error_set(err, ERROR_USAGE, "no command is given: `%s%s%s --help` lists them",
-                             program->name, options->family ? " " : "",
-                             options->family ? options->family : "");
+            return error_set(err, ERROR_USAGE, "no command given: see `%s%s%s --help`", program->name,
+                             options->family ? " " : "", options->family ? options->family : "");
         find_again(options);
         r = check_applies(options, err);
         if (r == 0)
@@ -632,8 +632,8 @@ int option_number(const struct options *options, const char *name, int64_t max, 
     errno = 0;
     long long number = strtoll(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0 || number > max)
-        return error_set(err, ERROR_USAGE, "--%s needs a whole number of 0 to %" PRId64 ", not \"%s\"", name,
-                         max, text);
+        return error_set(err, ERROR_USAGE, "--%s needs a whole number from 0 to %" PRId64 ", not \"%s\"",
+                         name, max, text);
     *ret = number;
     return 0;
 }

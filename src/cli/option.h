@@ -33,7 +33,7 @@ struct option_spec {
 struct option_command {
     const char *name;      /* "get", or of a family two words: "resize plan"; NULL ends a table */
     const char *arguments; /* "[OP]", "FILE"; NULL: none */
-    const char *help;      /* one line */
+    const char *help;      /* must fit one line of the top-level help */
     const char *more;      /* further paragraphs for its own --help; may be NULL */
     int arguments_min;
     int arguments_max;
@@ -41,7 +41,7 @@ struct option_command {
 };
 
 struct option_example {
-    const char *command; /* whose --help shows it too; NULL: the program's only */
+    const char *command; /* whose --help shows it, besides the man page; NULL: no command's */
     const char *what;
     const char *line;
 };

@@ -98,7 +98,7 @@ static void add_examples(struct buf *out, const struct option_program *program,
     for (const struct option_example *example = program->examples; example && example->line; example++) {
         if (command && !str_equal(example->command, command->name))
             continue;
-        buf_addf(out, "%s  # %s\n  %s\n", any ? "\n" : "\nExamples:\n", example->what, example->line);
+        buf_addf(out, "%s  # %s\n  %s\n", any ? "" : "\nExamples:\n", example->what, example->line);
         any = true;
     }
 }
@@ -121,9 +121,20 @@ static void add_commands(struct buf *out, const struct option_program *program, 
                  command->arguments ? command->arguments : "");
         add_row(out, buf_text(&left), width, command->help);
     }
-    buf_addf(out, "\n`%s %s --help` shows a command with its options;\n", program->name,
-             family ? buf_text(&left) : "COMMAND");
-    buf_addf(out, "`source <(%s completion bash)` lets Tab complete them (zsh: the same).\n", program->name);
+}
+
+static void add_footer(struct buf *out, const struct option_program *program, const char *family)
+{
+    buf_addf(out, "\nRun `%s %s%sCOMMAND --help` for a command's options, examples and exit codes.\n",
+             program->name, family ? family : "", family ? " " : "");
+    buf_addf(out, "Run `source <(%s completion bash)` for Tab completion (zsh works too).\n", program->name);
+}
+
+/* Top-level help (command NULL) lists only the options that every command takes. */
+static bool is_in_help(const struct option_program *program, const struct option_spec *spec,
+                       const struct option_command *command)
+{
+    return applies(program, spec, command) && (command || spec->commands == 0);
 }
 
 static void add_options(struct buf *out, const struct option_program *program,
@@ -132,13 +143,13 @@ static void add_options(struct buf *out, const struct option_program *program,
     size_t width = 0;
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++) {
         CLEANUP_FREE char *shape = option_shape(spec);
-        if (applies(program, spec, command) && strlen(shape) <= LEFT_COLUMN_MAX)
+        if (is_in_help(program, spec, command) && strlen(shape) <= LEFT_COLUMN_MAX)
             width = MAX(width, strlen(shape));
     }
     width = MAX(width, strlen("    --version"));
-    buf_add_text(out, "\nOptions:\n");
+    buf_add_text(out, program->commands && !command ? "\nGlobal options:\n" : "\nOptions:\n");
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++) {
-        if (!applies(program, spec, command))
+        if (!is_in_help(program, spec, command))
             continue;
         CLEANUP_FREE char *shape = option_shape(spec);
         CLEANUP_FREE char *sentence = option_sentence(spec);
@@ -159,8 +170,26 @@ static void add_exits(struct buf *out, const struct option_program *program,
             buf_addf(out, "  %-3d %s\n", code->code, code->what);
 }
 
+/* Top-level help of a program with commands. It fits a screen: details are in each command's help. */
+static char *overview_text(const struct option_program *program)
+{
+    struct buf out = BUF_INIT(OPTION_TEXT_MAX);
+    buf_addf(&out, "%s: %s\n\nUsage: %s COMMAND [options]\n", program->name, program->summary, program->name);
+    add_commands(&out, program, NULL);
+    add_options(&out, program, NULL);
+    if (program->description) {
+        buf_add_char(&out, '\n');
+        add_wrapped(&out, program->description, 0, 0);
+    }
+    add_footer(&out, program, NULL);
+    ENSURE(!out.overflowed);
+    return buf_take(&out);
+}
+
 char *option_help_text(const struct option_program *program, const struct option_command *command)
 {
+    if (!command && program->commands)
+        return overview_text(program);
     struct buf out = BUF_INIT(OPTION_TEXT_MAX);
     if (command)
         buf_addf(&out, "%s %s: %s\n", program->name, command->name, command->help);
@@ -168,17 +197,13 @@ char *option_help_text(const struct option_program *program, const struct option
         buf_addf(&out, "%s: %s\n", program->name, program->summary);
     add_examples(&out, program, command);
     const char *arguments = command ? command->arguments : program->arguments;
-    buf_addf(&out, "\nUsage:\n  %s%s%s%s%s [options]\n", program->name,
-             command || program->commands ? " " : "",
-             command ? command->name : (program->commands ? "COMMAND" : ""), arguments ? " " : "",
-             arguments ? arguments : "");
+    buf_addf(&out, "\nUsage: %s%s%s%s%s [options]\n", program->name, command ? " " : "",
+             command ? command->name : "", arguments ? " " : "", arguments ? arguments : "");
     const char *more = command ? command->more : program->description;
     if (more) {
         buf_add_char(&out, '\n');
         add_wrapped(&out, more, 0, 0);
     }
-    if (!command && program->commands)
-        add_commands(&out, program, NULL);
     add_options(&out, program, command);
     add_exits(&out, program, command);
     ENSURE(!out.overflowed);
@@ -188,9 +213,9 @@ char *option_help_text(const struct option_program *program, const struct option
 char *option_family_text(const struct option_program *program, const char *family)
 {
     struct buf out = BUF_INIT(OPTION_TEXT_MAX);
-    buf_addf(&out, "%s %s: a family of commands\n\nUsage:\n  %s %s COMMAND [options]\n", program->name,
-             family, program->name, family);
+    buf_addf(&out, "Usage: %s %s COMMAND [options]\n", program->name, family);
     add_commands(&out, program, family);
+    add_footer(&out, program, family);
     ENSURE(!out.overflowed);
     return buf_take(&out);
 }
@@ -255,18 +280,17 @@ static void man_add_commands(struct buf *out, const struct option_program *progr
             man_add_paragraphs(out, command->more);
         }
     }
-    man_add_entry(out, "completion bash|zsh",
-                  "what lets the shell complete commands and options, to be sourced");
+    man_add_entry(out, "completion bash|zsh", "print a completion script for the shell to source");
 }
 
-/* " Of: list, show." for an option that not every command takes. */
+/* " Commands: list, show." for an option that not every command takes. */
 static char *man_sentence(const struct option_program *program, const struct option_spec *spec)
 {
     CLEANUP_FREE char *sentence = option_sentence(spec);
     struct buf text = BUF_INIT(OPTION_TEXT_MAX);
     buf_addf(&text, "%s.", sentence);
     if (program->commands && spec->commands != 0) {
-        const char *separator = " Of: ";
+        const char *separator = " Commands: ";
         for (const struct option_command *command = program->commands; command->name; command++) {
             if (!applies(program, spec, command))
                 continue;
@@ -288,7 +312,7 @@ static void man_add_options(struct buf *out, const struct option_program *progra
         CLEANUP_FREE char *sentence = man_sentence(program, spec);
         man_add_entry(out, shape + strspn(shape, " "), sentence);
     }
-    man_add_entry(out, "-h, --help", "show help, for a command behind its name.");
+    man_add_entry(out, "-h, --help", "show help; after a command, show that command's help.");
     man_add_entry(out, "--version", "show the version.");
 }
 
@@ -375,11 +399,21 @@ static char *shell_name(const char *name)
     return copy;
 }
 
+/* Two options may share a name when no command takes both. Completions offer that name once. */
+static bool is_offered(const struct option_program *program, const struct option_spec *spec,
+                       const struct option_command *command)
+{
+    for (const struct option_spec *earlier = program->options; earlier < spec; earlier++)
+        if (str_equal(earlier->name, spec->name) && applies(program, earlier, command))
+            return false;
+    return applies(program, spec, command);
+}
+
 static void add_long_names(struct buf *out, const struct option_program *program,
                            const struct option_command *command)
 {
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++)
-        if (applies(program, spec, command))
+        if (is_offered(program, spec, command))
             buf_addf(out, "--%s ", spec->name);
     buf_add_text(out, "--help --version");
 }
@@ -397,7 +431,7 @@ static void bash_add_values(struct buf *out, const struct option_program *progra
 {
     buf_add_text(out, "    case \"$previous\" in\n");
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++) {
-        if (spec->is_hidden || !spec->value)
+        if (!is_offered(program, spec, NULL) || !spec->value)
             continue;
         bash_add_label(out, spec);
         if (spec->choices) {
@@ -576,8 +610,7 @@ static void zsh_add_commands(struct buf *out, const struct option_program *progr
     for (const struct option_command *command = program->commands; command->name; command++) {
         CLEANUP_FREE char *family = family_of(command);
         if (!family || leads_family(program, command))
-            zsh_add_row(out, family ? family : command->name,
-                        family ? "a family of commands" : command->help);
+            zsh_add_row(out, family ? family : command->name, family ? "group of commands" : command->help);
     }
     buf_add_text(out, "        'completion:print the completions of a shell'\n    )\n");
     for (const struct option_command *command = program->commands; command->name; command++) {
@@ -613,7 +646,7 @@ static char *zsh_text(const struct option_program *program)
         zsh_add_commands(&out, program);
     buf_add_text(&out, "    _arguments -s \\\n");
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++)
-        if (!spec->is_hidden)
+        if (is_offered(program, spec, NULL))
             zsh_add_option(&out, spec);
     buf_add_text(&out, "    '(-h --help)'{-h,--help}'[show this help]' '--version[show the version]'");
     if (program->commands) {

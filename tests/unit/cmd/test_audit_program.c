@@ -186,10 +186,13 @@ static void the_journal_may_be_named_by_the_environment(void **state)
     assert_non_null(strstr(stage->run.errors, "/nowhere"));
 }
 
-static void help_without_arguments_begins_with_examples(void **state)
+static void help_without_arguments_begins_with_commands(void **state)
 {
     struct stage *stage = *state;
     const char *text = run(stage, "")->output;
+    assert_non_null(strstr(text, "Commands:"));
+    assert_true(strstr(text, "Commands:") < strstr(text, "Global options:"));
+    text = run(stage, "list --help")->output;
     assert_non_null(strstr(text, "Examples:"));
     assert_true(strstr(text, "Examples:") < strstr(text, "Usage:"));
     assert_non_null(strstr(text, "Exit codes:"));
@@ -396,7 +399,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_kind_that_a_journal_has_is_no_typing_error, setup, teardown),
         cmocka_unit_test_setup_teardown(a_fork_ends_with_four, setup, teardown),
         cmocka_unit_test_setup_teardown(the_journal_may_be_named_by_the_environment, setup, teardown),
-        cmocka_unit_test_setup_teardown(help_without_arguments_begins_with_examples, setup, teardown),
+        cmocka_unit_test_setup_teardown(help_without_arguments_begins_with_commands, setup, teardown),
         cmocka_unit_test_setup_teardown(colours_appear_on_a_terminal_only, setup, teardown),
         cmocka_unit_test_setup_teardown(tables_fit_the_terminal_and_only_the_terminal, setup, teardown),
         cmocka_unit_test_setup_teardown(local_time_is_for_those_who_ask, setup, teardown),

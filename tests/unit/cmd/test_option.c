@@ -2,6 +2,7 @@
  *
  * One table makes the parser, --help, the man page and the completions. */
 #include "cmd/audit_options.h"
+#include "cmd/controller_options.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/state_path.h"
 
@@ -161,15 +162,16 @@ static void wrong_usage_is_a_sentence_with_the_way_out(void **state)
         {"go x --namespce prod", "did you mean --namespace?"},
         {"go x --nmaespace=prod", "did you mean --namespace?"},
         {"go x --fil a", "did you mean --file?"},
-        {"go x --wholly-unknown", "`try --help` lists them"},
+        {"go x --wholly-unknown", "see `try go --help`"},
+        {"--wholly-unknown", "see `try --help`"},
         {"go x -z", "unknown option -z"},
         {"og", "did you mean go?"},
         {"stpo", "did you mean stop?"},
-        {"fly", "`try --help` lists them"},
+        {"fly", "see `try --help`"},
         {"go", "go needs PLACE"},
-        {"go a b c", "c is too much"},
-        {"go ''", "go: PLACE is empty: is the variable set that it comes from?"},
-        {"stop here", "stop takes no argument, but there is here"},
+        {"go a b c", "unexpected argument c"},
+        {"go ''", "go: PLACE is empty: check for an unset shell variable"},
+        {"stop here", "stop takes no argument, but got here"},
         {"go x --namespace", "--namespace needs a value: --namespace NS"},
         {"go x -n", "-n needs a value"},
         {"go x --namespace --all", "--namespace needs a value"},
@@ -178,10 +180,10 @@ static void wrong_usage_is_a_sentence_with_the_way_out(void **state)
         {"go x -o tabl", "--output cannot be \"tabl\""},
         {"go x --all=maybe", "--all takes no value"},
         {"stop --speed 3", "--speed is not an option of stop"},
-        {"--all", "no command is given"},
-        {"make -A", "no command is given: `try make --help` lists them"},
+        {"--all", "no command given"},
+        {"make -A", "no command given: see `try make --help`"},
         {"make cofee", "unknown command make cofee: did you mean make coffee?"},
-        {"make go", "unknown command make go: `try make --help` lists them"},
+        {"make go", "unknown command make go: see `try make --help`"},
         {"mak tea", "unknown command mak"},
         {"make coffee cup", "make coffee takes no argument"},
         {"make tea --speed 3", "--speed is not an option of make tea"},
@@ -264,7 +266,7 @@ static void numbers_are_whole_and_bounded(void **state)
     assert_int_equal(number, 7);
 }
 
-static void help_comes_with_examples_first(void **state)
+static void help_lists_commands_first_and_leaves_details_to_each(void **state)
 {
     (void)state;
     static const char *const lines[] = {"", "--help", "-h", "help", "go --help --nothing-else-matters=no"};
@@ -272,11 +274,11 @@ static void help_comes_with_examples_first(void **state)
         CLEANUP_OPTIONS struct options *options = parsed(lines[i]);
         const char *text = option_answer(options);
         assert_non_null(text);
-        const char *examples = strstr(text, "Examples:");
-        const char *usage = strstr(text, "Usage:");
-        assert_non_null(examples);
-        assert_non_null(usage);
-        assert_true(examples < usage);
+        assert_true(
+            str_starts_with(text, "try: tries\n\nUsage: try COMMAND [options]\n\nCommands:\n  go PLACE"));
+        assert_non_null(strstr(text, "`try COMMAND --help`"));
+        assert_null(strstr(text, "--speed"));
+        assert_null(strstr(text, "try go there"));
         assert_non_null(strstr(text, "-n, --namespace NS"));
         assert_non_null(strstr(text, "(default default)"));
         assert_null(strstr(text, "--format"));
@@ -287,6 +289,8 @@ static void help_comes_with_examples_first(void **state)
     assert_null(strstr(option_answer(command), "try go there"));
     assert_null(strstr(option_answer(command), "went astray"));
     CLEANUP_OPTIONS struct options *other = parsed("help go");
+    assert_true(
+        str_starts_with(option_answer(other), "try go: goes\n\nExamples:\n  # Go there\n  try go there\n"));
     assert_non_null(strstr(option_answer(other), "--speed"));
     assert_non_null(strstr(option_answer(other), "  3   went astray\n"));
     CLEANUP_OPTIONS struct options *version = parsed("--version");
@@ -307,6 +311,86 @@ static void help_fits_into_a_hundred_columns_and_is_aligned(void **state)
             for (char *line = strtok(text, "\n"); line; line = strtok(NULL, "\n"))
                 if (strlen(line) > 100 && !strstr(line, programs[i]->name))
                     fail_msg("too long: %s", line);
+        }
+    }
+}
+
+static int count_of(const char *text, const char *part)
+{
+    int count = 0;
+    for (const char *at = strstr(text, part); at; at = strstr(at + 1, part))
+        count++;
+    return count;
+}
+
+static void top_level_help_fits_a_screen(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
+        CLEANUP_FREE char *text = option_help_text(programs[i], NULL);
+        assert_in_range(count_of(text, "\n"), 1, 45);
+    }
+    /* The controller has no commands, so its one page holds every option. */
+    CLEANUP_FREE char *text = option_help_text(&controller_program, NULL);
+    assert_in_range(count_of(text, "\n"), 1, 60);
+}
+
+/* How many rows of a help text's option table are this option's. */
+static int rows_of(const char *help, const struct option_spec *spec)
+{
+    CLEANUP_FREE char *row = spec->letter ? xasprintf("\n  -%c, --%s ", spec->letter, spec->name)
+                                          : xasprintf("\n      --%s ", spec->name);
+    return count_of(help, row);
+}
+
+static void help_lists_each_option_once(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
+        for (int c = -1; c < 0 || programs[i]->commands[c].name; c++) {
+            CLEANUP_FREE char *text = option_help_text(programs[i], c < 0 ? NULL : &programs[i]->commands[c]);
+            for (const struct option_spec *spec = programs[i]->options; spec->name; spec++) {
+                bool is_taken =
+                    !spec->is_hidden && (spec->commands == 0 || (c >= 0 && (spec->commands >> c & 1)));
+                int rows = rows_of(text, spec);
+                if (rows > 1 || (is_taken && rows == 0))
+                    fail_msg("--%s is listed %d times in:\n%s", spec->name, rows, text);
+            }
+        }
+    }
+}
+
+static void remove_backslashes(char *text)
+{
+    char *to = text;
+    for (; *text; text++)
+        if (*text != '\\')
+            *to++ = *text;
+    *to = '\0';
+}
+
+static void man_pages_and_completions_have_every_command_and_option(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(programs); i++) {
+        CLEANUP_FREE char *man = option_man_text(programs[i]);
+        CLEANUP_FREE char *bash = option_completion_text(programs[i], "bash");
+        CLEANUP_FREE char *zsh = option_completion_text(programs[i], "zsh");
+        remove_backslashes(man);
+        for (const struct option_command *command = programs[i]->commands; command->name; command++) {
+            CLEANUP_FREE char *label = xasprintf("'%s') options=", command->name);
+            assert_non_null(strstr(man, command->help));
+            assert_non_null(strstr(bash, label));
+        }
+        for (const struct option_spec *spec = programs[i]->options; spec->name; spec++) {
+            if (spec->is_hidden)
+                continue;
+            CLEANUP_FREE char *in_bash = xasprintf("--%s ", spec->name);
+            CLEANUP_FREE char *in_zsh =
+                xasprintf("--%s%s%s", spec->name, spec->value ? "=" : "", spec->letter ? "}" : "[");
+            assert_non_null(strstr(man, spec->help));
+            assert_non_null(strstr(bash, in_bash));
+            assert_int_equal(count_of(zsh, in_zsh), 1);
         }
     }
 }
@@ -508,8 +592,11 @@ int main(void)
         cmocka_unit_test(an_option_may_mean_something_else_to_a_command),
         cmocka_unit_test(a_value_may_begin_with_a_dash),
         cmocka_unit_test(numbers_are_whole_and_bounded),
-        cmocka_unit_test(help_comes_with_examples_first),
+        cmocka_unit_test(help_lists_commands_first_and_leaves_details_to_each),
         cmocka_unit_test(help_fits_into_a_hundred_columns_and_is_aligned),
+        cmocka_unit_test(top_level_help_fits_a_screen),
+        cmocka_unit_test(help_lists_each_option_once),
+        cmocka_unit_test(man_pages_and_completions_have_every_command_and_option),
         cmocka_unit_test(the_columns_of_an_export_are_documented),
         cmocka_unit_test(bash_completes_commands_options_and_choices),
         cmocka_unit_test(bash_completes_commands_of_two_words),
