@@ -1,0 +1,2 @@
+{{ include "service" . }}
+  clusterIP: None

@@ -1,0 +1,3 @@
+{{- define "migrations.suffix" -}}
+{{ .Values.nameSuffix | default (regexReplaceAll "[^a-z0-9]" (lower .Chart.Version) "-") }}
+{{- end }}

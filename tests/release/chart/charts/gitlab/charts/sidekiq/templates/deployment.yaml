@@ -1,0 +1,3 @@
+{{- if .Values.enabled }}
+{{ include "rails.deployment" . }}
+{{- end }}

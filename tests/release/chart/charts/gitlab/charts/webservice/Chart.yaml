@@ -1,0 +1,4 @@
+apiVersion: v2
+name: webservice
+version: 9.9.1
+appVersion: v18.9.1
