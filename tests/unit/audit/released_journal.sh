@@ -1,0 +1,43 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A journal written by a released version still verifies, and its CSV exports keep their values.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+audit=${NEOSET_BUILD:-build/gcc}/neoset-audit
+sample=tests/golden/journal-v1
+head=3e5c9dfd3fe4014b958dfd02c1b3d148:594:03276bdee2ed2143d4099113abab8d12846011172bbd47c9e55702c98e1d38b1
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+export NEOSET_JOURNAL=$scratch/journal.db
+cp "$sample/journal.db" "$NEOSET_JOURNAL"
+passed=0
+failed=0
+
+check() { # WHAT COMMAND...
+    if "${@:2}"; then
+        passed=$((passed + 1))
+    else
+        echo "FAIL $1"
+        failed=$((failed + 1))
+    fi
+}
+
+verifies() { "$audit" verify --head "$head" | grep -F '594 entries (1 to 594), 157 bodies'; }
+
+# Each row must start with the released row; new columns may follow.
+keeps_values() {
+    "$audit" export "$1" | awk '
+        { sub(/\r$/, "") }
+        NR == FNR { released[++rows] = $0; next }
+        index($0 ",", released[FNR] ",") != 1 { print "row " FNR " differs: " $0; differs = 1 }
+        END { exit differs || NR != 2 * rows }' "$sample/$1.csv" -
+}
+
+check "the journal verifies up to its head" verifies
+for table in entries operations steps; do
+    check "export $table keeps its values" keeps_values "$table"
+done
+check "reading leaves the file unchanged" cmp "$sample/journal.db" "$NEOSET_JOURNAL"
+
+echo "$passed passed, $failed failed"
+[ "$failed" -eq 0 ]
