@@ -107,7 +107,7 @@ static int join_same(struct audit *audit, size_t i, bool *ret_dropped, struct er
         if (r < 0)
             return r;
         bool keeps_older = older->meta->head_seq >= newer->meta->head_seq;
-        audit_say(audit, "%s and %s are the same journal: it is read once, from %s", older->meta->path,
+        audit_say(audit, "%s and %s are the same journal: reading only %s", older->meta->path,
                   newer->meta->path, keeps_older ? older->meta->path : newer->meta->path);
         struct audit_journal *dropped = keeps_older ? newer : older;
         journal_reader_close(dropped->reader);
@@ -139,7 +139,7 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
 {
     PRE(audit->count == 0);
     if (count > AUDIT_JOURNALS_MAX)
-        return error_set(err, ERROR_USAGE, "%zu journals are too many: at most %d at a time", count,
+        return error_set(err, ERROR_USAGE, "too many journals (%zu): at most %d at a time", count,
                          AUDIT_JOURNALS_MAX);
     for (size_t i = 0; i < count; i++) {
         struct audit_journal *journal = &audit->journals[audit->count];
@@ -199,7 +199,7 @@ static int parse_seq(const char *text, const char *whole, int64_t *ret, struct e
     long long seq = strtoll(text, &end, 10);
     if (text[0] < '1' || text[0] > '9' || *end != '\0' || errno != 0)
         return error_set(err, ERROR_USAGE,
-                         "\"%s\" is no operation: give its number, as `neoset-audit list` shows it", whole);
+                         "\"%s\" is not an operation id: use an id from `neoset-audit list`", whole);
     *ret = seq;
     return 0;
 }
@@ -226,13 +226,13 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
             return r;
         if (is_there && found)
             return error_set(err, ERROR_USAGE,
-                             "operation %s is in more than one journal: say %s:%" PRId64 " or %s:%" PRId64,
+                             "operation %s is in more than one journal: use %s:%" PRId64 " or %s:%" PRId64 "",
                              text, found->prefix, id, journal->prefix, id);
         found = is_there ? journal : found;
     }
     if (!found)
-        return error_set(err, ERROR_NOT_FOUND, "no operation %s: `neoset-audit list` shows those there are",
-                         text);
+        return error_set(err, ERROR_NOT_FOUND,
+                         "no operation %s: run `neoset-audit list` to see all operations", text);
     *ret_journal = found;
     *ret_id = id;
     return 0;

@@ -46,7 +46,7 @@ static const char *nothing_of(const struct audit_filter *filter)
 {
     bool is_filtered = filter->object || filter->namespace || filter->kind || filter->outcome ||
                        filter->since_us || filter->until_us;
-    return is_filtered ? "no operations that fit: `neoset-audit list` without filters shows all"
+    return is_filtered ? "no operations match the filters: run `neoset-audit list` to see all operations"
                        : "no operations";
 }
 
@@ -148,8 +148,8 @@ int audit_in_doubt(struct audit *audit, const struct audit_filter *filter, int64
         free(open.items[i].step);
     }
     free(open.items);
-    r = finish(&printing, r, older_than_us > 0 ? "no step is in doubt for that long" : "no step is in doubt",
-               err);
+    r = finish(&printing, r,
+               older_than_us > 0 ? "no step has been in doubt for that long" : "no step is in doubt", err);
     if (r == 0)
         *ret_found = found;
     return r;

@@ -502,7 +502,7 @@ int record_entry_kinds(const char *text, unsigned *ret, struct error **err)
             CLEANUP_BUF struct buf names = BUF_INIT(4096);
             for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
                 buf_addf(&names, "%s%s", i ? ", " : "", journal_kind_text((enum journal_kind)i));
-            return error_set(err, ERROR_USAGE, "no entry is of kind \"%s\": the kinds are %s", word,
+            return error_set(err, ERROR_USAGE, "unknown entry kind \"%s\": use one of %s", word,
                              buf_text(&names));
         }
         *ret |= JOURNAL_KIND_BIT(kind);

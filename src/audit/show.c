@@ -61,9 +61,9 @@ static void add_run(const struct story *story, const struct journal_run_record *
     sheet_format_time(&story->audit->look, run->end == JOURNAL_RUN_LIVES ? run->begun_us : run->last_us, at);
     CLEANUP_FREE char *end = NULL;
     if (run->end == JOURNAL_RUN_LIVES)
-        end = xasprintf("lives, since %s", at);
+        end = xasprintf("running since %s", at);
     else if (run->end == JOURNAL_RUN_STOPPED)
-        end = xasprintf("stopped %s (%s)", at, run->stop_reason ? run->stop_reason : "as asked");
+        end = xasprintf("stopped %s (%s)", at, run->stop_reason ? run->stop_reason : "on request");
     else
         end = xasprintf("died, last entry %s", at);
     add_field(out, name, "%s: %s, version %s, pid %" PRId64 ", epoch %" PRId64 ", %s", id.text,
@@ -130,7 +130,7 @@ static void add_part_title(const struct story *story, const struct story_part *p
         buf_addf(out, ", sent %d times", part->step->attempts);
     if (part->wait) {
         duration_format(MAX(part->wait->budget_us, 0), took);
-        buf_addf(out, ", budget %s", took);
+        buf_addf(out, ", limit %s", took);
         duration_format(audit_wait_spent_us(story->audit, story->journal, part->wait), took);
         buf_addf(out, ", spent %s", took);
     }

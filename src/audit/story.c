@@ -57,14 +57,14 @@ static int read_rows(struct story *story, int64_t operation, struct error **err)
     struct journal_operation_filter one = {.id = operation};
     int r = journal_read_operations(reader, &one, keep_operation, story, err);
     if (r == 0 && !story->operation)
-        return error_set(err, ERROR_NOT_FOUND, "no operation %lld: `neoset-audit list` shows those there are",
+        return error_set(err, ERROR_NOT_FOUND,
+                         "no operation %lld: run `neoset-audit list` to see all operations",
                          (long long)operation);
     struct journal_entry_filter entries = {.operation = operation};
     if (r == 0)
         r = journal_read_entries(reader, &entries, keep_entry, story, err);
     if (r == 0 && story->entry_count == 0)
-        return error_set(err, ERROR_NOT_FOUND,
-                         "operation %lld has no entries any more: retention removed them",
+        return error_set(err, ERROR_NOT_FOUND, "the entries of operation %lld were removed by retention",
                          (long long)operation);
     struct journal_wait_filter waits = {.operation = operation};
     if (r == 0)

@@ -30,10 +30,11 @@ static int check_cursor(const struct tail *tail, size_t index, const struct jour
 {
     const struct journal_meta *meta = tail->audit->journals[index].meta;
     if (head->seq > meta->head_seq)
-        return error_set(err, ERROR_FORKED,
-                         "%s ends at entry %" PRId64 ", but the cursor is at %" PRId64
-                         ": the journal went back (a restored backup?); remove the cursor file to begin anew",
-                         meta->path, meta->head_seq, head->seq);
+        return error_set(
+            err, ERROR_FORKED,
+            "%s ends at entry %" PRId64 ", but the cursor is at %" PRId64
+            ": the journal was truncated or restored from a backup; remove the cursor file to start over",
+            meta->path, meta->head_seq, head->seq);
     if (head->seq < meta->pruned_seq) {
         audit_say(tail->audit,
                   "%s: entries %" PRId64 " to %" PRId64 " were removed by retention before they were read",
@@ -47,9 +48,8 @@ static int check_cursor(const struct tail *tail, size_t index, const struct jour
                 : 0;
     if (r == 0 && head->seq > 0 && memcmp(hash, head->hash, SHA256_SIZE) != 0)
         return error_set(err, ERROR_FORKED,
-                         "entry %" PRId64
-                         " of %s is not the one that was delivered: the journal forked; remove the "
-                         "cursor file to begin anew",
+                         "entry %" PRId64 " of %s differs from the one in the cursor file: the journal "
+                         "forked; remove the cursor file to start over",
                          head->seq, meta->path);
     return r;
 }

@@ -406,7 +406,7 @@ static int choose_operations(struct audit *audit, const char *operation, const s
     int r = records_read(audit, RECORD_OPERATION, &bounded, true, choose, ret, err);
     if (r == 0 && ret->count == 0 && filter->object)
         return error_set(err, ERROR_NOT_FOUND,
-                         "no operation has to do with %s/%s: `neoset-audit list` shows those there are",
+                         "no operation involves %s/%s: run `neoset-audit list` to see all operations",
                          filter->object, filter->name);
     if (r == 0 && ret->count == 0)
         audit_say(audit, "no operations");

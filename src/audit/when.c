@@ -40,7 +40,8 @@ int when_parse(const char *text, int64_t now_us, int64_t *ret_at_us, struct erro
     for (size_t i = 0; i < ARRAY_SIZE(suffixes); i++)
         if (parse_with(text, suffixes[i], ret_at_us))
             return 0;
-    return error_set(err, ERROR_USAGE,
-                     "\"%s\" is no time: use 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today or yesterday",
-                     text);
+    return error_set(
+        err, ERROR_USAGE,
+        "\"%s\" is not a valid time: use 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today or yesterday",
+        text);
 }

@@ -39,7 +39,7 @@ static int refuse(const char *word, const char *what, const struct words *words,
     CLEANUP_BUF struct buf names = BUF_INIT(4096);
     for (size_t i = 0; i < words->count; i++)
         buf_addf(&names, "%s%s", i > 0 ? ", " : "", words->items[i]);
-    return error_set(err, ERROR_USAGE, "%s \"%s\": there are %s", what, word, buf_text(&names));
+    return error_set(err, ERROR_USAGE, "%s \"%s\": use one of %s", what, word, buf_text(&names));
 }
 
 static bool note_found(void *context, const struct journal_operation_record *operation)
@@ -88,13 +88,13 @@ static int check_operations(const struct audit *audit, const struct audit_filter
     if (r < 0)
         return r;
     if (!found)
-        return refuse(filter->kind, "no operation is of kind", &kinds, err);
+        return refuse(filter->kind, "unknown operation kind", &kinds, err);
     found = !filter->outcome || has_word(&outcomes, filter->outcome);
     r = found ? 0
               : look_for(audit, &(struct journal_operation_filter){.outcome = filter->outcome, .limit = 1},
                          &found, err);
     if (r == 0 && !found)
-        return refuse(filter->outcome, "no operation has the outcome", &outcomes, err);
+        return refuse(filter->outcome, "unknown operation outcome", &outcomes, err);
     return r;
 }
 
@@ -114,9 +114,9 @@ static int check_steps(const struct audit *audit, const struct audit_filter *fil
     if (r < 0)
         return r;
     if (!found)
-        return refuse(filter->kind, "no step is of kind", &kinds, err);
+        return refuse(filter->kind, "unknown step kind", &kinds, err);
     if (filter->outcome && !has_word(&outcomes, filter->outcome))
-        return refuse(filter->outcome, "no step has the outcome", &outcomes, err);
+        return refuse(filter->outcome, "unknown step outcome", &outcomes, err);
     return 0;
 }
 

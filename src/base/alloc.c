@@ -10,7 +10,8 @@
 
 _Noreturn void die_invariant(const char *what, const char *file, int line)
 {
-    fprintf(stderr, "neoset: broken invariant: %s (%s:%d); the journal holds what was under way\n", what,
+    fprintf(stderr,
+            "neoset: broken invariant: %s (%s:%d); this is a bug; restart to resume from the journal\n", what,
             file, line);
     abort();
 }
@@ -18,7 +19,8 @@ _Noreturn void die_invariant(const char *what, const char *file, int line)
 static void *or_abort(void *memory)
 {
     if (!memory) {
-        static const char text[] = "neoset: out of memory; the journal holds what was under way\n";
+        static const char text[] =
+            "neoset: out of memory; restart with more memory to resume from the journal\n";
         (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
         abort();
     }

@@ -85,7 +85,7 @@ static int scan_escape(struct reader *reader)
     }
     unsigned code;
     if (reader->length - reader->at < 5 || !hex4(reader->text + reader->at + 1, &code))
-        return bad(reader, "broken \\u escape");
+        return bad(reader, "invalid \\u escape");
     if (code == 0)
         return bad(reader, "\\u0000 in a string");
     reader->at += 5;
@@ -133,7 +133,7 @@ static int scan_string(struct reader *reader, struct span *ret)
             return bad(reader, "invalid UTF-8");
         reader->at += sequence;
     }
-    return bad(reader, "unfinished string");
+    return bad(reader, "unterminated string");
 }
 
 static char *put_utf8(char *to, unsigned code)
@@ -256,12 +256,12 @@ static int read_number(struct reader *reader, cJSON *parent, const struct span *
     bool is_zero = peek(reader) == '0';
     size_t digits = skip_digits(reader);
     if (digits == 0 || (is_zero && digits > 1))
-        return bad(reader, "broken number");
+        return bad(reader, "invalid number");
     bool is_plain = digits <= EXACT_DIGITS_MAX && !(is_zero && reader->text[begin] == '-');
     if (peek(reader) == '.') {
         is_plain = false;
         if (!skip_more_digits(reader))
-            return bad(reader, "broken number");
+            return bad(reader, "invalid number");
     }
     if (peek(reader) == 'e' || peek(reader) == 'E') {
         is_plain = false;
@@ -269,7 +269,7 @@ static int read_number(struct reader *reader, cJSON *parent, const struct span *
         if (sign == '+' || sign == '-')
             reader->at++;
         if (!skip_more_digits(reader))
-            return bad(reader, "broken number");
+            return bad(reader, "invalid number");
     }
     if (is_plain)
         add_integer(reader, parent, key, begin);
@@ -283,7 +283,7 @@ static int read_word(struct reader *reader, cJSON *parent, const struct span *ke
 {
     size_t length = strlen(word);
     if (reader->length - reader->at < length || memcmp(reader->text + reader->at, word, length) != 0)
-        return bad(reader, "unknown word");
+        return bad(reader, "invalid literal");
     reader->at += length;
     (void)add_node(reader, parent, key, type, NULL);
     return 0;
@@ -390,7 +390,7 @@ static int read_items(struct reader *reader, cJSON *container, uint8_t end)
         skip_space(reader);
         uint8_t next = peek(reader);
         if (next != ',' && next != end)
-            return bad(reader, "',' or an end is missing");
+            return bad(reader, "expected ',' or a closing bracket");
         reader->at++;
         if (next != end)
             continue;
@@ -436,7 +436,7 @@ static int read_value(struct reader *reader, cJSON *parent, const struct span *k
     case 'n':
         return read_word(reader, parent, key, "null", cJSON_NULL);
     case 0:
-        return bad(reader, reader->at < reader->length ? "a zero byte" : "it ends too early");
+        return bad(reader, reader->at < reader->length ? "a zero byte" : "unexpected end of input");
     default:
         return read_number(reader, parent, key);
     }
@@ -448,7 +448,7 @@ static int read_all(struct reader *reader, cJSON *top)
     if (result < 0)
         return result;
     skip_space(reader);
-    return reader->at == reader->length ? 0 : bad(reader, "bytes after its end");
+    return reader->at == reader->length ? 0 : bad(reader, "unexpected data after the value");
 }
 
 int json_read(const char *text, size_t length, const struct json_omission *omission, cJSON **ret_tree,
@@ -502,7 +502,7 @@ static int read_part(struct reader *reader, cJSON *top, const char *const *path)
         if (peek(reader) == '}')
             return no_part(reader, path[0]);
         if (peek(reader) != ',')
-            return bad(reader, "',' or an end is missing");
+            return bad(reader, "expected ',' or a closing bracket");
         reader->at++;
     }
 }

@@ -136,7 +136,7 @@ static int read_alias(struct reader *reader, const yaml_event_t *event, cJSON **
     struct anchor *anchor;
     HASH_FIND_STR(reader->anchors, name, anchor);
     if (!anchor)
-        return bad(reader, event, "alias *%.60s names no anchor that is complete here", name);
+        return bad(reader, event, "alias *%.60s refers to an undefined or enclosing anchor", name);
     struct extent extent = {0};
     measure(anchor->node, 0, &extent);
     if (reader->depth + extent.height > JSON_DEPTH_MAX)
@@ -159,7 +159,7 @@ static int read_tagged(const struct reader *reader, const yaml_event_t *event, c
     if (strcmp(tag, TAG("binary")) == 0) {
         CLEANUP_FREE char *decoded = yaml_decode_binary(text);
         if (!decoded)
-            return bad(reader, event, "!!binary that is not the base64 of text");
+            return bad(reader, event, "!!binary value is not base64-encoded text");
         *ret = json_new_str(decoded);
         return 0;
     }
@@ -177,11 +177,11 @@ static int read_tagged(const struct reader *reader, const yaml_event_t *event, c
         CLEANUP_JSON cJSON *node = yaml_resolve(text, &kind);
         bool fits = kind == known[i].kind || (kind == YAML_INT && known[i].kind == YAML_FLOAT);
         if (!node || !fits)
-            return bad(reader, event, "'%.60s' is not what its tag says", text);
+            return bad(reader, event, "'%.60s' does not match its tag", text);
         *ret = STEAL(node);
         return 0;
     }
-    return bad(reader, event, "tag %.80s is not known", tag);
+    return bad(reader, event, "unknown tag %.80s", tag);
 }
 
 static int read_scalar(struct reader *reader, const yaml_event_t *event, cJSON **ret)
@@ -202,7 +202,7 @@ static int read_scalar(struct reader *reader, const yaml_event_t *event, cJSON *
     else if ((result = read_tagged(reader, event, tag, text, &node)) < 0)
         return result;
     if (!node)
-        return bad(reader, event, "%.60s has no place in JSON", text);
+        return bad(reader, event, "%.60s cannot be represented in JSON", text);
     result = keep_anchor(reader, event, event->data.scalar.anchor, node);
     if (result < 0) {
         json_delete(node);
@@ -217,7 +217,7 @@ static int read_node(struct reader *reader, const yaml_event_t *event, cJSON **r
 static int enter(struct reader *reader, const yaml_event_t *event, const char *tag, const char *own_tag)
 {
     if (tag && strcmp(tag, own_tag) != 0 && strcmp(tag, "!") != 0)
-        return bad(reader, event, "tag %.80s is not known", tag);
+        return bad(reader, event, "unknown tag %.80s", tag);
     if (++reader->depth > JSON_DEPTH_MAX)
         return bad(reader, event, "nested more than %d deep", JSON_DEPTH_MAX);
     return charge(reader, event, 1, 0);
@@ -341,7 +341,7 @@ static int read_key(struct reader *reader, const yaml_event_t *event, char **ret
 {
     *ret_merge = false;
     if (event->type != YAML_SCALAR_EVENT && event->type != YAML_ALIAS_EVENT)
-        return bad(reader, event, "a key that is a mapping or a list");
+        return bad(reader, event, "a key must not be a mapping or a list");
     CLEANUP_JSON cJSON *node = NULL;
     int result = read_node(reader, event, &node);
     if (result < 0)
@@ -355,7 +355,7 @@ static int read_key(struct reader *reader, const yaml_event_t *event, char **ret
         return 0;
     }
     if (cJSON_IsObject(node) || cJSON_IsArray(node) || cJSON_IsNull(node))
-        return bad(reader, event, "a key that is null, a mapping or a list");
+        return bad(reader, event, "a key must not be null, a mapping or a list");
     enum yaml_kind kind = YAML_INT;
     if (event->type == YAML_SCALAR_EVENT)
         json_delete(yaml_resolve((const char *)event->data.scalar.value, &kind));
@@ -383,7 +383,7 @@ static int read_member(struct reader *reader, const yaml_event_t *key_event, str
         return result;
     struct member *twin = find_member(mapping, key);
     if (twin && twin->explicit)
-        return bad(reader, key_event, "the key %.200s is there twice", key);
+        return bad(reader, key_event, "duplicate key %.200s", key);
     set_member(mapping, key, STEAL(value), true);
     return 0;
 }
@@ -518,7 +518,7 @@ int yaml_parse_one(const char *text, size_t length, const char *name, cJSON **re
         return result;
     if (documents.count == 0) {
         yaml_documents_done(&documents);
-        return error_set(err, ERROR_NOT_FOUND, "%s holds no document", name);
+        return error_set(err, ERROR_NOT_FOUND, "%s contains no document", name);
     }
     *ret_tree = STEAL(documents.items[0]);
     yaml_documents_done(&documents);

@@ -25,66 +25,58 @@ enum {
 #define SHOWN (~OF(BACKUP))
 
 static const struct option_command commands[] = {
-    [INDEX_LIST] = {.name = "list", .help = "operations, newest first"},
+    [INDEX_LIST] = {.name = "list", .help = "list operations, newest first"},
     [INDEX_SHOW] = {.name = "show",
                     .arguments = "OP",
-                    .help = "one operation: every step with its before and after, waits, attempts, runs",
+                    .help = "show the steps, waits and runs of one operation",
                     .arguments_min = 1,
                     .arguments_max = 1},
-    [INDEX_TIMELINE] =
-        {.name = "timeline",
-         .arguments = "[OP]",
-         .help = "operations on a time axis: a bar for each step and each wait, restarts marked",
-         .more = "Without OP: those that the filters find (the ten newest), oldest first; without filters "
-                 "the newest one.",
+    [INDEX_TIMELINE] = {.name = "timeline",
+                        .arguments = "[OP]",
+                        .help = "draw steps, waits and controller restarts on a time axis",
+                        .more = "Without OP, draws the ten newest operations that match the filters, oldest "
+                                "first. Without OP or filters, draws the newest operation.",
+                        .arguments_max = 1},
+    [INDEX_EXPORT] =
+        {.name = "export",
+         .arguments = "[entries|operations|steps]",
+         .help = "export the history as CSV or JSON lines, oldest first",
+         .more = "Text that a spreadsheet could run as a formula gets a leading ' (not with --csv-raw); "
+                 "control characters are escaped. Times are RFC 3339, durations are seconds, and missing "
+                 "values are empty or null.\nColumns are stable, new ones are added at the end:\nentries: "
+                 "seq, at, kind, run, epoch, mono_us, operation, step, attempt, action, object, namespace, "
+                 "name, uid, version, http, audit_id, reason, detail, digest, hash, form, "
+                 "journal\noperations: id, begun, ended, kind, object, namespace, name, from, to, outcome, "
+                 "duration_s, steps, attempts, retries, journal\nsteps: step, key, state, operation, run, "
+                 "action, object, namespace, name, uid, version, begun, ended, duration_s, outcome, http, "
+                 "attempts, reason, outcome_reason, version_after, digest, age_s, journal",
          .arguments_max = 1},
-    [INDEX_EXPORT] = {.name = "export",
-                      .arguments = "[entries|operations|steps]",
-                      .help = "the history as CSV or JSON lines, oldest first",
-                      .more = "A text that a spreadsheet may take for a formula gets a leading ' "
-                              "(not with --csv-raw); control characters are escaped. Times are "
-                              "texts, durations seconds; what is not there is empty or "
-                              "null.\nColumns are stable, new ones are added at the end:\nentries: "
-                              "seq, at, kind, run, epoch, mono_us, operation, step, attempt, action, "
-                              "object, namespace, name, uid, version, http, audit_id, reason, "
-                              "detail, digest, hash, form, journal\noperations: id, begun, ended, "
-                              "kind, object, namespace, name, from, to, outcome, duration_s, steps, "
-                              "attempts, retries, journal\nsteps: step, key, state, operation, run, "
-                              "action, object, namespace, name, uid, version, begun, ended, "
-                              "duration_s, outcome, http, attempts, reason, outcome_reason, "
-                              "version_after, digest, age_s, journal",
-                      .arguments_max = 1},
-    [INDEX_IN_DOUBT] =
-        {.name = "in-doubt",
-         .help = "steps of which nobody knows whether the server did them; those under way are marked"},
-    [INDEX_RUNS] = {.name = "runs", .help = "starts of the controller, with how each ended"},
-    [INDEX_VERIFY] =
-        {.name = "verify",
-         .help = "the hash chain, what is derived from it, SQLite's own check",
-         .more =
-             "A tail that was cut off cannot be seen in the file alone: give the newest head that was "
-             "published with --head: the Lease's annotation apps.neo.io/journal-head as it is, or what an "
-             "earlier verify printed."},
-    [INDEX_BACKUP] = {.name = "backup",
-                      .arguments = "FILE",
-                      .help = "a consistent copy, also while the controller writes",
-                      .more = "A plain copy of a live file shows old rows: this does not.",
-                      .arguments_min = 1,
-                      .arguments_max = 1,
-                      .is_file = true},
-    [INDEX_TAIL] =
-        {.name = "tail",
-         .help = "the newest entries; -f: and those to come",
-         .more =
-             "With --cursor-file each entry is delivered once over many calls, the first call begins with "
-             "the oldest one."},
+    [INDEX_IN_DOUBT] = {.name = "in-doubt", .help = "list steps that have no outcome yet"},
+    [INDEX_RUNS] = {.name = "runs", .help = "list controller runs and how each ended"},
+    [INDEX_VERIFY] = {.name = "verify",
+                      .help = "check the journal for tampering and corruption",
+                      .more = "Checks the hash chain, the derived tables and SQLite's integrity. Truncation "
+                              "cannot be detected from the file alone: pass --head with the Lease annotation "
+                              "apps.neo.io/journal-head, or with the head that an earlier verify printed."},
+    [INDEX_BACKUP] =
+        {.name = "backup",
+         .arguments = "FILE",
+         .help = "copy the journal safely while it is in use",
+         .more = "Use this instead of cp: a plain copy of a journal in use lacks the newest entries.",
+         .arguments_min = 1,
+         .arguments_max = 1,
+         .is_file = true},
+    [INDEX_TAIL] = {.name = "tail",
+                    .help = "print or follow the newest entries",
+                    .more = "With --cursor-file, the first call starts at the oldest entry and each later "
+                            "call resumes where the last one stopped."},
     {0},
 };
 
 static const struct option_spec specs[] = {
     {.name = "journal",
      .value = "FILE",
-     .help = "the journal to read; several are read as one history",
+     .help = "journal to read; repeat to merge several",
      .variable = "NEOSET_JOURNAL",
      .fallback_text = "the controller's default",
      .repeats = true,
@@ -92,16 +84,16 @@ static const struct option_spec specs[] = {
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
-     .help = "how to show it",
+     .help = "output format",
      .choices = SHEET_FORMATS,
      .fallback_text = "table, export: csv",
      .commands = SHOWN},
     {.name = "for",
      .value = "KIND/NAME",
-     .help = "what has to do with this object, as in NeoSet/mysql or pod/mysql-3",
+     .help = "only the history of this object, such as NeoSet/mysql or pod/mysql-3",
      .commands = ROWS},
     {.name = "namespace", .letter = 'n', .value = "NS", .help = "only this namespace", .commands = ROWS},
-    {.name = "all-namespaces", .letter = 'A', .help = "all namespaces (as without -n)", .commands = ROWS},
+    {.name = "all-namespaces", .letter = 'A', .help = "all namespaces (the default)", .commands = ROWS},
     {.name = "kind",
      .value = "KIND",
      .help = "operations (rollout, scale ...), steps (update-in-place ...) or entries (intent,applied ...) "
@@ -109,12 +101,12 @@ static const struct option_spec specs[] = {
      .commands = ROWS},
     {.name = "outcome",
      .value = "OUTCOME",
-     .help = "operations (completed, failed ...) or steps (applied, rejected ...) that ended so; open: not "
-             "yet; failed: also what is open, and has failed so far",
+     .help = "only operations (completed, failed ...) or steps (applied, rejected ...) with this outcome; "
+             "open means unfinished; failed includes open operations that have failed",
      .commands = OF(LIST) | OF(TIMELINE) | OF(EXPORT)},
     {.name = "since",
      .value = "TIME",
-     .help = "from this time on: 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today, yesterday",
+     .help = "at or after this time: 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today, yesterday",
      .commands = (ROWS | OF(RUNS)) & ~OF(IN_DOUBT)},
     {.name = "until",
      .value = "TIME",
@@ -122,32 +114,34 @@ static const struct option_spec specs[] = {
      .commands = (ROWS | OF(RUNS)) & ~OF(IN_DOUBT)},
     {.name = "limit",
      .value = "N",
-     .help = "at most N rows; 0: all",
+     .help = "print at most N rows; 0 prints all",
      .commands = (ROWS | OF(RUNS)) & ~OF(TAIL)},
     {.name = "check", .help = "exit with 5 when a step is in doubt", .commands = OF(IN_DOUBT)},
     {.name = "older-than",
      .value = "AGE",
-     .help = "only steps of at least this age, as in 30s",
+     .help = "only steps of at least this age, such as 30s",
      .commands = OF(IN_DOUBT)},
-    {.name = "quick", .help = "leave out SQLite's own check", .commands = OF(VERIFY)},
+    {.name = "quick", .help = "skip SQLite's integrity check", .commands = OF(VERIFY)},
     {.name = "head",
      .value = "ID:SEQ:HASH",
-     .help = "a head that was published (or the Lease's annotation): the journal must contain it",
+     .help = "fail unless the journal contains this head; also accepts the Lease annotation",
      .commands = OF(VERIFY),
      .repeats = true},
-    {.name = "follow", .letter = 'f', .help = "go on with entries as they come", .commands = OF(TAIL)},
+    {.name = "follow", .letter = 'f', .help = "keep printing new entries", .commands = OF(TAIL)},
     {.name = "last",
      .value = "N",
-     .help = "begin with the N newest entries",
+     .help = "start with the N newest entries",
      .fallback_text = "10",
      .commands = OF(TAIL)},
     {.name = "cursor-file",
      .value = "FILE",
-     .help = "remember there what was delivered",
+     .help = "save the position in FILE and resume from it",
      .commands = OF(TAIL),
      .is_file = true},
-    {.name = "csv-raw", .help = "no leading ' in CSV: for machines, not for spreadsheets", .commands = SHOWN},
-    {.name = "local", .help = "times in the local zone instead of UTC", .commands = SHOWN},
+    {.name = "csv-raw",
+     .help = "do not prefix formulas with ' in CSV; unsafe for spreadsheets",
+     .commands = SHOWN},
+    {.name = "local", .help = "print times in the local time zone instead of UTC", .commands = SHOWN},
     {.name = "color",
      .value = "WHEN",
      .help = "colours",
@@ -164,45 +158,39 @@ static const struct option_spec specs[] = {
 
 static const struct option_example examples[] = {
     {"list", "What happened in the last two hours", "neoset-audit list --journal journal.db --since -2h"},
-    {"list", "All rollouts of one set that failed",
+    {"list", "Failed rollouts of one NeoSet",
      "neoset-audit list --for NeoSet/mysql -n prod --kind rollout --outcome failed"},
-    {"show", "One of them in every detail", "neoset-audit show 1234"},
-    {"timeline", "The same as a picture", "neoset-audit timeline 1234"},
-    {"timeline", "What was done to one pod", "neoset-audit timeline --for pod/mysql-3 -n prod"},
-    {"export", "For a spreadsheet", "neoset-audit export operations --since 2026-11-01 > november.csv"},
-    {"export", "Every entry, for a program", "neoset-audit export entries -o jsonl > history.jsonl"},
-    {"in-doubt", "For monitoring: is anything in doubt for longer than a minute?",
+    {"show", "Details of one operation", "neoset-audit show 1234"},
+    {"timeline", "Timeline of one operation", "neoset-audit timeline 1234"},
+    {"timeline", "Timeline of one pod", "neoset-audit timeline --for pod/mysql-3 -n prod"},
+    {"export", "Export operations for a spreadsheet",
+     "neoset-audit export operations --since 2026-11-01 > november.csv"},
+    {"export", "Export all entries as JSON lines", "neoset-audit export entries -o jsonl > history.jsonl"},
+    {"in-doubt", "Alert when a step has been in doubt for over a minute",
      "neoset-audit in-doubt --check --older-than 1m"},
-    {"verify", "Was the history tampered with, or cut off?", "neoset-audit verify --head ID:SEQ:HASH"},
-    {"backup", "A copy that can be read anywhere", "neoset-audit backup /backup/journal.db"},
-    {"tail", "Ship new entries every minute, each once",
+    {"verify", "Check for tampering and truncation", "neoset-audit verify --head ID:SEQ:HASH"},
+    {"backup", "Back up the journal", "neoset-audit backup /backup/journal.db"},
+    {"tail", "Print the entries added since the last call",
      "neoset-audit tail -o jsonl --cursor-file /var/lib/ship/cursor"},
     {0},
 };
 
 static const struct option_exit exits[] = {
     {AUDIT_EXIT_DONE, "done", 0},
-    {AUDIT_EXIT_FAILED, "failure (the journal cannot be read, the output cannot be written)", 0},
+    {AUDIT_EXIT_FAILED, "cannot read the journal or write the output", 0},
     {AUDIT_EXIT_USAGE, "wrong usage", 0},
-    {AUDIT_EXIT_NOT_FOUND,
-     "not found: no such operation (show, timeline), nothing about such an object (timeline)",
-     OF(SHOW) | OF(TIMELINE)},
-    {AUDIT_EXIT_BROKEN, "verification failed: the journal was changed, went back, or forked", 0},
+    {AUDIT_EXIT_NOT_FOUND, "operation or object not found (show, timeline)", OF(SHOW) | OF(TIMELINE)},
+    {AUDIT_EXIT_BROKEN, "verification failed: the journal was modified, truncated or forked", 0},
     {AUDIT_EXIT_IN_DOUBT, "steps are in doubt (in-doubt --check)", OF(IN_DOUBT)},
     {0},
 };
 
 const struct option_program audit_program = {
     .name = "neoset-audit",
-    .summary = "what neoset's controller did, when, why and how long it took",
-    .description =
-        "Reads one or more journals, read-only, also while the controller writes, and also from a copy or a "
-        "read-only "
-        "mount.\nSeveral --journal are read as one history, merged by time; ids are then shown as <first "
-        "digits of the "
-        "journal's id>:<number>.\nThe same reads what a person did with neosetctl: --journal "
-        "~/.local/state/neoset/neosetctl.db (in $XDG_STATE_HOME, where that is set).\nTimes are in UTC. Data "
-        "goes to stdout, everything else to stderr.",
+    .summary = "show what the neoset controller did, when, why and how long it took",
+    .description = "Reads journals without changing them, even while the controller runs. Several journals "
+                   "are merged by time, with ids shown as JOURNAL:NUMBER. Times are in UTC.\nneosetctl has "
+                   "its own journal: ~/.local/state/neoset/neosetctl.db (under $XDG_STATE_HOME if set).",
     .examples = examples,
     .commands = commands,
     .options = specs,

@@ -81,7 +81,7 @@ static int open_journals(const struct options *options, struct audit *audit, str
     const char *paths[AUDIT_JOURNALS_MAX];
     int count = option_count(options, "journal");
     if (count > AUDIT_JOURNALS_MAX)
-        return error_set(err, ERROR_USAGE, "%d journals are too many: at most %d at a time", count,
+        return error_set(err, ERROR_USAGE, "too many journals (%d): at most %d at a time", count,
                          AUDIT_JOURNALS_MAX);
     for (int i = 0; i < count; i++)
         paths[i] = option_text_at(options, "journal", i);
@@ -89,10 +89,10 @@ static int open_journals(const struct options *options, struct audit *audit, str
         return audit_open(audit, paths, (size_t)count, err);
     CLEANUP_FREE char *path = state_path_controller(NULL, geteuid() == 0);
     if (!path)
-        return error_set(err, ERROR_USAGE, "no journal is given: use --journal FILE or set NEOSET_JOURNAL");
+        return error_set(err, ERROR_USAGE, "no journal specified: use --journal FILE or set NEOSET_JOURNAL");
     paths[0] = path;
     int r = audit_open(audit, paths, 1, err);
-    return r < 0 ? error_wrap(err, r, "no --journal is given and NEOSET_JOURNAL is not set") : 0;
+    return r < 0 ? error_wrap(err, r, "neither --journal nor NEOSET_JOURNAL is set") : 0;
 }
 
 /* --- commands --------------------------------------------------------------------------------------- */
@@ -107,7 +107,7 @@ static int run_export(struct audit *audit, const struct options *options, const 
         return audit_export_operations(audit, filter, err);
     if (str_equal(what, "steps"))
         return audit_export_steps(audit, filter, err);
-    return error_set(err, ERROR_USAGE, "export knows entries, operations and steps, not %s", what);
+    return error_set(err, ERROR_USAGE, "export takes entries, operations or steps, not %s", what);
 }
 
 static int run_in_doubt(struct audit *audit, const struct options *options, const struct audit_filter *filter,
@@ -136,7 +136,7 @@ static int run_verify(struct audit *audit, const struct options *options, int *r
     struct journal_head heads[HEADS_MAX];
     int count = option_count(options, "head");
     if (count > HEADS_MAX)
-        return error_set(err, ERROR_USAGE, "%d heads are too many: at most %d at a time", count, HEADS_MAX);
+        return error_set(err, ERROR_USAGE, "too many heads (%d): at most %d at a time", count, HEADS_MAX);
     for (int i = 0; i < count; i++) {
         const char *text = option_text_at(options, "head", i);
         int r = *text == '{' ? journal_head_parse_json(text, &heads[i], err)
@@ -176,7 +176,7 @@ static int check_cursor_folder(const char *path, struct error **err)
     if (access(name, W_OK | X_OK) == 0)
         return 0;
     /* A missing folder is no missing operation. */
-    (void)error_set_errno(err, errno, "the cursor file %s: cannot write in the folder %s", path, name);
+    (void)error_set_errno(err, errno, "the cursor file %s: cannot write to directory %s", path, name);
     return -ERROR_FAILED;
 }
 
@@ -228,7 +228,7 @@ static int run_backup(struct audit *audit, const char *target, struct error **er
     if (r < 0)
         return r == -ERROR_NOT_FOUND ? -ERROR_FAILED : r;
     CLEANUP_FREE char *sentence =
-        xasprintf("%s holds a copy of %s; `neoset-audit verify --journal %s` checks it", target,
+        xasprintf("%s is a backup of %s; check it with `neoset-audit verify --journal %s`", target,
                   audit->journals[0].meta->path, target);
     say(sentence);
     return 0;

@@ -106,7 +106,7 @@ static void stop_because(struct env_child *child, char *problem)
 static void report(struct env_child *child)
 {
     if (!child->problem && child->term_signal)
-        child->problem = xasprintf("%s was ended by signal %d (%s)", child->name, child->term_signal,
+        child->problem = xasprintf("%s was terminated by signal %d (%s)", child->name, child->term_signal,
                                    strsignal(child->term_signal));
     struct child_result result = {
         .exit_code = child->problem ? -1 : child->exit_code,

@@ -70,7 +70,7 @@ int real_write_file(struct env *env, const char *path, unsigned mode, const void
     CLEANUP_FREE char *temporary = xasprintf("%s.XXXXXX", path);
     CLEANUP_CLOSE int fd = mkostemp(temporary, O_CLOEXEC);
     if (fd < 0)
-        return error_set_errno(err, errno, "cannot write beside %s", path);
+        return error_set_errno(err, errno, "cannot create a temporary file next to %s", path);
     int result = fill_temporary(fd, mode, bytes, length);
     if (result == 0 && rename(temporary, path) < 0)
         result = -errno;
@@ -80,7 +80,7 @@ int real_write_file(struct env *env, const char *path, unsigned mode, const void
     }
     result = sync_folder_of(path);
     if (result < 0)
-        return error_set_errno(err, -result, "cannot sync the folder of %s", path);
+        return error_set_errno(err, -result, "cannot sync the directory of %s", path);
     return 0;
 }
 

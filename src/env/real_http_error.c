@@ -25,17 +25,14 @@ static struct verdict timed_out(const struct env_http *http)
     const char *host = http->host;
     char *text;
     if (http->sends == 0 && !http->was_added)
-        text =
-            xasprintf("%s is so slow with the requests before this one that it was not sent in time", host);
+        text = xasprintf("the request to %s timed out in the queue behind earlier requests and was not sent",
+                         host);
     else if (http->sends == 0)
-        text = xasprintf(
-            "no connection to %s could be had in time; is its address right, and does a firewall or a "
-            "proxy stand in between?",
-            host);
+        text = xasprintf("timed out connecting to %s; check the address, firewall and proxy", host);
     else if (http->silent)
         text = xasprintf("%s sent nothing for %.3g s", host, (double)http->idle_timeout_us / 1e6);
     else
-        text = xasprintf("%s did not answer within %.3g s", host, (double)http->timeout_us / 1e6);
+        text = xasprintf("%s did not respond within %.3g s", host, (double)http->timeout_us / 1e6);
     return (struct verdict){ERROR_TIMED_OUT, text};
 }
 
@@ -46,14 +43,14 @@ static struct verdict stopped(const struct env_http *http)
         return timed_out(http);
     case ERROR_CANCELLED:
         return (struct verdict){ERROR_CANCELLED,
-                                xasprintf("the answer of %s was ended by its reader", http->host)};
+                                xasprintf("the client stopped reading the response from %s", http->host)};
     case ERROR_INVALID:
-        return (struct verdict){ERROR_INVALID, xasprintf("%s did not answer in HTTP", http->host)};
+        return (struct verdict){ERROR_INVALID, xasprintf("%s did not respond with HTTP", http->host)};
     case ERROR_TOO_LARGE:
         if (!http->headers_done)
             return (struct verdict){ERROR_TOO_LARGE, xasprintf("%s sent more than %d bytes of headers",
                                                                http->host, HTTP_HEADERS_MAX)};
-        return (struct verdict){ERROR_TOO_LARGE, xasprintf("the answer of %s is larger than %zu bytes",
+        return (struct verdict){ERROR_TOO_LARGE, xasprintf("the response from %s is larger than %zu bytes",
                                                            http->host, http->answer.max)};
     default:
         UNREACHABLE();
@@ -85,9 +82,8 @@ static struct verdict untrusted(const struct env_http *http, CURLcode code)
         break;
     default:
         text = xasprintf(
-            "the certificate of %s is not trusted: %s; is the certificate-authority the one that signed "
-            "it?",
-            host, X509_verify_cert_error_string(result));
+            "the certificate of %s is not trusted: %s; check certificate-authority in the kubeconfig", host,
+            X509_verify_cert_error_string(result));
     }
     return (struct verdict){ERROR_FORBIDDEN, text};
 }
@@ -97,10 +93,10 @@ static struct verdict not_connected(const struct env_http *http, CURLcode code)
     long number = 0;
     curl_easy_getinfo(http->easy, CURLINFO_OS_ERRNO, &number);
     CLEANUP_FREE char *words = number > 0 ? xstrdup(strerror((int)number)) : detail(http, code);
-    return (struct verdict){ERROR_UNREACHABLE,
-                            xasprintf("cannot connect to %s: %s; does the server run there, and is "
-                                      "the address right?",
-                                      http->host, words)};
+    return (struct verdict){
+        ERROR_UNREACHABLE,
+        xasprintf("cannot connect to %s: %s; check the address and that the server is running", http->host,
+                  words)};
 }
 
 static struct verdict broken(const struct env_http *http, CURLcode code)
@@ -108,14 +104,15 @@ static struct verdict broken(const struct env_http *http, CURLcode code)
     CLEANUP_FREE char *words = detail(http, code);
     const char *host = http->host;
     if (http->status >= 200)
-        return (struct verdict){ERROR_UNREACHABLE, xasprintf("the answer of %s broke off: %s", host, words)};
+        return (struct verdict){ERROR_UNREACHABLE,
+                                xasprintf("the response from %s was interrupted: %s", host, words)};
     if (http->repeated || code == CURLE_SEND_FAIL_REWIND)
         return (struct verdict){
             ERROR_UNREACHABLE,
-            xasprintf("the connection to %s broke before it answered; not sent again", host)};
+            xasprintf("the connection to %s closed before a response arrived; not sent again", host)};
     if (http->sends > 0)
-        return (struct verdict){ERROR_UNREACHABLE, xasprintf("%s did not answer: %s", host, words)};
-    return (struct verdict){ERROR_UNREACHABLE, xasprintf("cannot talk to %s: %s", host, words)};
+        return (struct verdict){ERROR_UNREACHABLE, xasprintf("%s did not respond: %s", host, words)};
+    return (struct verdict){ERROR_UNREACHABLE, xasprintf("request to %s failed: %s", host, words)};
 }
 
 static struct verdict judge(const struct env_http *http, CURLcode code)
@@ -126,13 +123,12 @@ static struct verdict judge(const struct env_http *http, CURLcode code)
     case CURLE_OPERATION_TIMEDOUT:
         return timed_out(http);
     case CURLE_COULDNT_RESOLVE_HOST:
+        return (struct verdict){ERROR_UNREACHABLE,
+                                xasprintf("cannot resolve %s; check the server's address and the DNS", host)};
+    case CURLE_COULDNT_RESOLVE_PROXY:
         return (struct verdict){
             ERROR_UNREACHABLE,
-            xasprintf("the name of %s is not known; check the server's address and the DNS", host)};
-    case CURLE_COULDNT_RESOLVE_PROXY:
-        return (struct verdict){ERROR_UNREACHABLE, xasprintf("the proxy on the way to %s is not known; check "
-                                                             "proxy-url and the DNS (%s)",
-                                                             host, words)};
+            xasprintf("cannot resolve the proxy for %s; check proxy-url and the DNS (%s)", host, words)};
     case CURLE_COULDNT_CONNECT:
         return not_connected(http, code);
     case CURLE_PEER_FAILED_VERIFICATION:
@@ -146,16 +142,17 @@ static struct verdict judge(const struct env_http *http, CURLcode code)
         return (struct verdict){
             ERROR_INVALID, xasprintf("the client certificate or key for %s cannot be used: %s", host, words)};
     case CURLE_SSL_CONNECT_ERROR:
-        return (struct verdict){ERROR_UNREACHABLE,
-                                xasprintf("no TLS connection with %s: %s; does it serve https "
-                                          "there, or is http:// meant?",
-                                          host, words)};
+        return (struct verdict){
+            ERROR_UNREACHABLE,
+            xasprintf("TLS handshake with %s failed: %s; check whether the address should use http://", host,
+                      words)};
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_WEIRD_SERVER_REPLY:
         return (struct verdict){
             ERROR_INVALID,
-            xasprintf("%s did not answer in HTTP: %s; is the address right, or is https:// meant?", host,
-                      words)};
+            xasprintf(
+                "%s did not respond with HTTP: %s; check the address and whether it should use https://",
+                host, words)};
     default:
         return broken(http, code);
     }
@@ -171,7 +168,7 @@ char *http_problem(const struct env_http *http, CURLcode code, enum error_code *
         verdict = stopped(http);
     else if (http->refused && http->sends == 0)
         verdict = (struct verdict){
-            ERROR_CANCELLED, xasprintf("held back at the last moment, nothing was sent to %s", http->host)};
+            ERROR_CANCELLED, xasprintf("the request was cancelled; nothing was sent to %s", http->host)};
     else
         verdict = judge(http, code);
     *ret_code = verdict.code;

@@ -198,9 +198,9 @@ static void set_headers(struct env_http *http, const struct http_request *reques
     for (size_t i = 0; i < request->header_count; i++) {
         const struct http_header *header = &request->headers[i];
         if (str_has_control_character(header->name) || str_has_control_character(header->value)) {
-            str_replace(&http->setup_problem,
-                        "a request header holds a control character (is there a line break "
-                        "inside a token?)");
+            str_replace(
+                &http->setup_problem,
+                "a request header contains a control character (is there a line break inside a token?)");
             return;
         }
         typed = typed || strcasecmp(header->name, "Content-Type") == 0;

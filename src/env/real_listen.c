@@ -77,8 +77,8 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     *upload_size = 0;
     bool head = strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
     if (!head && strcmp(method, MHD_HTTP_METHOD_GET) != 0)
-        return answer_text(connection, MHD_HTTP_METHOD_NOT_ALLOWED, plain, "only GET\n",
-                           strlen("only GET\n"));
+        return answer_text(connection, MHD_HTTP_METHOD_NOT_ALLOWED, plain, "only GET is allowed\n",
+                           strlen("only GET is allowed\n"));
     CLEANUP_BUF struct buf body = BUF_INIT(BODY_MAX);
     const char *type = plain;
     int status = listener->handler(listener->context, url, &body, &type);

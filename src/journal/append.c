@@ -103,8 +103,9 @@ struct batch_row *journal_append_row_at(struct journal *journal, const struct jo
         batch_clear(journal->pending);
     struct batch_row *row = batch_add(journal->pending, &full);
     if (batch_bytes(journal->pending) > PENDING_BYTES_MAX && !journal->is_dead)
-        health_set_dead(journal, "journal %s: more than %d MiB wait for the disk", journal->place.path,
-                        PENDING_BYTES_MAX >> 20);
+        health_set_dead(journal,
+                        "journal %s: more than %d MiB of entries are waiting to be written; check the disk",
+                        journal->place.path, PENDING_BYTES_MAX >> 20);
     return row;
 }
 

@@ -58,7 +58,7 @@ static int make_single(sqlite3 *db, const char *target, struct error **err)
     if (code != SQLITE_OK)
         return fail(db, code, target, err);
     if (!single)
-        return error_set(err, ERROR_FAILED, "backup %s: the copy could not be made a single file", target);
+        return error_set(err, ERROR_FAILED, "backup %s: cannot convert the copy to a single file", target);
     return 0;
 }
 
@@ -101,7 +101,8 @@ int journal_backup(struct journal_reader *reader, const char *target,
 {
     CLEANUP_CLOSE int fd = open(target, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 && errno == EEXIST)
-        return error_set(err, ERROR_EXISTS, "backup %s: there is something already; nothing was overwritten",
+        return error_set(err, ERROR_EXISTS,
+                         "backup %s: the file already exists; nothing was overwritten; choose another name",
                          target);
     if (fd < 0)
         return error_set_errno(err, errno, "backup %s", target);

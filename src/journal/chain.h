@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The hash chain (journal.md, "Tamper evidence"): each entry's hash covers every column of its form and the
+ * The hash chain (README.md, "Tamper evidence"): each entry's hash covers every column of its form and the
  * hash of the entry before. Knows rows, not files. */
 #pragma once
 

@@ -17,13 +17,13 @@ static void note_jump(struct journal *journal, int64_t jump_us, const char *sinc
 {
     CLEANUP_FREE char *detail = xasprintf("{\"jump_us\":%lld}", (long long)jump_us);
     CLEANUP_FREE char *reason = xasprintf(
-        "the wall clock jumped %s by %.1f s %s: times before and after do not compare",
+        "the wall clock jumped %s by %.1f s %s: timestamps before and after are not comparable",
         jump_us < 0 ? "back" : "forward", (double)(jump_us < 0 ? -jump_us : jump_us) / US_PER_S, since);
     journal_append_row(journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
                                                         .action = JOURNAL_NOTE_CLOCK_JUMP,
                                                         .reason = reason,
                                                         .detail = detail});
-    health_warn(journal, "%s; is the time of this machine kept (timedatectl)?", reason);
+    health_warn(journal, "%s; check time synchronization on this machine (timedatectl)", reason);
 }
 
 static void take_bearings(struct journal *journal, int64_t wall_us, int64_t mono_us)
@@ -39,7 +39,7 @@ void clock_begin(struct journal *journal, const struct loaded *last)
     /* Forward is what clocks do between two runs; how far nobody knows. */
     int64_t jump_us = journal->start_at_us - last->at_us;
     if (last->has_last && jump_us < -JUMP_US)
-        note_jump(journal, jump_us, "since the run before");
+        note_jump(journal, jump_us, "since the previous run");
 }
 
 void clock_look(struct journal *journal)
@@ -53,6 +53,6 @@ void clock_look(struct journal *journal)
     } else if (mono_us - journal->clock_noted_us >= NOTE_EVERY_US) {
         take_bearings(journal, wall_us, mono_us);
         journal->clock_noted_us = mono_us;
-        note_jump(journal, jump_us, "while the boot clock went on");
+        note_jump(journal, jump_us, "during this run");
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The committer (journal.md): what was appended goes to disk on the worker, one transaction and one sync at a
+ * The committer (README.md): what was appended goes to disk on the worker, one transaction and one sync at a
  * time; the loop collects the next batch meanwhile. */
 #include "journal/internal.h"
 
@@ -206,10 +206,9 @@ static void probe_after(struct journal *journal, int64_t delay_ms)
 static void turn_full(struct journal *journal, const char *text)
 {
     free(journal->problem);
-    journal->problem =
-        xasprintf("%s: nothing new is sent until there is room on the disk of the journal; it goes on by "
-                  "itself then",
-                  text);
+    journal->problem = xasprintf(
+        "%s: cluster writes are paused; free space on the journal's disk and they resume automatically",
+        text);
     journal->is_full = true;
 }
 
@@ -233,16 +232,14 @@ static void note_failure(struct journal *journal, int result, const struct error
         retry_after(journal, BUSY_RETRY_MS);
     } else if (result == -ERROR_LOCKED) {
         health_note_locked(journal);
-        health_set_dead(
-            journal,
-            "%s: %s writes to the file (a sqlite3 shell without -readonly?): end it; this program stops",
-            error_text(err), journal->locked_by);
+        health_set_dead(journal,
+                        "%s: %s holds the write lock (a sqlite3 shell without -readonly?); exiting: stop "
+                        "that process, then restart",
+                        error_text(err), journal->locked_by);
     } else {
-        health_set_dead(
-            journal,
-            "%s: whether the newest entries are on disk is unknown; this program stops, its next start "
-            "finds out",
-            error_text(err));
+        health_set_dead(journal,
+                        "%s: the newest entries may not be on disk; exiting, and the next start will recover",
+                        error_text(err));
     }
 }
 
@@ -252,7 +249,7 @@ static void note_room(struct journal *journal)
 {
     if (journal->lost_ballast) {
         if (!journal->is_full)
-            turn_full(journal, "the disk of the journal is full (its reserve is used)");
+            turn_full(journal, "the disk of the journal is full (using the reserved space)");
         probe_after(journal, 0);
     } else {
         journal->is_full = false;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The newest durable entry as it is published, and what a published one says about this file (journal.md,
- * "The journal went back, forked, or is gone"). */
+ * The newest durable entry as it is published, and what a published one says about this file (README.md,
+ * "The published head"). */
 #include "journal/failure.h"
 #include "journal/internal.h"
 #include "journal/verify.h"
@@ -42,8 +42,7 @@ static enum row_state read_hash(struct journal *journal, int64_t seq, uint8_t re
     } else {
         health_set_dead(
             journal,
-            "journal %s: read the entry that the lease names: %s: this program stops; look at the "
-            "disk, then start it again",
+            "journal %s: cannot read the entry named in the Lease: %s; exiting: check the disk, then restart",
             journal->place.path, sqlite3_errmsg(journal->store->db));
     }
     sqlite3_finalize(statement);

@@ -6,11 +6,10 @@ enum { ID_DIGITS = 32 };
 
 static int refuse(const char *text, struct error **err)
 {
-    return error_set(
-        err, ERROR_INVALID,
-        "\"%.120s\" is no head of a journal: expected ID:SEQ:HASH (32 hexadecimal digits, a number, 64 "
-        "hexadecimal digits)",
-        text);
+    return error_set(err, ERROR_INVALID,
+                     "\"%.120s\" is not a journal head: expected ID:SEQ:HASH (32 hexadecimal digits, a "
+                     "number, 64 hexadecimal digits)",
+                     text);
 }
 
 static bool fill(const char *id, int64_t seq, const char *hash, struct journal_head *ret)
@@ -45,7 +44,7 @@ int journal_head_parse_json(const char *text, struct journal_head *ret, struct e
     CLEANUP_JSON cJSON *tree = NULL;
     int result = json_parse(text, strlen(text), &tree, err);
     if (result < 0)
-        return error_wrap(err, result, "head of a journal");
+        return error_wrap(err, result, "journal head");
     const char *id = json_str(tree, "journal_id");
     const char *hash = json_str(tree, "hash");
     int64_t seq = 0;

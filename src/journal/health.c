@@ -18,9 +18,8 @@ const char *journal_problem(const struct journal *journal)
     if (journal->is_slow && journal->lock_problem)
         return journal->lock_problem;
     if (journal->is_slow)
-        return "the disk of the journal is slow: a commit takes longer than a third of the renew deadline; "
-               "nothing new "
-               "is sent until it is done";
+        return "the disk of the journal is slow: a commit takes longer than a third of the Lease renew "
+               "deadline; cluster writes are paused until it finishes";
     return "";
 }
 
@@ -96,8 +95,8 @@ void health_note_locked(struct journal *journal)
         return;
     journal->locked_by = lock_writer_text(journal->place.shm_path);
     journal->lock_problem = xasprintf(
-        "journal %s is locked for writing by %s (a sqlite3 shell without -readonly?): nothing new is "
-        "sent until it lets go; end it, and read the journal with neoset-audit or sqlite3 -readonly",
+        "journal %s is locked for writing by %s (a sqlite3 shell without -readonly?): cluster writes are "
+        "paused; stop that process, and read the journal with neoset-audit or sqlite3 -readonly",
         journal->place.path, journal->locked_by);
 }
 
@@ -116,9 +115,8 @@ void health_note_wal(struct journal *journal, int64_t bytes)
         return;
     while (journal->wal_warn_bytes <= bytes)
         journal->wal_warn_bytes *= 2;
-    health_warn(
-        journal,
-        "%s has grown to %lld MiB: somebody has been reading the journal in one go for long, and what "
-        "is written meanwhile piles up there; find and end that reader (fuser %s)",
-        journal->place.wal_path, (long long)(bytes >> 20), journal->place.shm_path);
+    health_warn(journal,
+                "%s has grown to %lld MiB because a long read transaction blocks checkpoints; find and stop "
+                "the reader (fuser %s)",
+                journal->place.wal_path, (long long)(bytes >> 20), journal->place.shm_path);
 }

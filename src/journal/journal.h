@@ -172,7 +172,7 @@ bool journal_look(struct journal *journal, const struct journal_look *looks, siz
 /* done is not called for this context any more: its owner goes away. */
 void journal_look_forget(struct journal *journal, const void *context);
 
-/* Waits, as budgets (journal.md, "Waiting is journaled too"). A wait is known by object and action; begin is
+/* Waits, as budgets (README.md, "Waits"). A wait is known by object and action; begin is
  * idempotent while it is open. Time spent is summed on the boot clock inside a run; across runs the gap
  * counts as wall time, never negative, not while held. */
 int64_t journal_wait_begin(struct journal *journal, int64_t operation, const char *action, const char *object,

@@ -22,5 +22,5 @@ void journal_library_text(char text[static JOURNAL_LIBRARY_TEXT_SIZE])
 {
     bool affected = library_is_affected(sqlite3_libversion_number());
     snprintf(text, JOURNAL_LIBRARY_TEXT_SIZE, "%s (affected by the WAL-reset bug: %s)", sqlite3_libversion(),
-             affected ? "yes; harmless while nobody else writes: use `sqlite3 -readonly`" : "no");
+             affected ? "yes; harmless with a single writer: use `sqlite3 -readonly`" : "no");
 }

@@ -37,16 +37,16 @@ static int each_row(struct journal *journal, const char *sql, int64_t parameter,
         return result;
     return code == SQLITE_OK
                ? 0
-               : failure_set(err, db, code, "journal %s: read what is open", journal->place.path);
+               : failure_set(err, db, code, "journal %s: cannot read the open operations, steps and waits",
+                             journal->place.path);
 }
 
 static int corrupt(const struct journal *journal, int64_t seq, const char *what, struct error **err)
 {
-    return error_set(
-        err, ERROR_CORRUPT,
-        "journal %s: entry %lld %s: `neoset-audit verify` says more; restore a backup, or move the file away "
-        "to begin a new history",
-        journal->place.path, (long long)seq, what);
+    return error_set(err, ERROR_CORRUPT,
+                     "journal %s: entry %lld %s: run `neoset-audit verify` for details; restore a backup, or "
+                     "move the file away to begin a new history",
+                     journal->place.path, (long long)seq, what);
 }
 
 static const char *text(sqlite3_stmt *statement, int column)
@@ -61,7 +61,7 @@ static int read_meta(struct journal *journal, sqlite3_stmt *statement, struct er
     const char *id = text(statement, 0);
     const void *hash = sqlite3_column_blob(statement, 2);
     if (!id || strlen(id) != 2 * ID_BYTES || !hash || sqlite3_column_bytes(statement, 2) != SHA256_SIZE)
-        return error_set(err, ERROR_CORRUPT, "journal %s: its identity cannot be read: restore a backup",
+        return error_set(err, ERROR_CORRUPT, "journal %s: cannot read the journal id: restore a backup",
                          journal->place.path);
     memcpy(journal->id, id, sizeof(journal->id));
     journal->store->tip_seq = sqlite3_column_int64(statement, 1);
@@ -73,7 +73,7 @@ int load_meta(struct journal *journal, struct error **err)
 {
     int result = each_row(journal, "SELECT journal_id, pruned_seq, pruned_hash FROM meta", 0, read_meta, err);
     if (result == 0 && !journal->id[0])
-        return error_set(err, ERROR_CORRUPT, "journal %s: it has lost its identity: restore a backup",
+        return error_set(err, ERROR_CORRUPT, "journal %s: the journal id is missing: restore a backup",
                          journal->place.path);
     return result;
 }
@@ -94,9 +94,9 @@ static int read_tip(struct journal *journal, sqlite3_stmt *statement, struct err
     bool before = row.seq == store->tip_seq + 1;
     uint8_t hash[SHA256_SIZE];
     if (before && !chain_hash(store->chain, &row, store->tip_hash, hash))
-        return corrupt(journal, row.seq, "has a form that this program does not know", err);
+        return corrupt(journal, row.seq, "has an unknown hash format", err);
     if (before && memcmp(hash, row.hash, SHA256_SIZE) != 0)
-        return corrupt(journal, row.seq, "was changed after it was written (its hash does not fit)", err);
+        return corrupt(journal, row.seq, "was changed after it was written (hash mismatch)", err);
     store->tip_seq = row.seq;
     memcpy(store->tip_hash, row.hash, SHA256_SIZE);
     struct loaded *loaded = journal->loading;
@@ -132,7 +132,7 @@ static int read_nonce(struct journal *journal, sqlite3_stmt *statement, struct e
         tree = NULL;
     const char *nonce = json_str(tree, "nonce");
     if (!nonce)
-        return corrupt(journal, sqlite3_column_int64(statement, 0), "does not say its run's nonce", err);
+        return corrupt(journal, sqlite3_column_int64(statement, 0), "has no run nonce", err);
     str_replace(&journal->found_nonce, nonce);
     return 0;
 }
@@ -167,13 +167,13 @@ static int read_step(struct journal *journal, sqlite3_stmt *statement, struct er
     struct journal_entry row = {0};
     if (!row_read(statement, 0, &row) || row.kind != JOURNAL_INTENT || !row.action || !row.object ||
         !row.name)
-        return corrupt(journal, row.seq, "is no readable intent", err);
+        return corrupt(journal, row.seq, "is not a valid intent", err);
     CLEANUP_FREE char *nonce = NULL;
     int result = find_nonce(journal, row.run, &nonce, err);
     if (result < 0)
         return result;
     if (!nonce)
-        return corrupt(journal, row.seq, "is open, and its run is not known any more", err);
+        return corrupt(journal, row.seq, "is open, but its run is missing", err);
     open_set_add_step(journal->open, &(struct journal_open_step){
                                          .seq = row.seq,
                                          .operation = row.operation,

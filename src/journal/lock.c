@@ -48,11 +48,10 @@ static char *read_holder(int fd)
 static int refuse(int fd, const char *journal_path, struct error **err)
 {
     CLEANUP_FREE char *holder = read_holder(fd);
-    return error_set(
-        err, ERROR_LOCKED,
-        "journal %s is in use by process %s: one journal has one writer: wait for that one or stop it, or "
-        "choose another journal file",
-        journal_path, holder ? holder : "(unknown)");
+    return error_set(err, ERROR_LOCKED,
+                     "journal %s is in use by process %s: a journal allows one writer; wait for that process "
+                     "or stop it, or choose another journal file",
+                     journal_path, holder ? holder : "(unknown)");
 }
 
 int lock_take(const char *lock_path, const char *journal_path, const char *identity, int *ret_fd,

@@ -25,7 +25,7 @@ int migrate_mark_new(sqlite3 *db, const char *path, struct error **err)
 {
     char sql[64];
     snprintf(sql, sizeof(sql), "PRAGMA application_id=%d", PLACE_APPLICATION_ID);
-    return execute(db, path, "make it", sql, err);
+    return execute(db, path, "cannot create the schema", sql, err);
 }
 
 static int insert_meta(sqlite3 *db, const char *path, const struct migrate_identity *identity,
@@ -47,16 +47,16 @@ static int insert_meta(sqlite3 *db, const char *path, const struct migrate_ident
         code = sqlite3_step(statement) == SQLITE_DONE ? SQLITE_OK : sqlite3_extended_errcode(db);
     }
     sqlite3_finalize(statement);
-    return code == SQLITE_OK ? 0 : failure_set(err, db, code, "journal %s: make its identity", path);
+    return code == SQLITE_OK ? 0
+                             : failure_set(err, db, code, "journal %s: cannot store the journal id", path);
 }
 
 static int refuse_newer(const char *path, int64_t have, int know, struct error **err)
 {
-    return error_set(
-        err, ERROR_UNSUPPORTED,
-        "journal %s was written by a newer neoset (schema %lld, this program knows %d): start that program "
-        "again, or restore a backup from before the upgrade",
-        path, (long long)have, know);
+    return error_set(err, ERROR_UNSUPPORTED,
+                     "journal %s was written by a newer neoset (schema %lld, this version supports %d): run "
+                     "the newer version, or restore a backup from before the upgrade",
+                     path, (long long)have, know);
 }
 
 /* Inside the transaction. */

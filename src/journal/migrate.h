@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Brings a file's schema to the newest version, in one transaction. A migration practically never touches
- * `entry` (journal.md, "Tables"). */
+ * `entry` (README.md, "Changing the schema"). */
 #pragma once
 
 #include "base/error.h"

@@ -142,15 +142,14 @@ static int with_way_out(const struct journal *journal, int result, struct error 
 {
     CLEANUP_ERROR struct error *failure = taken;
     if (result == -ERROR_NO_SPACE)
-        return error_set(
-            err, ERROR_NO_SPACE,
-            "%s: the disk of the journal is full: free 32 MiB in the file system of %s (less lets "
-            "it start, but without its reserve); %s and its -wal must stay",
-            error_text(failure), journal->place.folder, journal->place.path);
+        return error_set(err, ERROR_NO_SPACE,
+                         "%s: the disk of the journal is full: free 32 MiB in the file system of %s (less is "
+                         "enough to start, but leaves no reserve); do not delete %s or its -wal file",
+                         error_text(failure), journal->place.folder, journal->place.path);
     if (result == -ERROR_CORRUPT && !strstr(error_text(failure), "restore a backup"))
         return error_set(err, ERROR_CORRUPT,
-                         "%s: the file was cut short or damaged: restore a backup (neoset-audit backup makes "
-                         "them), or move %s and its -wal and -shm away to begin a new history",
+                         "%s: the file is truncated or damaged: restore a backup (from neoset-audit backup), "
+                         "or move %s and its -wal and -shm files away to begin a new history",
                          error_text(failure), journal->place.path);
     if (err)
         *err = STEAL(failure);

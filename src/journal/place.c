@@ -35,8 +35,8 @@ static void sync_folder(const char *folder)
 static int make_folder(const char *folder, struct error **err)
 {
     if (mkdir(folder, 0700) != 0 && errno != EEXIST)
-        return error_set_errno(err, errno, "journal: folder %s (make it, or choose another journal file)",
-                               folder);
+        return error_set_errno(err, errno,
+                               "journal: directory %s (create it, or choose another journal file)", folder);
     CLEANUP_FREE char *copy = xstrdup(folder);
     sync_folder(dirname(copy));
     return 0;
@@ -59,12 +59,12 @@ static int resolve_new(const char *path, bool for_writing, struct place *ret, st
     if (!is_there && !for_writing)
         return error_set_errno(err, errno, "journal %s", path);
     if (!is_there)
-        return error_set_errno(err, errno, "journal: folder %s (make it, or choose another journal file)",
-                               folder);
+        return error_set_errno(err, errno,
+                               "journal: directory %s (create it, or choose another journal file)", folder);
     ret->path = xasprintf("%s/%s", strcmp(real, "/") == 0 ? "" : real, name);
     struct stat status;
     if (lstat(ret->path, &status) == 0 && S_ISLNK(status.st_mode))
-        return error_set(err, ERROR_INVALID, "journal: %s is a symbolic link to nothing", path);
+        return error_set(err, ERROR_INVALID, "journal: %s is a dangling symbolic link", path);
     return 0;
 }
 
@@ -87,7 +87,7 @@ static int create(struct place *place, struct error **err)
 {
     CLEANUP_CLOSE int fd = open(place->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return error_set_errno(err, errno, "journal %s: cannot make it", place->path);
+        return error_set_errno(err, errno, "journal %s: cannot create the file", place->path);
     sync_folder(place->folder);
     place->is_new = true;
     return 0;
@@ -114,7 +114,7 @@ int place_find(const char *path, bool for_writing, struct place *ret, struct err
     if (access(ret->path, for_writing ? R_OK | W_OK : R_OK) != 0)
         return error_set_errno(err, errno, "journal %s: cannot %s it", path, for_writing ? "write" : "read");
     if (for_writing && access(ret->folder, W_OK | X_OK) != 0)
-        return error_set_errno(err, errno, "journal: folder %s: cannot make files in it", ret->folder);
+        return error_set_errno(err, errno, "journal: cannot create files in directory %s", ret->folder);
     ret->is_new = status.st_size == 0;
     return 0;
 }
@@ -140,14 +140,14 @@ int place_check_file_system(const struct place *place, struct error **err)
 {
     struct statfs status;
     if (statfs(place->folder, &status) != 0)
-        return error_set_errno(err, errno, "journal: folder %s", place->folder);
+        return error_set_errno(err, errno, "journal: directory %s", place->folder);
     const char *name = place_unsafe_file_system((long)status.f_type);
     if (!name)
         return 0;
     return error_set(
         err, ERROR_UNSUPPORTED,
-        "journal %s lies on a network file system (%s), where locks and shared memory cannot be trusted: "
-        "use a local disk (a ReadWriteOncePod volume), or --journal-unsafe-fs at your own risk",
+        "journal %s is on a network file system (%s), where locks and shared memory are unreliable: use a "
+        "local disk (a ReadWriteOncePod volume), or --journal-unsafe-fs at your own risk",
         place->path, name);
 }
 
@@ -179,11 +179,10 @@ int place_check_empty(const struct place *place, struct error **err)
     struct stat status;
     if (stat(place->wal_path, &status) != 0 || status.st_size == 0)
         return 0;
-    return error_set(
-        err, ERROR_CORRUPT,
-        "journal %s is empty, but its -wal is not: somebody truncated it; restore a backup, or move both "
-        "away to begin a new history",
-        place->path);
+    return error_set(err, ERROR_CORRUPT,
+                     "journal %s is empty, but its -wal file is not: the journal was truncated; restore a "
+                     "backup, or move both away to begin a new history",
+                     place->path);
 }
 
 int place_check_header(struct place *place, struct error **err)
@@ -208,14 +207,14 @@ int place_check_header(struct place *place, struct error **err)
     if (length < HEADER_SIZE || memcmp(header, "SQLite format 3", 16) != 0)
         return error_set(
             err, ERROR_UNSUPPORTED,
-            "%s is not a journal (not even a SQLite file): choose another journal file; it was left as it is",
+            "%s is not a journal (not a SQLite file): choose another journal file; this file was not changed",
             place->path);
     const uint8_t *at = header + HEADER_APPLICATION_ID_AT;
     uint32_t id = (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
     if (id != PLACE_APPLICATION_ID)
         return error_set(
             err, ERROR_UNSUPPORTED,
-            "%s is another application's SQLite file: choose another journal file; it was left as it is",
+            "%s is another application's SQLite file: choose another journal file; this file was not changed",
             place->path);
     return 0;
 }

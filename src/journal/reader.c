@@ -30,26 +30,23 @@ static int explain_neighbours(const struct journal_reader *reader, int code, str
     const struct place *place = &reader->place;
     bool has_shm = is_there(place->shm_path);
     if (failure_code(code) == ERROR_NO_SPACE || (!has_shm && disk_is_full(place->folder)))
-        return error_set(
-            err, ERROR_NO_SPACE,
-            "journal %s: its -shm is missing and the disk is full, so that it can be made by nobody: make "
-            "a little room, or copy %s and its -wal to another disk and read them there",
-            place->path, place->path);
+        return error_set(err, ERROR_NO_SPACE,
+                         "journal %s: cannot create the missing -shm file because the disk is full: free "
+                         "some space, or copy %s and its -wal file to another disk and read them there",
+                         place->path, place->path);
     if (is_there(place->wal_path) && access(place->wal_path, R_OK) != 0)
-        return error_set(
-            err, ERROR_FORBIDDEN,
-            "journal %s: its -wal cannot be read: run as the owner of the file; without it newest rows "
-            "would be missing",
-            place->path);
+        return error_set(err, ERROR_FORBIDDEN,
+                         "journal %s: cannot read the -wal file, which holds the newest entries: run as the "
+                         "owner of the file",
+                         place->path);
     if (has_shm && access(place->shm_path, R_OK) != 0)
         return error_set(err, ERROR_FORBIDDEN,
-                         "journal %s: its -shm cannot be read: run as the owner of the file", place->path);
+                         "journal %s: cannot read the -shm file: run as the owner of the file", place->path);
     if (!has_shm)
-        return error_set(
-            err, ERROR_FORBIDDEN,
-            "journal %s: its -shm is missing and cannot be made in this folder: copy %s and its -wal to a "
-            "writable folder, or read a copy made by `neoset-audit backup`",
-            place->path, place->path);
+        return error_set(err, ERROR_FORBIDDEN,
+                         "journal %s: cannot create the missing -shm file: copy %s and its -wal file to a "
+                         "writable directory, or read a copy made by `neoset-audit backup`",
+                         place->path, place->path);
     return failure_set(err, reader->db, code, "journal %s: cannot be read", place->path);
 }
 
@@ -58,15 +55,14 @@ int reader_fail(struct journal_reader *reader, int code, struct error **err)
     const char *path = reader->place.path;
     int kind = code & 0xff;
     if (kind == SQLITE_NOTADB)
-        return error_set(err, ERROR_INVALID, "%s is not a journal (not even a SQLite file)", path);
+        return error_set(err, ERROR_INVALID, "%s is not a journal (not a SQLite file)", path);
     if (kind == SQLITE_CORRUPT)
-        return error_set(
-            err, ERROR_CORRUPT,
-            "journal %s is damaged (%s): restore a backup; what can be read is lost by no attempt: nothing "
-            "was changed",
-            path, sqlite3_errmsg(reader->db));
+        return error_set(err, ERROR_CORRUPT,
+                         "journal %s is damaged (%s): restore a backup; nothing was changed", path,
+                         sqlite3_errmsg(reader->db));
     if (kind == SQLITE_BUSY)
-        return error_set(err, ERROR_LOCKED, "journal %s is busy (somebody repairs or vacuums it?): try again",
+        return error_set(err, ERROR_LOCKED,
+                         "journal %s is busy (another process may be recovering or vacuuming it): try again",
                          path);
     if (kind == SQLITE_CANTOPEN || kind == SQLITE_READONLY || code == SQLITE_IOERR_SHMSIZE ||
         code == SQLITE_IOERR_SHMOPEN || code == SQLITE_IOERR_SHMMAP || kind == SQLITE_FULL)
@@ -96,12 +92,10 @@ static bool is_wal_mode(const struct journal_reader *reader)
 
 static int refuse_unbegun(const char *path, struct error **err)
 {
-    return error_set(
-        err, ERROR_NOT_FOUND,
-        "journal %s holds nothing yet: its first opening was interrupted (a full disk?), so that "
-        "nothing was ever written with it: whatever writes next begins it; make room first if "
-        "the disk is full",
-        path);
+    return error_set(err, ERROR_NOT_FOUND,
+                     "journal %s is empty: its creation was interrupted, so no cluster write was sent; the "
+                     "next writer will initialize it; if the disk is full, free space first",
+                     path);
 }
 
 /* Ours, without a schema. Of a journal's first run everything else is in its -wal: where that is there, with
@@ -111,18 +105,17 @@ static int refuse_without_schema(const struct journal_reader *reader, struct err
     bool is_in_place = is_there(reader->place.lock_path);
     if (!is_wal_mode(reader) || reader->had_wal || (reader->had_wal_file && is_in_place))
         return refuse_unbegun(reader->place.path, err);
-    return error_set(
-        err, ERROR_UNSUPPORTED,
-        "%s holds nothing yet: it is a copy without its -wal, made while the journal was in use; "
-        "`neoset-audit backup` makes a whole one",
-        reader->place.path);
+    return error_set(err, ERROR_UNSUPPORTED,
+                     "%s is empty: it was copied without its -wal file while in use; use `neoset-audit "
+                     "backup` for a complete copy",
+                     reader->place.path);
 }
 
 static int refuse_foreign(const struct journal_reader *reader, int64_t application, struct error **err)
 {
     if (application == PLACE_APPLICATION_ID)
         return refuse_without_schema(reader, err);
-    return error_set(err, ERROR_UNSUPPORTED, "%s is no journal but another application's SQLite file",
+    return error_set(err, ERROR_UNSUPPORTED, "%s is not a journal: it is another application's SQLite file",
                      reader->place.path);
 }
 
@@ -142,11 +135,10 @@ static int check_header(struct journal_reader *reader, struct error **err)
     result = number(reader, "SELECT min_reader FROM meta", &min_reader, err);
     if (result < 0 || min_reader <= READER_SCHEMA_NEWEST)
         return result;
-    return error_set(
-        err, ERROR_UNSUPPORTED,
-        "journal %s was written by a newer neoset (it needs a reader that knows schema %lld, this one knows "
-        "%d): use that version's programs",
-        reader->place.path, (long long)min_reader, READER_SCHEMA_NEWEST);
+    return error_set(err, ERROR_UNSUPPORTED,
+                     "journal %s was written by a newer neoset (it needs schema %lld, this version supports "
+                     "%d): use that version's programs",
+                     reader->place.path, (long long)min_reader, READER_SCHEMA_NEWEST);
 }
 
 struct snapshot {
@@ -206,7 +198,7 @@ static int read_snapshot(struct snapshot *snapshot, struct error **err)
         result = query_run(reader, &head, visit_head, snapshot, err);
     query_done(&head);
     if (result == 0 && (!snapshot->has_meta || snapshot->unsound))
-        return error_set(err, ERROR_CORRUPT, "journal %s: its identity cannot be read: restore a backup",
+        return error_set(err, ERROR_CORRUPT, "journal %s: cannot read the journal id: restore a backup",
                          reader->place.path);
     return result;
 }
@@ -228,12 +220,12 @@ static void notice_copy(struct journal_reader *reader, bool ends_with_stop, bool
     str_replace(&reader->notice, NULL);
     if (is_wal && !reader->had_wal && !is_in_place)
         reader->notice =
-            xasprintf("%s looks like a plain copy of a journal: if that was in use, the newest rows may be "
-                      "missing, for they were in its -wal; `neoset-audit backup` makes a whole one",
+            xasprintf("%s looks like a plain copy of a journal without its -wal file: the newest rows may be "
+                      "missing; use `neoset-audit backup` for a complete copy",
                       place->path);
     else if (is_wal && !reader->had_wal && !ends_with_stop && !reader->meta.lives)
-        reader->notice = xasprintf("%s: its last run did not end, and its -wal is gone or empty: the newest "
-                                   "rows may be missing",
+        reader->notice = xasprintf("%s: the last run did not stop cleanly, and the -wal file is missing or "
+                                   "empty: the newest rows may be missing",
                                    place->path);
     reader->meta.notice = reader->notice;
 }

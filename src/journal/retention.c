@@ -46,7 +46,8 @@ static int query(struct retention_job *job, const char *sql, int64_t first, int6
         code = end;
     if (code == SQLITE_OK)
         return 0;
-    return failure_set(&job->err, db, code, "journal %s: look for old entries", job->store->place->path);
+    return failure_set(&job->err, db, code, "journal %s: cannot scan for expired entries",
+                       job->store->place->path);
 }
 
 /* Everything below the newest checkpoint that is old enough, with nothing open below it. The checkpoint is
@@ -133,8 +134,7 @@ static bool note_result(struct journal *journal)
     if (job->result == 0)
         return true;
     if (job->result != -ERROR_NO_SPACE && job->result != -ERROR_LOCKED)
-        health_set_dead(journal, "%s: this program stops, its next start finds out what is on disk",
-                        error_text(err));
+        health_set_dead(journal, "%s: exiting, and the next start will recover", error_text(err));
     rest(journal, false);
     return false;
 }
@@ -179,8 +179,8 @@ static void announce_range(struct journal *journal)
     struct batch_row *row = journal_append_row(
         journal, &(struct journal_entry){.kind = JOURNAL_PRUNED,
                                          .action = "entries",
-                                         .reason = job->goes_on ? "the file came near its size limit"
-                                                                : "older than kept",
+                                         .reason = job->goes_on ? "the journal is near its size limit"
+                                                                : "older than the retention period",
                                          .detail = detail});
     row->effect.pruned_seq = job->cut_seq;
     row->effect.pruned_hash = batch_copy(journal->pending, job->cut_hash, SHA256_SIZE);
@@ -195,7 +195,7 @@ static void announce_bodies(struct journal *journal)
     CLEANUP_FREE char *detail = xasprintf("{\"through\":%lld}", (long long)job->bodies_through);
     journal_append_row(journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
                                                         .action = JOURNAL_NOTE_BODIES,
-                                                        .reason = "the file came near its size limit",
+                                                        .reason = "the journal is near its size limit",
                                                         .detail = detail});
     retention->through_seq = job->bodies_through;
     retention->bodies_only = true;
@@ -233,12 +233,11 @@ static void watch_held(struct journal *journal)
     if (!text)
         return;
     retention->warn_boot_us = now_us + HELD_AGAIN_US;
-    health_warn(
-        journal,
-        "journal %s keeps all entries from %lld on, beyond the limits of its retention, because entry "
-        "%lld (%s) is open: only the controller of that namespace, of that version or a newer one, can "
-        "end it; a step in doubt also neosetctl settle",
-        journal->place.path, (long long)seq, (long long)seq, text);
+    health_warn(journal,
+                "journal %s keeps all entries from %lld on, past its retention limits, because entry %lld "
+                "(%s) is open: to close it, run a controller of the same or a newer version for that "
+                "namespace; for a step in doubt, see neosetctl settle",
+                journal->place.path, (long long)seq, (long long)seq, text);
 }
 
 static void on_survey(void *context)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * How old entries are let go (journal.md, "Retention"): first bodies, then whole ranges below a `checkpoint`
+ * How old entries are let go (README.md, "Retention"): first bodies, then whole ranges below a `checkpoint`
  * entry with nothing open inside, in slices of 1,000 rows between the commits. The chain still verifies and
  * the gap is explained. */
 #pragma once

@@ -82,7 +82,7 @@ static int apply_one(sqlite3 *db, const char *path, const struct setting *settin
     if (str_equal(found, setting->expected))
         return 0;
     return error_set(err, ERROR_UNSUPPORTED,
-                     "journal %s: setting %s=%s did not take (it is %s): is this a local disk?", path,
+                     "journal %s: setting %s=%s had no effect (the value is %s): use a local disk", path,
                      setting->name, setting->set, found ? found : "unset");
 }
 
@@ -91,7 +91,7 @@ static int apply_defensive(sqlite3 *db, const char *path, struct error **err)
     int on = 0;
     int code = sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, &on);
     if (code != SQLITE_OK || on != 1)
-        return error_set(err, ERROR_UNSUPPORTED, "journal %s: SQLite's defensive mode did not take", path);
+        return error_set(err, ERROR_UNSUPPORTED, "journal %s: cannot enable SQLite's defensive mode", path);
     sqlite3_limit(db, SQLITE_LIMIT_LENGTH, SETTINGS_LENGTH_MAX_BYTES);
     return 0;
 }
@@ -119,7 +119,7 @@ int settings_apply_writer(sqlite3 *db, const char *path, struct error **err)
     if (code == SQLITE_OK)
         code = sqlite3_file_control(db, "main", SQLITE_FCNTL_PERSIST_WAL, &persist);
     if (code != SQLITE_OK || persist != 1)
-        return error_set(err, ERROR_UNSUPPORTED, "journal %s: persistent WAL files did not take", path);
+        return error_set(err, ERROR_UNSUPPORTED, "journal %s: cannot enable persistent WAL files", path);
     return 0;
 }
 

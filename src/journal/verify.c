@@ -80,7 +80,7 @@ static void check_beginning(struct verifier *verifier)
     if (meta->pruned_seq == 0) {
         chain_genesis(meta->journal_id, meta->created_us, expected);
         if (memcmp(expected, meta->pruned_hash, SHA256_SIZE) != 0)
-            verify_find(verifier, 0, "the journal's identity was changed: its hash does not fit");
+            verify_find(verifier, 0, "the journal's identity was changed: hash mismatch");
         return;
     }
     bool fits = verifier->pruned_hash && verifier->pruned_through == meta->pruned_seq &&
@@ -88,11 +88,11 @@ static void check_beginning(struct verifier *verifier)
                 memcmp(expected, meta->pruned_hash, SHA256_SIZE) == 0;
     if (!fits)
         verify_find(verifier, verifier->pruned_entry,
-                    "entries up to %lld are gone, but no `pruned` entry explains that range and its hash",
+                    "entries up to %lld are missing, but no `pruned` entry explains that range and its hash",
                     (long long)meta->pruned_seq);
     else
         verify_remark(verifier, verifier->pruned_entry,
-                      "entries up to %lld were removed by retention; the chain goes on",
+                      "entries up to %lld were removed by retention; the hash chain continues from there",
                       (long long)meta->pruned_seq);
 }
 
@@ -101,13 +101,12 @@ static void check_head(struct verifier *verifier, const struct journal_head *hea
 {
     const struct journal_meta *meta = &verifier->reader->meta;
     if (!str_equal(head->journal_id, meta->journal_id))
-        verify_find(verifier, 0, "the head %.8s...:%lld is of another journal (this is %.8s...)",
+        verify_find(verifier, 0, "the head %.8s...:%lld belongs to another journal (this is %.8s...)",
                     head->journal_id, (long long)head->seq, meta->journal_id);
     else if (head->seq > meta->head_seq)
         verify_find(verifier, 0,
-                    "entry %lld was published, but the journal ends at %lld: its tail was cut off, or an "
-                    "older copy was "
-                    "put in its place",
+                    "entry %lld was published, but the journal ends at %lld: it was truncated or replaced by "
+                    "an older copy",
                     (long long)head->seq, (long long)meta->head_seq);
     else if (head->seq < verifier->begins_after)
         verify_remark(verifier, head->seq, "head %lld cannot be checked: it was removed by retention",
@@ -115,7 +114,7 @@ static void check_head(struct verifier *verifier, const struct journal_head *hea
     else if (head->seq == verifier->begins_after &&
              memcmp(head->hash, verifier->reader->meta.pruned_hash, SHA256_SIZE) != 0)
         verify_find(verifier, head->seq,
-                    "entry %lld had another hash when it was published: the history forked",
+                    "entry %lld had a different hash when it was published: the history forked",
                     (long long)head->seq);
 }
 
@@ -123,7 +122,7 @@ static void remark_clock(struct verifier *verifier)
 {
     if (verifier->clock_back_count > 0)
         verify_remark(verifier, verifier->clock_back_seq,
-                      "the wall clock went back %lld time%s (first here): no error",
+                      "the wall clock went back %lld time%s (first at this entry); this is not an error",
                       (long long)verifier->clock_back_count, verifier->clock_back_count == 1 ? "" : "s");
 }
 

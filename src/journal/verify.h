@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Finds out whether a journal still says what was written (journal.md, "Tamper evidence"): header, seq
+ * Finds out whether a journal still says what was written (README.md, "Tamper evidence"): header, seq
  * without gaps, the hash chain, bodies against digests, run and epoch never falling, one intent and at most
  * one outcome a step, the derived tables recomputed, published heads, SQLite's own check. Changes nothing. A
  * tail that was cut off is invisible without a head. Beside a living writer it follows until it has caught

@@ -125,7 +125,8 @@ static void check_operation(struct verifier *verifier, const struct journal_entr
 {
     if (entry->operation && !find(verifier->recomputed->operations, entry->operation) &&
         !is_before_history(verifier, entry->operation))
-        verify_find(verifier, entry->seq, "entry %lld belongs to operation %lld, which is not open then",
+        verify_find(verifier, entry->seq,
+                    "entry %lld belongs to operation %lld, which was not open at that point",
                     (long long)entry->seq, (long long)entry->operation);
 }
 
@@ -185,7 +186,8 @@ static struct open_thing *step_of(struct verifier *verifier, const struct journa
             "entry %lld (%s) is about step %lld, which is not open: it has an outcome already, or no intent",
             (long long)entry->seq, journal_kind_text(entry->kind), (long long)entry->step);
     if (step && entry->operation != step->operation)
-        verify_find(verifier, entry->seq, "entry %lld names operation %lld, its step is of operation %lld",
+        verify_find(verifier, entry->seq,
+                    "entry %lld names operation %lld, but its step belongs to operation %lld",
                     (long long)entry->seq, (long long)entry->operation, (long long)step->operation);
     return step;
 }
@@ -210,7 +212,7 @@ static void close_step(struct verifier *verifier, const struct journal_entry *en
 static void note_late(struct verifier *verifier, const struct journal_entry *entry)
 {
     if (entry->step >= entry->seq || find(verifier->recomputed->steps, entry->step))
-        verify_find(verifier, entry->seq, "entry %lld says that step %lld came late, but that is not closed",
+        verify_find(verifier, entry->seq, "entry %lld marks step %lld as late, but the step is not closed",
                     (long long)entry->seq, (long long)entry->step);
 }
 
@@ -238,8 +240,8 @@ static void move_wait(struct verifier *verifier, const struct journal_entry *ent
     }
     bool holds = entry->kind == JOURNAL_WAIT_HOLD;
     if (wait->held == holds)
-        verify_find(verifier, entry->seq, "entry %lld: wait %lld was %s already", (long long)entry->seq,
-                    (long long)seq, holds ? "on hold" : "going on");
+        verify_find(verifier, entry->seq, "entry %lld: wait %lld was already %s", (long long)entry->seq,
+                    (long long)seq, holds ? "on hold" : "running");
     if (holds && !wait->held)
         wait->spent_us += entry->mono_us - wait->since_us;
     wait->held = holds;
@@ -342,8 +344,8 @@ static void visit_operation(void *context, sqlite3_stmt *statement)
         visit->thing ? visit->thing : find(visit->verifier->recomputed->operations, seq);
     visit->rows++;
     if (!operation || !same_operation(statement, operation))
-        verify_find(visit->verifier, seq, "the list of operations says of %lld what its entries do not say",
-                    (long long)seq);
+        verify_find(visit->verifier, seq,
+                    "the list of operations does not match the entries of operation %lld", (long long)seq);
 }
 
 static bool visit_ended(void *context, sqlite3_stmt *statement)
@@ -376,7 +378,7 @@ static int check_one_ended(struct verifier *verifier, const struct open_thing *o
     int64_t pruned_seq = 0;
     result = read_number(verifier, "SELECT pruned_seq FROM meta", &pruned_seq, err);
     if (result == 0 && operation->seq > pruned_seq)
-        verify_find(verifier, operation->seq, "operation %lld is missing in the list of operations",
+        verify_find(verifier, operation->seq, "operation %lld is missing from the list of operations",
                     (long long)operation->seq);
     return result;
 }
@@ -405,7 +407,7 @@ static void visit_step(void *context, sqlite3_stmt *statement)
                 sqlite3_column_int64(statement, 5) == step->unknowns &&
                 sqlite3_column_int64(statement, 6) == step->last_at_us;
     if (!same)
-        verify_find(visit->verifier, seq, "the list of open steps says of %lld what its entries do not say",
+        verify_find(visit->verifier, seq, "the list of open steps does not match the entries of step %lld",
                     (long long)seq);
 }
 
@@ -421,7 +423,7 @@ static void visit_wait(void *context, sqlite3_stmt *statement)
                 (sqlite3_column_type(statement, 7) == SQLITE_NULL) == wait->held &&
                 (wait->held || sqlite3_column_int64(statement, 7) == wait->since_us);
     if (!same)
-        verify_find(visit->verifier, seq, "the list of open waits says of %lld what its entries do not say",
+        verify_find(visit->verifier, seq, "the list of open waits does not match the entries of wait %lld",
                     (long long)seq);
 }
 
@@ -435,7 +437,7 @@ static int check_table(struct verifier *verifier, const char *sql, query_visit *
     int result = query_run(verifier->reader, &query, visit_row, &visit, err);
     query_done(&query);
     if (result == 0 && visit.rows != (int64_t)expected)
-        verify_find(verifier, 0, "the list of %s has %lld rows, the entries say %u", what,
+        verify_find(verifier, 0, "the list of %s has %lld rows, but the entries imply %u", what,
                     (long long)visit.rows, expected);
     return result;
 }
@@ -460,7 +462,7 @@ int recomputed_check_open(struct verifier *verifier, struct error **err)
         result = read_number(
             verifier, "SELECT count(*) FROM operation WHERE id > (SELECT pruned_seq FROM meta)", &count, err);
     if (result == 0 && count != recomputed->operation_count)
-        verify_find(verifier, 0, "the list of operations has %lld rows, the entries say %lld",
+        verify_find(verifier, 0, "the list of operations has %lld rows, but the entries imply %lld",
                     (long long)count, (long long)recomputed->operation_count);
     return result;
 }

@@ -62,10 +62,10 @@ static void visit_item(void *context, sqlite3_stmt *statement)
     if (name)
         HASH_FIND_STR(visit->expected, name, item);
     if (!item)
-        verify_find(visit->verifier, 0, "the schema has something that is not ours: %.100s",
-                    name ? name : "?");
+        verify_find(visit->verifier, 0, "the schema has an unexpected object: %.100s", name ? name : "?");
     else if (!str_equal(item->sql, sql))
-        verify_find(visit->verifier, 0, "the schema was changed: %s is not as we made it", item->name);
+        verify_find(visit->verifier, 0, "the schema was changed: %s has an unexpected definition",
+                    item->name);
     if (item)
         item->found = true;
 }
@@ -75,8 +75,7 @@ static int compare_schema(struct verifier *verifier, struct schema_visit *visit,
 {
     int code = expected_schema(version, &visit->expected);
     if (code != SQLITE_OK)
-        return error_set(err, ERROR_FAILED, "the schema to compare with cannot be made: %s",
-                         sqlite3_errstr(code));
+        return error_set(err, ERROR_FAILED, "cannot build the reference schema: %s", sqlite3_errstr(code));
     struct query query = QUERY_INIT;
     query_add(&query, schema_query);
     int result = query_run(verifier->reader, &query, visit_item, visit, err);

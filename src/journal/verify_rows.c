@@ -28,7 +28,7 @@ static void check_heads(struct verifier *verifier, const struct journal_entry *e
         if (head->seq == entry->seq && str_equal(head->journal_id, verifier->reader->meta.journal_id) &&
             memcmp(head->hash, entry->hash, SHA256_SIZE) != 0)
             verify_find(verifier, entry->seq,
-                        "entry %lld had another hash when it was published: the history forked",
+                        "entry %lld had a different hash when it was published: the history forked",
                         (long long)entry->seq);
     }
 }
@@ -37,12 +37,12 @@ static void check_hash(struct verifier *verifier, const struct journal_entry *en
 {
     uint8_t hash[SHA256_SIZE];
     if (!chain_hash(verifier->chain, entry, verifier->hash, hash))
-        verify_find(verifier, entry->seq, "entry %lld has form %d, which this program does not know",
+        verify_find(verifier, entry->seq, "entry %lld has an unknown hash format (form %d)",
                     (long long)entry->seq, entry->form);
     else if (memcmp(hash, entry->hash, SHA256_SIZE) != 0)
         verify_find(verifier, entry->seq,
-                    "entry %lld does not fit its hash: it, or the hash of the one before, was changed after "
-                    "it was written",
+                    "entry %lld does not match its hash: the entry or the previous hash was changed after it "
+                    "was written",
                     (long long)entry->seq);
     /* With the row's own hash, so that one change is one finding. */
     memcpy(verifier->hash, entry->hash, SHA256_SIZE);
@@ -52,14 +52,14 @@ static void check_run(struct verifier *verifier, const struct journal_entry *ent
 {
     bool starts = entry->kind == JOURNAL_START;
     if (starts != (entry->run == entry->seq) || (!starts && verifier->run && entry->run != verifier->run))
-        verify_find(verifier, entry->seq, "entry %lld is of run %lld, but run %lld was under way",
+        verify_find(verifier, entry->seq, "entry %lld belongs to run %lld, but run %lld was active",
                     (long long)entry->seq, (long long)entry->run, (long long)verifier->run);
     if (entry->epoch < verifier->epoch)
-        verify_find(verifier, entry->seq, "entry %lld has epoch %lld after epoch %lld: epochs never fall",
+        verify_find(verifier, entry->seq,
+                    "entry %lld has epoch %lld after epoch %lld: epochs must not decrease",
                     (long long)entry->seq, (long long)entry->epoch, (long long)verifier->epoch);
     if (!starts && verifier->run == entry->run && entry->mono_us < verifier->mono_us)
-        verify_find(verifier, entry->seq,
-                    "entry %lld was written before the one before it, by the boot clock",
+        verify_find(verifier, entry->seq, "entry %lld is older than the previous entry by the boot clock",
                     (long long)entry->seq);
     if (verifier->run && entry->at_us < verifier->at_us && verifier->clock_back_count++ == 0)
         verifier->clock_back_seq = entry->seq;
@@ -106,7 +106,7 @@ static void visit_row(void *context, sqlite3_stmt *statement)
     verifier->position = entry.seq;
     if (!sound) {
         verify_find(verifier, entry.seq,
-                    "entry %lld is not readable: an unknown kind, a NUL in a text or a broken hash",
+                    "entry %lld is not readable: an unknown kind, a NUL byte in text or a malformed hash",
                     (long long)entry.seq);
         if (entry.hash)
             memcpy(verifier->hash, entry.hash, SHA256_SIZE);
@@ -138,7 +138,7 @@ static void visit_body(void *context, sqlite3_stmt *statement)
         visit->at++;
     const struct commitment *commitment = visit->at < chunk->count ? &chunk->commitments[visit->at] : NULL;
     if (!commitment || commitment->step != step || !commitment->has_digest) {
-        verify_find(verifier, step, "there is a body for entry %lld, which is no intent with a digest",
+        verify_find(verifier, step, "there is a body for entry %lld, which is not an intent with a digest",
                     (long long)step);
         return;
     }
@@ -151,7 +151,7 @@ static void visit_body(void *context, sqlite3_stmt *statement)
         chain_digest(verifier->chain, salt, bytes ? bytes : "", (size_t)sqlite3_column_bytes(statement, 2),
                      digest);
     if (!sized || memcmp(digest, commitment->digest, SHA256_SIZE) != 0)
-        verify_find(verifier, step, "the body of step %lld is not what its intent says was sent",
+        verify_find(verifier, step, "the body of step %lld does not match the digest in its intent",
                     (long long)step);
 }
 

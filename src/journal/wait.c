@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Waits as budgets (journal.md, "Waiting is journaled too"). */
+ * Waits as budgets (README.md, "Waits"). */
 #include "journal/internal.h"
 
 #include "base/time_text.h"

@@ -146,10 +146,11 @@ static void summarise(struct kube_answer *answer)
             add_undecoded(answer->message, &summary);
     } else if (answer->outcome != KUBE_OK) {
         kube_first_line(answer->message, line, sizeof(line));
-        buf_addf(&summary, "%s: %s", answer->outcome == KUBE_NOT_SENT ? "not sent" : "no answer", line);
+        buf_addf(&summary, "%s: %s", answer->outcome == KUBE_NOT_SENT ? "not sent" : "no response", line);
     } else {
         kube_first_line(answer->message, line, sizeof(line));
-        buf_addf(&summary, "%d%s%s", answer->http, answer->body_cut ? ", but its body was cut: " : "", line);
+        buf_addf(&summary, "%d%s%s", answer->http, answer->body_cut ? ", but its body was truncated: " : "",
+                 line);
     }
     kube_first_line(buf_text(&summary), answer->summary, sizeof(answer->summary));
 }
@@ -196,8 +197,8 @@ const char *kube_stranger_of_body(const char *bytes, size_t length)
         at++;
     if (at == length || bytes[at] != '<')
         return NULL;
-    return "the answer is a web page, not an API server's: the address is another service's, or a proxy or a "
-           "login page stands in front of it; " CHECK_SERVER;
+    return "the response is a web page: the address is not an API server, or a proxy or login page is in "
+           "front of it; " CHECK_SERVER;
 }
 
 /* What servers answer to plain HTTP on their TLS port: Go's (kube-apiserver), nginx, Apache. */
@@ -215,11 +216,10 @@ static bool is_wrong_protocol(const struct http_answer *http)
 static const char *stranger_of_refusal(const struct http_answer *http)
 {
     if (is_wrong_protocol(http))
-        return "the server speaks TLS there: write https:// instead of http:// for `server` in the "
-               "kubeconfig";
+        return "the server expects TLS: use https:// instead of http:// for `server` in the kubeconfig";
     if (http->status >= 300 && http->status < 400)
-        return "that is a redirect, which API servers do not send and which is not followed: the address is "
-               "another service's, or a proxy or a login page stands in front of it; " CHECK_SERVER;
+        return "the response is a redirect, which is not followed: the address is not an API server, or a "
+               "proxy or login page is in front of it; " CHECK_SERVER;
     return http->body ? kube_stranger_of_body(http->body, http->body_length) : NULL;
 }
 
@@ -253,7 +253,7 @@ static const char *stranger_of_success(const struct http_answer *http)
     const char *page = kube_stranger_of_body(http->body, http->body_length);
     if (page || (http->body_length > 0 && http->body[0] == '{'))
         return page;
-    return "the answer is not JSON, so it is hardly an API server's; " CHECK_SERVER;
+    return "the response is not JSON, so the address is probably not an API server; " CHECK_SERVER;
 }
 
 /* Who writes knows what it asked for; who reads may want all. */
@@ -276,7 +276,7 @@ static void decode_success(const struct http_answer *http, enum kube_decode_mode
         if (parse_body(http, mode, &ret->tree, &problem) < 0) {
             answer->body_cut = true;
             answer->stranger = stranger_of_success(http);
-            take_text(ret, xasprintf("the answer to be read is %s", error_text(problem)));
+            take_text(ret, xasprintf("the response is %s", error_text(problem)));
         }
         answer->body = ret->tree;
     } else if (!http->body_whole && (mode == KUBE_DECODE_WRITE || mode == KUBE_DECODE_ASK) && http->body) {
@@ -286,7 +286,7 @@ static void decode_success(const struct http_answer *http, enum kube_decode_mode
         return;
     answer->code = http->code == ERROR_NONE ? ERROR_CORRUPT : http->code;
     if (!ret->text)
-        take_text(ret, xstrdup(http->problem ? http->problem : "the answer was cut"));
+        take_text(ret, xstrdup(http->problem ? http->problem : "the response was truncated"));
     if (mode == KUBE_DECODE_READ)
         answer->outcome = KUBE_NO_ANSWER;
 }
@@ -316,7 +316,7 @@ void kube_decode(const struct http_answer *http, enum kube_decode_mode mode, str
     PRE(http && ret);
     if (http->outcome != HTTP_ANSWERED) {
         enum kube_outcome outcome = http->outcome == HTTP_NOT_SENT ? KUBE_NOT_SENT : KUBE_NO_ANSWER;
-        kube_decode_none(outcome, http->code, http->problem ? http->problem : "no answer", ret);
+        kube_decode_none(outcome, http->code, http->problem ? http->problem : "no response", ret);
         return;
     }
     start(ret);
@@ -395,13 +395,13 @@ static const char *advice(const struct kube_answer *answer)
     if (answer->http == 401)
         return "; the token or certificate is wrong or has expired: log in again, or renew it";
     if (answer->http == 403)
-        return "; grant it to this user, or use another context (kubectl auth can-i tells)";
+        return "; grant this user the RBAC permission, or use another context (check with kubectl auth "
+               "can-i)";
     if (is_missing_collection(answer))
-        return "; the server does not have this resource: is its definition installed? (NeoSet: kubectl "
-               "apply "
-               "-f deploy/crd.yaml)";
+        return "; the server does not have this resource: is its CRD installed? (NeoSet: kubectl apply -f "
+               "deploy/crd.yaml)";
     if (answer->http == 429)
-        return "; the server has too much to do: try again";
+        return "; the server is overloaded: try again";
     return "";
 }
 

@@ -222,7 +222,7 @@ static void on_credential(void *context, struct kube_identity *identity, const c
     if (!identity)
         finish_unsent(call, ERROR_UNAUTHORIZED, problem);
     else if (left_us(call) <= 0)
-        finish_unsent(call, ERROR_TIMED_OUT, "its time was over before it could be sent");
+        finish_unsent(call, ERROR_TIMED_OUT, "the request timed out before it could be sent");
     else
         send_request(call);
 }
@@ -231,7 +231,7 @@ static void on_deadline(void *context)
 {
     struct kube_call *call = context;
     call->deadline = NULL;
-    finish_unsent(call, ERROR_TIMED_OUT, "its time was over while the credentials were waited for");
+    finish_unsent(call, ERROR_TIMED_OUT, "the request timed out waiting for credentials");
 }
 
 static void begin(struct kube_call *call)

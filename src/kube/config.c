@@ -86,7 +86,7 @@ static int load_in_cluster(struct env *env, struct kube_config **ret, struct err
     int result = env_read_file(env, ACCOUNT "token", &token, err);
     if (result < 0)
         return error_wrap(err, result,
-                          "this is a pod, but its service account token cannot be read "
+                          "running in a pod, but the service account token cannot be read "
                           "(automountServiceAccountToken: false?)");
     result = env_read_file(env, ACCOUNT "ca.crt", &ca, err);
     if (result == 0)
@@ -164,7 +164,7 @@ static int add_list(struct env *env, struct kubeconfig *merged, const char *list
 static int refuse_nothing(const char *list, const char *home_file, struct error **err)
 {
     CLEANUP_FREE char *looked =
-        list        ? xasprintf("KUBECONFIG (%.200s) names no file that exists and defines something", list)
+        list        ? xasprintf("KUBECONFIG (%.200s) lists only missing or empty files", list)
         : home_file ? xasprintf("KUBECONFIG is not set, %s does not exist or is empty", home_file)
                     : xstrdup("KUBECONFIG and HOME are not set");
     return error_set(err, ERROR_NOT_FOUND,
@@ -195,7 +195,7 @@ static int load(struct env *env, const struct kube_config_options *options, stru
     if (!kubeconfig_is_empty(merged))
         return kubeconfig_resolve(merged, env, options, ret, err);
     if (options->kubeconfig)
-        return error_set(err, ERROR_INVALID, "the kubeconfig %s defines nothing", options->kubeconfig);
+        return error_set(err, ERROR_INVALID, "the kubeconfig %s is empty", options->kubeconfig);
     if (options->context)
         return error_set(err, ERROR_NOT_FOUND,
                          "there is no context '%s': no kubeconfig was found; give --kubeconfig FILE",
@@ -210,7 +210,7 @@ int kube_config_load(struct env *env, const struct kube_config_options *options,
 {
     PRE(env && options && ret);
     if (options->impersonate_user && str_has_control_character(options->impersonate_user))
-        return error_set(err, ERROR_USAGE, "--as has a control character in it");
+        return error_set(err, ERROR_USAGE, "--as contains a control character");
     struct kube_config *config = NULL;
     int result = load(env, options, &config, err);
     if (result < 0)

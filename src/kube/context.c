@@ -129,10 +129,10 @@ static int read_cluster(const struct reading *reading, struct kube_config *confi
     if (result < 0)
         return result;
     if (server->insecure && server->ca_pem)
-        return error_set(reading->err, ERROR_INVALID,
-                         "%s asks to verify the server (certificate-authority) and not to "
-                         "(insecure-skip-tls-verify): remove one of them",
-                         reading->where);
+        return error_set(
+            reading->err, ERROR_INVALID,
+            "%s sets both certificate-authority and insecure-skip-tls-verify: remove one of them",
+            reading->where);
     const char *proxy = server->proxy_url;
     bool proxy_good =
         !proxy || ((str_starts_with(proxy, "http://") || str_starts_with(proxy, "https://") ||
@@ -233,8 +233,8 @@ static int check_plugin_terms(const struct reading *reading, const cJSON *exec,
                          "%s: exec.interactiveMode must be set (Never or IfAvailable)", reading->where);
     if (interactive && strcmp(interactive, "Always") == 0)
         return error_set(reading->err, ERROR_UNSUPPORTED,
-                         "%s: the credential plug-in wants to ask a person (interactiveMode Always), and "
-                         "here is nobody to ask",
+                         "%s: the credential plug-in needs a terminal (interactiveMode Always), which is not "
+                         "supported: use Never or IfAvailable",
                          reading->where);
     plugin->api_version = xstrdup(version);
     return 0;
@@ -280,7 +280,7 @@ static int refuse_unsupported(const struct reading *reading)
     const cJSON *provider = json_get(reading->entry.value, "auth-provider");
     if (provider && !cJSON_IsNull(provider))
         return error_set(reading->err, ERROR_UNSUPPORTED,
-                         "%s uses auth-provider '%.60s', which kubectl gave up too: use an exec plug-in, a "
+                         "%s uses auth-provider '%.60s', which is not supported: use an exec plug-in, a "
                          "token or a client certificate",
                          reading->where, json_str(provider, "name") ? json_str(provider, "name") : "");
     const cJSON *extra = json_get(reading->entry.value, "as-user-extra");
@@ -289,11 +289,10 @@ static int refuse_unsupported(const struct reading *reading)
                          "%s uses as-user-extra, which is not supported: use as, as-uid and as-groups",
                          reading->where);
     if (json_get(reading->entry.value, "username") || json_get(reading->entry.value, "password"))
-        return error_set(
-            reading->err, ERROR_UNSUPPORTED,
-            "%s logs in with a user name and a password, which API servers no longer take: use a "
-            "token or a client certificate",
-            reading->where);
+        return error_set(reading->err, ERROR_UNSUPPORTED,
+                         "%s logs in with a user name and a password, which API servers no longer accept: "
+                         "use a token or a client certificate",
+                         reading->where);
     return 0;
 }
 
@@ -317,7 +316,7 @@ static int read_certificate(const struct reading *reading, struct kube_config *c
 static int check_header_text(const struct reading *reading, const char *key, const char *text)
 {
     if (text && str_has_control_character(text))
-        return error_set(reading->err, ERROR_INVALID, "%s: %s has a control character in it", reading->where,
+        return error_set(reading->err, ERROR_INVALID, "%s: %s contains a control character", reading->where,
                          key);
     return 0;
 }
@@ -370,10 +369,10 @@ static int choose_context(const struct kubeconfig *merged, const char *wanted, s
         return error_set(err, ERROR_NOT_FOUND, "there is no context in %s", files);
     if (!name)
         return error_set(err, ERROR_NOT_FOUND,
-                         "no context is chosen: %s sets no current-context; give --context (there are: %s)",
+                         "no context is selected: %s sets no current-context; give --context (available: %s)",
                          files, names);
     if (!kubeconfig_find(merged, KUBECONFIG_CONTEXT, name, ret))
-        return error_set(err, ERROR_NOT_FOUND, "there is no context '%s' in %s; there are: %s", name, files,
+        return error_set(err, ERROR_NOT_FOUND, "there is no context '%s' in %s; available: %s", name, files,
                          names);
     return 0;
 }
@@ -396,7 +395,7 @@ static int find_part(const struct kubeconfig *merged, enum kubeconfig_section se
         return error_set(err, ERROR_INVALID, "%s names no %s", where, key);
     CLEANUP_FREE char *names = kubeconfig_names_text(merged, section);
     if (!kubeconfig_find(merged, section, name, ret))
-        return error_set(err, ERROR_NOT_FOUND, "%s names the %s '%s', which does not exist; there are: %s",
+        return error_set(err, ERROR_NOT_FOUND, "%s names the %s '%s', which does not exist; available: %s",
                          where, key, name, *names ? names : "none");
     return 0;
 }

@@ -120,7 +120,7 @@ static int read_token(struct kube_credential *credential, char **ret)
         result = error_set(&problem, ERROR_INVALID, "%s is empty", path);
     bool is_text = strlen(buf_text(&text)) == text.length && !str_has_control_character(buf_text(&text));
     if (result == 0 && !is_text)
-        result = error_set(&problem, ERROR_INVALID, "%s has a control character in it", path);
+        result = error_set(&problem, ERROR_INVALID, "%s contains a control character", path);
     if (result == 0)
         *ret = buf_take(&text);
     else
@@ -220,7 +220,7 @@ static int take_plugin_answer(struct kube_credential *credential, const struct c
         return failed;
     if (answer.expires_us <= env_wall_us(credential->env)) {
         kube_plugin_answer_done(&answer);
-        return error_set(err, ERROR_INVALID, "it gave a credential that has expired already");
+        return error_set(err, ERROR_INVALID, "it returned an expired credential");
     }
     struct http_server server = server_copy(&credential->config->server);
     if (answer.certificate_pem) {

@@ -51,14 +51,14 @@ int kube_event_parse(const char *line, size_t length, struct kube_event *ret, st
     while (i < ARRAY_SIZE(types) && !str_equal(type, types[i]))
         i++;
     if (i == ARRAY_SIZE(types))
-        return error_set(err, ERROR_INVALID, "its type is none that we know");
+        return error_set(err, ERROR_INVALID, "unknown event type");
     struct kube_event event = {.type = (enum kube_event_type)i, .object = json_get(tree, "object")};
     if (!cJSON_IsObject(event.object))
-        return error_set(err, ERROR_INVALID, "it has no object");
+        return error_set(err, ERROR_INVALID, "the event has no object");
     if (event.type != KUBE_EVENT_ERROR) {
         event.version = kube_object_version(event.object);
         if (!event.version)
-            return error_set(err, ERROR_INVALID, "its object has no resourceVersion");
+            return error_set(err, ERROR_INVALID, "the object has no resourceVersion");
     }
     event.tree = STEAL(tree);
     *ret = event;

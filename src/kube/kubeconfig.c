@@ -101,7 +101,7 @@ static int parse(const char *path, const char *text, size_t length, cJSON **ret,
     if (cJSON_IsNull(tree))
         return 0;
     if (!cJSON_IsObject(tree))
-        return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: no mapping at its top", path);
+        return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: the top level is not a mapping", path);
     *ret = STEAL(tree);
     return 0;
 }
@@ -130,7 +130,7 @@ static int check_head(const cJSON *tree, const char *path, struct error **err)
     if (result < 0)
         return result;
     if ((kind && strcmp(kind, "Config") != 0) || (version && strcmp(version, "v1") != 0))
-        return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: it says kind %s, apiVersion %s", path,
+        return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: it has kind %s, apiVersion %s", path,
                          kind ? kind : "(none)", version ? version : "(none)");
     return 0;
 }

@@ -66,5 +66,5 @@ int kube_pem_check(const char *text, const char *label, const char *what, struct
         if (end && found && found + strlen(label) == end)
             return 0;
     }
-    return error_set(err, ERROR_INVALID, "%s holds no PEM block '-----BEGIN %s-----'", what, label);
+    return error_set(err, ERROR_INVALID, "%s contains no PEM block '-----BEGIN %s-----'", what, label);
 }

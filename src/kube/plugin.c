@@ -47,7 +47,8 @@ static int take_certificate(const cJSON *status, struct kube_plugin_answer *answ
     bool has_certificate = certificate && *certificate;
     bool has_key = key && *key;
     if (has_certificate != has_key)
-        return error_set(err, ERROR_INVALID, "it gave a client certificate without its key, or the reverse");
+        return error_set(err, ERROR_INVALID,
+                         "it returned a client certificate without its key, or the reverse");
     if (!has_certificate)
         return 0;
     int result = kube_pem_check(certificate, "CERTIFICATE", "its clientCertificateData", err);
@@ -65,19 +66,19 @@ static int take_status(const cJSON *status, struct kube_plugin_answer *answer, s
     const char *token = json_str(status, "token");
     if (token && *token) {
         if (str_has_control_character(token))
-            return error_set(err, ERROR_INVALID, "its token has a control character in it");
+            return error_set(err, ERROR_INVALID, "its token contains a control character");
         answer->token = xstrdup(token);
     }
     int result = take_certificate(status, answer, err);
     if (result < 0)
         return result;
     if (!answer->token && !answer->certificate_pem)
-        return error_set(err, ERROR_INVALID, "it gave neither a token nor a client certificate");
+        return error_set(err, ERROR_INVALID, "it returned neither a token nor a client certificate");
     const cJSON *expires = json_get(status, "expirationTimestamp");
     if (!expires || cJSON_IsNull(expires))
         return 0;
     if (!cJSON_IsString(expires) || time_parse_rfc3339(expires->valuestring, &answer->expires_us, NULL) < 0)
-        return error_set(err, ERROR_INVALID, "its expirationTimestamp is no RFC 3339 time");
+        return error_set(err, ERROR_INVALID, "its expirationTimestamp is not an RFC 3339 time");
     return 0;
 }
 
@@ -88,8 +89,7 @@ int kube_plugin_parse(const struct kube_exec_plugin *plugin, const char *output,
     if (json_parse(output, length, &tree, NULL) < 0 || !str_equal(json_str(tree, "kind"), "ExecCredential"))
         return error_set(err, ERROR_INVALID, "it printed no ExecCredential in JSON");
     if (!str_equal(json_str(tree, "apiVersion"), plugin->api_version))
-        return error_set(err, ERROR_INVALID, "it answered with another apiVersion than %s",
-                         plugin->api_version);
+        return error_set(err, ERROR_INVALID, "it returned an apiVersion other than %s", plugin->api_version);
     struct kube_plugin_answer answer = {.expires_us = INT64_MAX};
     int result = take_status(json_get(tree, "status"), &answer, err);
     if (result < 0)

@@ -108,7 +108,7 @@ static char *refusal(const struct kube_watch *watch, const char *verb, const str
     if (answer->stranger)
         return kube_answer_sentence(answer, asked);
     if (answer->http == 404 && watch->resource == KUBE_NEOSET)
-        return xstrdup("the NeoSet definition is not installed: kubectl apply -f deploy/crd.yaml; waiting");
+        return xstrdup("the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting");
     if (answer->http == 404)
         return xasprintf("the server has no %s (%s); waiting", plural(watch), version);
     if (answer->http == 403)
@@ -133,13 +133,13 @@ void watch_give_up_object(struct kube_watch *watch, const char *verb, const char
                           size_t length, bool is_too_large)
 {
     CLEANUP_FREE char *name = kube_object_guess_name(bytes, length);
-    const char *shown = name ? name : "its name did not come";
+    const char *shown = name ? name : "name unknown";
     CLEANUP_FREE char *sentence =
         is_too_large
-            ? xasprintf("%s (%s; make it smaller or delete it: until then nothing newer of the %s is seen)",
+            ? xasprintf("%s (%s; make it smaller or delete it: the watch of %s is stalled until then)",
                         problem, shown, plural(watch))
-            : xasprintf("%s (%s; what lies between this program and the API server may have damaged it; else "
-                        "look at the object with kubectl get %s)",
+            : xasprintf("%s (%s; a proxy may have corrupted the response; otherwise inspect the object with "
+                        "kubectl get %s)",
                         problem, shown, plural(watch));
     watch_give_up(watch, verb, sentence);
 }

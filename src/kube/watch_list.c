@@ -57,7 +57,7 @@ static const char *no_list(const struct kube_watch *watch, const char *bytes, si
     const struct buf *kept = &watch->page.envelope;
     const char *stranger = kept->length > 0 || !bytes ? kube_stranger_of_body(buf_text(kept), kept->length)
                                                       : kube_stranger_of_body(bytes, length);
-    return stranger ? stranger : "the answer is not a List";
+    return stranger ? stranger : "the response is not a List";
 }
 
 static bool on_page_data(void *context, const char *bytes, size_t length)
@@ -119,7 +119,7 @@ static void next_page(struct kube_watch *watch)
     CLEANUP_FREE char *more = NULL;
     if (read_envelope(watch, &version, &more) < 0 || ++watch->pages > PAGES_MAX) {
         watch_give_up(watch, "list",
-                      watch->pages > PAGES_MAX ? "the list has no end" : no_list(watch, NULL, 0));
+                      watch->pages > PAGES_MAX ? "the list has too many pages" : no_list(watch, NULL, 0));
         watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
         watch_want_list(watch);
         watch_try_later(watch, -1);

@@ -239,7 +239,8 @@ static void abandon_stream(struct kube_watch *watch)
     /* From a server that sends no bookmarks, silence is no news. */
     if (!answered || watch->bookmarks_seen) {
         watch_give_up(watch, "watch",
-                      answered ? "the server has fallen silent" : "the server does not answer");
+                      answered ? "the watch received no data before its idle timeout"
+                               : "the server does not respond");
         watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
     }
     /* One that does send them, and has not sent a single line, may wait for a version that it never had: its

@@ -203,11 +203,11 @@ static const struct refusal {
      false},
     {"no permission, for the lease",
      {{"leases", 403, STATUS_OF(403, "Forbidden", "leases is forbidden: cannot get"), NULL}},
-     {"cannot read the lease", "grant it"},
+     {"cannot read the lease", "grant this user the RBAC permission"},
      true},
     {"no definition",
      {{"/neosets", 404, "404 page not found", NULL}},
-     {"the NeoSet definition is not installed: kubectl apply -f deploy/crd.yaml; waiting"},
+     {"the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting"},
      false},
     {"a login page", {{"/", 200, "<html>Please log in</html>", NULL}}, {"web page", "kubeconfig"}, false},
     {"an overloaded server", {{"/", 429, STATUS_OF(429, "TooManyRequests", "later"), NULL}}, {"429"}, false},
@@ -492,8 +492,7 @@ static const struct bad_journal {
     const char *says;
 } bad_journals[] = {
     {"a directory", false, be_a_directory, "journal.db is a directory: name a file in it, such as"},
-    {"no database", false, be_a_text,
-     "is not a journal (not even a SQLite file): choose another journal file"},
+    {"no database", false, be_a_text, "is not a journal (not a SQLite file): choose another journal file"},
     {"another application's", false, be_another_applications,
      "is another application's SQLite file: choose another journal file"},
     {"a newer program's", true, be_newer, "newer"},
@@ -609,7 +608,8 @@ static void a_folder_without_permission_is_named(void **state)
                                NULL};
     assert_int_equal(chmod(scene.folder, is_root ? 0755 : 0500), 0);
     assert_int_equal(chmod(scene.kubeconfig, 0644), 0);
-    CLEANUP_FREE char *words = xasprintf("%s/journal.db: cannot make it: Permission denied", scene.folder);
+    CLEANUP_FREE char *words =
+        xasprintf("%s/journal.db: cannot create the file: Permission denied", scene.folder);
     expect_end(&scene, is_root ? as_nobody : as_nobody + 4, 1, words);
     assert_int_equal(chmod(scene.folder, 0700), 0);
     end(&scene);

@@ -64,7 +64,7 @@ static void silence_ends_at_the_timeout(void **state)
     CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.post);
     assert_int_equal(heard.answer.outcome, HTTP_NO_ANSWER);
     assert_int_equal(heard.answer.code, ERROR_TIMED_OUT);
-    assert_non_null(strstr(heard.answer.problem, "did not answer within 1 s"));
+    assert_non_null(strstr(heard.answer.problem, "did not respond within 1 s"));
 }
 
 /* So long that a stall of the server's thread is not taken for silence. */
@@ -120,7 +120,7 @@ static void a_trickle_is_not_silence_but_ends_at_the_timeout(void **state)
     scene.get.idle_timeout_us = IDLE_US;
     CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.get);
     assert_int_equal(heard.answer.code, ERROR_TIMED_OUT);
-    assert_non_null(strstr(heard.answer.problem, "did not answer within"));
+    assert_non_null(strstr(heard.answer.problem, "did not respond within"));
     assert_true(heard.answer.body_length > 0);
 }
 

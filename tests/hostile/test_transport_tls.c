@@ -246,7 +246,7 @@ static void a_server_without_tls_is_named(void **state)
     CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.get);
     assert_int_equal(heard.answer.outcome, HTTP_NOT_SENT);
     assert_int_equal(heard.answer.code, ERROR_UNREACHABLE);
-    assert_non_null(strstr(heard.answer.problem, "does it serve https there, or is http:// meant?"));
+    assert_non_null(strstr(heard.answer.problem, "check whether the address should use http://"));
 }
 
 /* --- HTTP/2 --- */

@@ -154,7 +154,7 @@ static void the_same_journal_twice_is_read_once(void **state)
     journal_fixture_stop(fixture);
     assert_int_equal(open_paths(shelf, fixture->path, fixture->path, NULL), 0);
     assert_int_equal(shelf->history.audit.count, 1);
-    assert_non_null(strstr(shelf->history.notices, "read once"));
+    assert_non_null(strstr(shelf->history.notices, "reading only"));
 }
 
 /* An operation in the journal and in a copy of it, and one more in the journal alone; the copy's path. */

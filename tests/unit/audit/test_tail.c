@@ -123,7 +123,7 @@ static void a_journal_that_went_back_or_forked_under_the_cursor_is_noticed(void 
     str_replace(&shipping.cursor, ahead);
     CLEANUP_ERROR struct error *back = NULL;
     assert_int_equal(ship(&shipping, &back), -ERROR_FORKED);
-    assert_non_null(strstr(error_text(back), "went back"));
+    assert_non_null(strstr(error_text(back), "truncated or restored"));
     str_replace(&shipping.cursor, "nonsense");
     assert_true(ship(&shipping, NULL) < 0);
     expect_taken(history, "");

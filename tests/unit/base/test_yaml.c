@@ -119,7 +119,7 @@ static void tags_say_what_a_scalar_is(void **state)
     expect("!!binary \"aGFs\\n bG8=\"", "\"hallo\"");
     expect_refused("a: !!int x", ERROR_INVALID, "line 1");
     expect_refused("a: !!bool 1", ERROR_INVALID, "tag");
-    expect_refused("a:\n  !secret x", ERROR_INVALID, "line 2: tag !secret is not known");
+    expect_refused("a:\n  !secret x", ERROR_INVALID, "line 2: unknown tag !secret");
     expect_refused("!!set {a, b}", ERROR_INVALID, "tag");
     static const char *const bad[] = {
         "!!binary a",      "!!binary aGk",  "!!binary 'a===",  "!!binary '=aaa'",
@@ -186,10 +186,10 @@ static void keys_become_text_as_kubectl_spells_them(void **state)
 static void a_key_is_there_once(void **state)
 {
     (void)state;
-    expect_refused("a: 1\nb:\n  c: 1\n  d: 2\n  c: 3\n", ERROR_INVALID, "line 5: the key c is there twice");
-    expect_refused("{a: 1, \"a\": 2}", ERROR_INVALID, "twice");
-    expect_refused("1: x\n'1': y", ERROR_INVALID, "line 2: the key 1 is there twice");
-    expect_refused("yes: x\ntrue: y", ERROR_INVALID, "twice");
+    expect_refused("a: 1\nb:\n  c: 1\n  d: 2\n  c: 3\n", ERROR_INVALID, "line 5: duplicate key c");
+    expect_refused("{a: 1, \"a\": 2}", ERROR_INVALID, "duplicate key");
+    expect_refused("1: x\n'1': y", ERROR_INVALID, "line 2: duplicate key 1");
+    expect_refused("yes: x\ntrue: y", ERROR_INVALID, "duplicate key");
     expect_refused("a: 1\n<<: {a: 2}\na: 3", ERROR_INVALID, "line 3");
     expect("a: 1\nA: 2", "{\"a\":1,\"A\":2}");
 }

@@ -140,12 +140,12 @@ static void a_server_that_is_no_api_server_is_told_from_one(void **state)
     static const struct {
         const char *answer, *errors;
     } table[] = {
-        {"HTTP/1.1 200 OK\r\nContent-Length: 13\r\n\r\n<html></html>", "the answer is a web page"},
-        {"HTTP/1.1 404 Not Found\r\nContent-Length: 13\r\n\r\n<html></html>", "the answer is a web page"},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 13\r\n\r\n<html></html>", "the response is a web page"},
+        {"HTTP/1.1 404 Not Found\r\nContent-Length: 13\r\n\r\n<html></html>", "the response is a web page"},
         {"HTTP/1.1 302 Found\r\nLocation: http://x/\r\nContent-Length: 0\r\n\r\n", "redirect"},
         {"HTTP/1.1 400 Bad Request\r\nContent-Length: 48\r\n\r\nClient sent an HTTP request to an HTTPS "
          "server.\n",
-         "write https:// instead of http://"},
+         "use https:// instead of http://"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{\"hello\": \"a\"}", "the answer is no list"},
     };
     struct stage *stage = *state;
@@ -239,9 +239,9 @@ static void a_busy_server_is_asked_again_as_long_as_there_is_time(void **state)
         {"429,verb=get,resource=neosets,retry=1", "pause mysql", 0, "paused", NULL},
         {"429,verb=list,resource=neosets,retry=1", "get", 0, "mysql", NULL},
         {"429,verb=get,resource=neosets,retry=1,times=0", "resume mysql --request-timeout 3s", 1, "",
-         "the server has too much to do: try again"},
+         "the server is overloaded: try again"},
         {"429,verb=get,resource=neosets,retry=60,times=0", "undo mysql", 1, "",
-         "the server has too much to do: try again"},
+         "the server is overloaded: try again"},
     };
     struct stage *stage = *state;
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {

@@ -100,8 +100,8 @@ static const struct {
 } spoilt[] = {
     {overwrite_pages, "damaged"},
     {cut_short, "damaged"},
-    {cut_to_nothing, "somebody truncated it; restore a backup"},
-    {be_a_text, "is not a journal (not even a SQLite file)"},
+    {cut_to_nothing, "the journal was truncated; restore a backup"},
+    {be_a_text, "is not a journal (not a SQLite file)"},
     {be_of_another_program, "another application's SQLite file"},
     {be_newer, "was written by a newer neoset"},
     {be_newer_for_readers_too, "was written by a newer neoset"},

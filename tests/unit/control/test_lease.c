@@ -343,9 +343,9 @@ static void a_page_that_says_yes_gives_no_lease(void **state)
     struct world *world = *state;
     static const char *const pages[] = {"<html>Please log in</html>", "{}", "", OTHER_LEASE};
     static const char *const says[] = {
-        "the answer is a web page",
+        "the response is a web page",
         "the answer is not Lease/neo/neoset as the API server would send it",
-        "the answer is not JSON",
+        "the response is not JSON",
         "the answer is not Lease/neo/neoset as the API server would send it",
     };
     start(world);

@@ -399,7 +399,7 @@ static void time_and_output_are_bounded(void **state)
         {"sleep 100 & sleep 100", "did not finish within 0.2 s"},
         {"while :; do echo more and more and more; done", "wrote more than 1000 bytes"},
         {"while :; do echo more and more and more >&2; done", "wrote more than 1000 bytes"},
-        {"kill -9 $$", "ended by signal 9"},
+        {"kill -9 $$", "terminated by signal 9"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct child_scene scene = {.env = env};

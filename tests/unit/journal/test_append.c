@@ -504,10 +504,8 @@ static void a_wall_clock_that_jumps_is_noted_where_it_jumped(void **state)
     }
     env_sim_jump_wall(fixture->env, 3600 * US_PER_S);
     journal_fixture_note(fixture, "summer");
-    assert_string_equal(
-        clock_notes(fixture),
-        "the wall clock jumped forward by 3600.0 s while the boot clock went on: times before and "
-        "after do not compare");
+    assert_string_equal(clock_notes(fixture), "the wall clock jumped forward by 3600.0 s during this run: "
+                                              "timestamps before and after are not comparable");
     assert_string_equal(journal_fixture_sql(fixture->path,
                                             "SELECT json_extract(detail, '$.jump_us') FROM entry "
                                             "WHERE action = 'clock-jump'"),
@@ -541,16 +539,15 @@ static void a_wall_clock_that_is_behind_the_run_before_is_noted(void **state)
     journal_fixture_stop(fixture);
     env_sim_jump_wall(fixture->env, -600 * US_PER_S);
     journal_fixture_open(fixture);
-    assert_string_equal(clock_notes(fixture),
-                        "the wall clock jumped back by 600.0 s since the run before: times "
-                        "before and after do not compare");
+    assert_string_equal(clock_notes(fixture), "the wall clock jumped back by 600.0 s since the previous run: "
+                                              "timestamps before and after are not comparable");
     /* Nobody listens while a journal is opened: who listens first is told. */
     CLEANUP_FREE char *warning = NULL;
     journal_on_warning(fixture->journal, take_warning, &warning);
     assert_null(warning);
     env_sim_run_for(fixture->env, 0);
     assert_non_null(warning);
-    assert_non_null(strstr(warning, "jumped back by 600.0 s since the run before"));
+    assert_non_null(strstr(warning, "jumped back by 600.0 s since the previous run"));
     str_replace(&warning, "");
     journal_on_warning(fixture->journal, take_warning, &warning);
     env_sim_run_for(fixture->env, US_PER_S);

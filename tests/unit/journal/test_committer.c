@@ -154,7 +154,7 @@ static void a_full_disk_is_survived_and_carried_on_from(void **state)
     run_for(scene, US_PER_S / 2);
     assert_int_equal(journal_health(journal), JOURNAL_FULL);
     assert_non_null(strstr(journal_problem(journal), "full"));
-    assert_non_null(strstr(journal_problem(journal), "goes on by itself"));
+    assert_non_null(strstr(journal_problem(journal), "resume automatically"));
     assert_int_equal(scene->durable, 0);
     assert_true(journal_durable_seq(journal) < seq);
     assert_false(has_ballast(scene)); /* given up first */
@@ -219,7 +219,7 @@ static void a_failed_sync_is_unknown_and_ends_the_process(void **state)
     run_for(scene, 60 * US_PER_S);
     assert_int_equal(journal_health(journal), JOURNAL_DEAD);
     assert_int_equal(scene->health_changes, 1);
-    assert_non_null(strstr(journal_problem(journal), "unknown"));
+    assert_non_null(strstr(journal_problem(journal), "may not be on disk"));
     assert_int_equal(scene->durable, 0);
     assert_true(journal_durable_seq(journal) < seq);
     CLEANUP_FREE char *after = journal_head_text(journal);

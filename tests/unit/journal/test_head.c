@@ -198,7 +198,7 @@ static void a_disk_that_does_not_give_the_row_has_not_forked(void **state)
     vfs_fault_reset();
     assert_int_equal(verdict, JOURNAL_HEAD_UNREADABLE);
     assert_int_equal(journal_health(fixture->journal), JOURNAL_DEAD);
-    assert_non_null(strstr(journal_problem(fixture->journal), "look at the disk"));
+    assert_non_null(strstr(journal_problem(fixture->journal), "check the disk"));
 }
 
 #define TEST(function)                                                                                       \

@@ -4,6 +4,7 @@
  * reader. */
 #include "journal_fixture.h"
 #include "vfs_fault.h"
+#include "whole_file.h"
 
 #include "journal/library.h"
 #include "journal/place.h"
@@ -148,7 +149,7 @@ static void a_file_that_is_no_database_is_refused_and_left_as_it_is(void **state
     memset(text, 'x', sizeof(text));
     write_bytes(fixture->path, text, sizeof(text));
     CLEANUP_FREE char *before = digest_of_folder_file(fixture->path);
-    writer_refuses(fixture, ERROR_UNSUPPORTED, "not even a SQLite file");
+    writer_refuses(fixture, ERROR_UNSUPPORTED, "not a SQLite file");
     reader_refuses(fixture, ERROR_INVALID, "not a journal");
     CLEANUP_FREE char *after = digest_of_folder_file(fixture->path);
     assert_string_equal(before, after);
@@ -190,11 +191,11 @@ static void a_file_cut_short_is_refused(void **state)
     assert_int_equal(truncate(fixture->path, 8192), 0);
     CLEANUP_ERROR struct error *err = journal_fixture_open_failing(fixture);
     assert_int_equal(err->code, ERROR_CORRUPT);
-    assert_non_null(strstr(err->text, "cut short or damaged: restore a backup"));
+    assert_non_null(strstr(err->text, "truncated or damaged: restore a backup"));
     assert_non_null(strstr(err->text, "to begin a new history"));
     reader_refuses(fixture, ERROR_CORRUPT, "restore a backup");
     assert_int_equal(truncate(fixture->path, 50), 0);
-    writer_refuses(fixture, ERROR_UNSUPPORTED, "not even a SQLite file");
+    writer_refuses(fixture, ERROR_UNSUPPORTED, "not a SQLite file");
 }
 
 static void a_file_cut_to_nothing_beside_its_wal_is_refused(void **state)
@@ -203,8 +204,8 @@ static void a_file_cut_to_nothing_beside_its_wal_is_refused(void **state)
     journal_fixture_open(fixture);
     journal_fixture_crash(fixture);
     assert_int_equal(truncate(fixture->path, 0), 0);
-    writer_refuses(fixture, ERROR_CORRUPT, "somebody truncated it");
-    reader_refuses(fixture, ERROR_CORRUPT, "somebody truncated it");
+    writer_refuses(fixture, ERROR_CORRUPT, "the journal was truncated");
+    reader_refuses(fixture, ERROR_CORRUPT, "the journal was truncated");
 }
 
 static void an_empty_file_becomes_a_journal(void **state)
@@ -242,7 +243,7 @@ static void a_symbolic_link_is_the_file_that_it_leads_to(void **state)
     CLEANUP_FREE char *dangling = xasprintf("%s/dangling.db", fixture->folder);
     assert_int_equal(symlink("/nowhere/at/all", dangling), 0);
     fixture->options.path = dangling;
-    writer_refuses(fixture, ERROR_INVALID, "symbolic link to nothing");
+    writer_refuses(fixture, ERROR_INVALID, "dangling symbolic link");
 }
 
 static void a_laxer_mode_is_made_0600(void **state)
@@ -366,7 +367,7 @@ static void reader_must_refuse(const struct journal_fixture *fixture, const char
 
 static void check_unreadable_wal(struct journal_fixture *fixture)
 {
-    reader_must_refuse(fixture, "-wal cannot be read");
+    reader_must_refuse(fixture, "cannot read the -wal file");
 }
 
 static void an_unreadable_wal_is_said(void **state)
@@ -387,7 +388,7 @@ static void an_unreadable_wal_is_said(void **state)
 
 static void check_read_only_folder(struct journal_fixture *fixture)
 {
-    reader_must_refuse(fixture, "-shm is missing and cannot be made");
+    reader_must_refuse(fixture, "cannot create the missing -shm file: copy");
 }
 
 static void check_reads_all(struct journal_fixture *fixture)
@@ -568,7 +569,7 @@ static void without_shared_memory_on_a_full_disk_the_reader_says_so(void **state
     journal_fixture_crash(fixture);
     vfs_fault_set_default(true);
     vfs_fault_arm(VFS_FAULT_SHM, 1, true, SQLITE_IOERR_SHMSIZE);
-    reader_refuses(fixture, ERROR_NO_SPACE, "its -shm is missing and the disk is full");
+    reader_refuses(fixture, ERROR_NO_SPACE, "missing -shm file because the disk is full");
     vfs_fault_set_default(false);
 }
 
@@ -614,7 +615,7 @@ static void check_full_file_system(struct journal_fixture *fixture)
     close(fd);
     struct journal_reader *reader = NULL;
     must(journal_reader_open(path, &reader, &err) == -ERROR_NO_SPACE, error_text(err));
-    must(strstr(error_text(err), "its -shm is missing and the disk is full") != NULL, error_text(err));
+    must(strstr(error_text(err), "missing -shm file because the disk is full") != NULL, error_text(err));
     error_free(err);
     err = NULL;
     must(journal_open(fixture->env, &fixture->options, &journal, &err) == -ERROR_NO_SPACE, error_text(err));
@@ -646,7 +647,7 @@ static void a_file_system_that_is_really_full_is_survived(void **state)
 
 /* --- a first opening that was interrupted ----------------------------------------------------- */
 
-static const char unbegun[] = "holds nothing yet: its first opening was interrupted";
+static const char unbegun[] = "is empty: its creation was interrupted";
 
 static void fill(const char *folder, int64_t but)
 {
@@ -832,7 +833,7 @@ static void a_plain_copy_of_a_first_run_is_told_from_another_applications_file(v
     struct journal_reader *reader = NULL;
     struct error *err = NULL;
     assert_int_equal(journal_reader_open(copy, &reader, &err), -ERROR_UNSUPPORTED);
-    if (!strstr(error_text(err), "a copy without its -wal"))
+    if (!strstr(error_text(err), "copied without its -wal"))
         fail_msg("%s", error_text(err));
     error_free(err);
 }
@@ -870,9 +871,29 @@ static void the_library_says_whether_it_has_the_wal_reset_bug(void **state)
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
 
+static void a_released_journal_takes_new_entries(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    size_t length = 0;
+    CLEANUP_FREE char *bytes = whole_file("tests/golden/journal-v1/journal.db", &length);
+    FILE *copy = fopen(fixture->path, "w");
+    assert_non_null(copy);
+    assert_int_equal(fwrite(bytes, 1, length, copy), length);
+    assert_int_equal(fclose(copy), 0);
+
+    journal_fixture_open(fixture);
+    assert_true(journal_fixture_note(fixture, "after the upgrade") > 594);
+    journal_fixture_settle(fixture);
+    journal_fixture_stop(fixture);
+    assert_null(journal_fixture_verify(fixture));
+    assert_string_equal(journal_fixture_sql(fixture->path, "SELECT count(*) FROM entry WHERE seq <= 594"),
+                        "594");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_released_journal_takes_new_entries),
         TEST(a_directory_is_refused),
         TEST(a_missing_folder_is_named),
         TEST(its_own_folder_is_made_by_the_writer_only),

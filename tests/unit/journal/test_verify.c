@@ -85,31 +85,32 @@ struct change {
 
 static const struct change changes[] = {
     {"a changed word", FREE_UPDATE "UPDATE entry SET reason = 'x' WHERE seq = 9",
-     "entry 9 does not fit its hash", 9},
-    {"another target", FREE_UPDATE "UPDATE entry SET name = 'mysql-0' WHERE seq = 3", "entry 3 does not fit",
-     3},
-    {"another time", FREE_UPDATE "UPDATE entry SET at_us = at_us + 1 WHERE seq = 5", "entry 5 does not fit",
+     "entry 9 does not match its hash", 9},
+    {"another target", FREE_UPDATE "UPDATE entry SET name = 'mysql-0' WHERE seq = 3",
+     "entry 3 does not match", 3},
+    {"another time", FREE_UPDATE "UPDATE entry SET at_us = at_us + 1 WHERE seq = 5", "entry 5 does not match",
      5},
-    {"a word made NULL", FREE_UPDATE "UPDATE entry SET detail = NULL WHERE seq = 2", "entry 2 does not fit",
+    {"a word made NULL", FREE_UPDATE "UPDATE entry SET detail = NULL WHERE seq = 2", "entry 2 does not match",
      2},
-    {"NULL made empty", FREE_UPDATE "UPDATE entry SET audit_id = '' WHERE seq = 2", "entry 2 does not fit",
+    {"NULL made empty", FREE_UPDATE "UPDATE entry SET audit_id = '' WHERE seq = 2", "entry 2 does not match",
      2},
     {"words moved from one column to the next",
      FREE_UPDATE "UPDATE entry SET action = NULL, reason = action WHERE seq = 8", "", -1},
     {"a changed hash", FREE_UPDATE "UPDATE entry SET hash = zeroblob(32) WHERE seq = 6",
-     "entry 6 does not fit", 6},
+     "entry 6 does not match", 6},
     {"a short hash", FREE_UPDATE "UPDATE entry SET hash = x'00' WHERE seq = 6", "entry 6 is not readable", 6},
     {"text behind a NUL byte", FREE_UPDATE "UPDATE entry SET action = action || char(0) || 'x' WHERE seq = 3",
      "entry 3 is not readable", 3},
-    {"another form", FREE_UPDATE "UPDATE entry SET form = 7 WHERE seq = 3", "entry 3 has form 7", 3},
+    {"another form", FREE_UPDATE "UPDATE entry SET form = 7 WHERE seq = 3",
+     "entry 3 has an unknown hash format (form 7)", 3},
     {"a removed row", FREE_DELETE "DELETE FROM entry WHERE seq = 8", "entries 8 to 8 are missing", 9},
-    {"removed rows at the end", FREE_DELETE "DELETE FROM entry WHERE seq > 9", "the entries say", 0},
+    {"removed rows at the end", FREE_DELETE "DELETE FROM entry WHERE seq > 9", "the entries imply", 0},
     {"a removed first row", FREE_DELETE "DELETE FROM entry WHERE seq = 1", "entries 1 to 1 are missing", 2},
     {"a row that says it was pruned",
      FREE_DELETE "UPDATE meta SET pruned_seq = 4; DELETE FROM entry WHERE seq <= 4",
      "no `pruned` entry explains", -1},
     {"another body", "DROP TRIGGER body_no_update; UPDATE body SET bytes = x'7b7d' WHERE step = 3",
-     "the body of step 3 is not what its intent says", 3},
+     "the body of step 3 does not match the digest in its intent", 3},
     {"another salt", "DROP TRIGGER body_no_update; UPDATE body SET salt = zeroblob(16) WHERE step = 3",
      "the body of step 3", 3},
     {"half a salt",
@@ -118,9 +119,9 @@ static const struct change changes[] = {
      "the body of step 3", 3},
     {"a body of nothing", "INSERT INTO body VALUES (5, zeroblob(16), x'00')", "a body for entry 5", 5},
     {"another outcome in the list", "UPDATE operation SET outcome = 'completed' WHERE id = 2",
-     "list of operations says of 2", 2},
+     "list of operations does not match the entries of operation 2", 2},
     {"other counts in the list", "UPDATE operation SET attempts = 1 WHERE id = 2",
-     "list of operations says of 2", 2},
+     "list of operations does not match the entries of operation 2", 2},
     {"an operation missing in the list", "DELETE FROM operation WHERE id = 2", "operation 2 is missing", 2},
     {"an open operation missing in the list", "DELETE FROM operation WHERE id = 10",
      "open operations has 0 rows", 0},
@@ -129,11 +130,15 @@ static const struct change changes[] = {
      "list of operations has 3 rows", 0},
     {"a step that is not open any more", "DELETE FROM open_step", "open steps has 0 rows", 0},
     {"a step that is open again", "INSERT INTO open_step VALUES (3, 'Pod', 'db', 'mysql-4', 0, 0, 1, NULL)",
-     "list of open steps says of 3", 3},
-    {"fewer unknown answers", "UPDATE open_step SET unknowns = 0", "list of open steps says of 7", 7},
-    {"another budget", "UPDATE open_wait SET budget_us = 1", "list of open waits says of 11", 11},
-    {"more time spent", "UPDATE open_wait SET spent_us = 1", "list of open waits says of 11", 11},
-    {"a wait that is held", "UPDATE open_wait SET since_us = NULL", "list of open waits says of 11", 11},
+     "list of open steps does not match the entries of step 3", 3},
+    {"fewer unknown answers", "UPDATE open_step SET unknowns = 0",
+     "list of open steps does not match the entries of step 7", 7},
+    {"another budget", "UPDATE open_wait SET budget_us = 1",
+     "list of open waits does not match the entries of wait 11", 11},
+    {"more time spent", "UPDATE open_wait SET spent_us = 1",
+     "list of open waits does not match the entries of wait 11", 11},
+    {"a wait that is held", "UPDATE open_wait SET since_us = NULL",
+     "list of open waits does not match the entries of wait 11", 11},
     {"another identity",
      "DROP TRIGGER meta_identity; UPDATE meta SET journal_id = 'ffffffffffffffffffffffffffffffff'",
      "identity was changed", 0},
@@ -142,8 +147,8 @@ static const struct change changes[] = {
     {"a trigger that does nothing",
      "DROP TRIGGER entry_no_delete; CREATE TRIGGER entry_no_delete BEFORE DELETE ON entry BEGIN SELECT 1; "
      "END",
-     "trigger entry_no_delete is not as we made it", 0},
-    {"a table of somebody's", "CREATE TABLE mine (a)", "not ours: table mine", 0},
+     "trigger entry_no_delete has an unexpected definition", 0},
+    {"a table of somebody's", "CREATE TABLE mine (a)", "unexpected object: table mine", 0},
 };
 
 static void each_change_is_found_and_named(void **state)
@@ -211,8 +216,7 @@ static void a_row_changed_together_with_its_hash_is_told_by_the_next_one(void **
     struct journal_verify_result result;
     verify_with(fixture, &options, &result);
     assert_true(has_words(result.findings, result.finding_count,
-                          "entry 6 does not fit its hash: it, or the hash of the "
-                          "one before"));
+                          "entry 6 does not match its hash: the entry or the previous hash"));
     journal_verify_result_done(&result);
 }
 
@@ -273,15 +277,15 @@ static void a_row_with_a_good_hash_must_still_make_sense(void **state)
     } cases[] = {
         {{.kind = JOURNAL_REJECTED, .run = 1, .step = 3, .operation = 2}, "it has an outcome already"},
         {{.kind = JOURNAL_APPLIED, .run = 1, .step = 4, .operation = 2}, "or no intent"},
-        {{.kind = JOURNAL_APPLIED, .run = 1, .step = 7, .operation = 10}, "its step is of operation 2"},
+        {{.kind = JOURNAL_APPLIED, .run = 1, .step = 7, .operation = 10}, "its step belongs to operation 2"},
         {{.kind = JOURNAL_UNKNOWN, .run = 1, .step = 3, .operation = 2}, "about step 3, which is not open"},
-        {{.kind = JOURNAL_LATE, .run = 1, .step = 7}, "step 7 came late, but that is not closed"},
+        {{.kind = JOURNAL_LATE, .run = 1, .step = 7}, "step 7 as late, but the step is not closed"},
         {{.kind = JOURNAL_END, .run = 1, .operation = 2, .action = "completed"},
          "ends operation 2, which is not open"},
         {{.kind = JOURNAL_INTENT, .run = 1, .operation = 2, .action = "a", .object = "o", .name = "n"},
-         "belongs to operation 2, which is not open"},
-        {{.kind = JOURNAL_NOTE, .run = 5}, "is of run 5, but run 1 was under way"},
-        {{.kind = JOURNAL_NOTE, .run = 1, .epoch = -1}, "epochs never fall"},
+         "belongs to operation 2, which was not open"},
+        {{.kind = JOURNAL_NOTE, .run = 5}, "belongs to run 5, but run 1 was active"},
+        {{.kind = JOURNAL_NOTE, .run = 1, .epoch = -1}, "epochs must not decrease"},
         {{.kind = JOURNAL_NOTE, .run = 1, .mono_us = 1}, "by the boot clock"},
         {{.kind = JOURNAL_WAIT_END, .run = 1, .action = "ready", .object = "Pod", .name = "x"},
          "about wait 0, which is not open"},
@@ -333,10 +337,10 @@ static void published_heads_are_compared(void **state)
     check_with_head(fixture, other, "the history forked");
     other = head;
     other.seq = 99;
-    check_with_head(fixture, other, "its tail was cut off");
+    check_with_head(fixture, other, "it was truncated");
     other = head;
     memset(other.journal_id, 'f', 32);
-    check_with_head(fixture, other, "of another journal");
+    check_with_head(fixture, other, "belongs to another journal");
 }
 
 static void a_cut_tail_is_invisible_without_a_head_and_seen_with_one(void **state)
@@ -359,7 +363,7 @@ static void a_cut_tail_is_invisible_without_a_head_and_seen_with_one(void **stat
     journal_verify_result_done(&result);
     struct journal_head head;
     assert_int_equal(journal_head_parse_json(text, &head, NULL), 0);
-    check_with_head(fixture, head, "its tail was cut off");
+    check_with_head(fixture, head, "it was truncated");
 }
 
 /* --- beside a writer -------------------------------------------------------------------------- */
@@ -414,8 +418,8 @@ static void a_wall_clock_that_went_back_is_a_remark(void **state)
     struct journal_verify_result result;
     verify_with(fixture, &options, &result);
     assert_int_equal(result.finding_count, 0);
-    assert_true(
-        has_words(result.remarks, result.remark_count, "the wall clock went back 1 time (first here)"));
+    assert_true(has_words(result.remarks, result.remark_count,
+                          "the wall clock went back 1 time (first at this entry)"));
     journal_verify_result_done(&result);
 }
 

@@ -210,7 +210,7 @@ static void a_summary_is_text(void **state)
                                .code = ERROR_INVALID,
                                .problem = "not HTTP: \xFF\xC3\xA9\xC2\x9B[2J \xE2\x82"};
     CLEANUP_DECODED struct kube_decoded decoded = decode_http(&http, KUBE_DECODE_WRITE);
-    assert_string_equal(decoded.answer.summary, "no answer: not HTTP: ?\xC3\xA9 [2J ??");
+    assert_string_equal(decoded.answer.summary, "no response: not HTTP: ?\xC3\xA9 [2J ??");
 }
 
 static void a_read_needs_its_body_and_a_write_does_not(void **state)
@@ -227,7 +227,7 @@ static void a_read_needs_its_body_and_a_write_does_not(void **state)
     assert_int_equal(cut_read.answer.outcome, KUBE_NO_ANSWER);
     assert_int_equal(cut_read.answer.code, ERROR_UNREACHABLE);
     assert_true(cut_read.answer.body_cut);
-    assert_string_equal(cut_read.answer.summary, "no answer: the connection was cut");
+    assert_string_equal(cut_read.answer.summary, "no response: the connection was cut");
     CLEANUP_DECODED struct kube_decoded cut_write = decode_http(&cut, KUBE_DECODE_WRITE);
     assert_int_equal(cut_write.answer.outcome, KUBE_OK);
     assert_true(cut_write.answer.body_cut);
@@ -276,7 +276,7 @@ static void a_sentence_says_what_to_do(void **state)
          "cannot list "
          "resource \\\"pods\\\"\"}",
          "cannot list resource \"pods\""},
-        {404, "404 page not found", "is its definition installed?"},
+        {404, "404 page not found", "is its CRD installed?"},
         {429, "{\"kind\":\"Status\",\"reason\":\"TooManyRequests\"}", "try again"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -289,7 +289,7 @@ static void a_sentence_says_what_to_do(void **state)
     CLEANUP_DECODED struct kube_decoded decoded = decode(
         404, "{\"kind\":\"Status\",\"reason\":\"NotFound\",\"details\":{\"name\":\"x\"}}", KUBE_DECODE_READ);
     CLEANUP_FREE char *sentence = kube_answer_sentence(&decoded.answer, "reading x");
-    assert_null(strstr(sentence, "definition"));
+    assert_null(strstr(sentence, "CRD"));
 }
 
 /* Who answers is no API server, or speaks another protocol: neither a permission nor a definition helps. */
@@ -321,7 +321,7 @@ static void an_answer_of_a_stranger_says_so(void **state)
         if (!strstr(sentence, cases[i].holds) || !strstr(sentence, "kubeconfig"))
             fail_msg("%zu: %s", i, sentence);
         assert_null(strstr(sentence, "hunter2"));
-        assert_null(strstr(sentence, "definition"));
+        assert_null(strstr(sentence, "CRD"));
         assert_null(strstr(sentence, "grant"));
     }
     CLEANUP_DECODED struct kube_decoded decoded = decode(404, "404 page not found\n", KUBE_DECODE_READ);

@@ -343,7 +343,7 @@ static void what_is_wrong_with_a_plugin_is_said_without_its_secrets(void **state
         {{.output = "hunter2"}, "no ExecCredential"},
         {{.output = "{\"kind\":\"Secret\",\"x\":\"hunter2\"}"}, "no ExecCredential"},
         {{.output = "{\"kind\":\"ExecCredential\",\"apiVersion\":\"client.authentication.k8s.io/v1beta1\"}"},
-         "another apiVersion"},
+         "an apiVersion other than"},
         {{.output = CREDENTIAL("{}")}, "neither a token nor"},
         {{.output = CREDENTIAL("{\"token\":\"hunter2\\n\"}")}, "control character"},
         {{.output = CREDENTIAL("{\"clientKeyData\":\"hunter2\"}")}, "without its key, or the reverse"},
@@ -352,7 +352,7 @@ static void what_is_wrong_with_a_plugin_is_said_without_its_secrets(void **state
         {{.output = CREDENTIAL("{\"token\":\"hunter2\",\"expirationTimestamp\":\"soon\"}")},
          "expirationTimestamp"},
         {{.output = CREDENTIAL("{\"token\":\"hunter2\",\"expirationTimestamp\":\"2026-11-30T06:00:00Z\"}")},
-         "expired already"},
+         "an expired credential"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct plugin plugin = {.result = cases[i].result};

@@ -155,15 +155,15 @@ static void what_is_no_list_is_refused_with_a_sentence(void **state)
     start(owner);
     for (size_t i = 0; i < ARRAY_SIZE(bodies); i++) {
         model_answer(owner->model, model_next(owner->model), 200, bodies[i]);
-        assert_string_equal(owner->reason, "cannot list pods in namespace db: the answer is not a List");
+        assert_string_equal(owner->reason, "cannot list pods in namespace db: the response is not a List");
         assert_false(kube_watch_is_fresh(owner->watch));
     }
     model_answer(owner->model, model_next(owner->model), 200, "<html>");
-    assert_non_null(strstr(owner->reason, "cannot list pods in namespace db: the answer is a web page"));
+    assert_non_null(strstr(owner->reason, "cannot list pods in namespace db: the response is a web page"));
     model_answer(owner->model, model_next(owner->model), 200,
                  "{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[{\"a\":tru}]}");
     assert_non_null(strstr(owner->reason, "an object is not valid JSON"));
-    assert_non_null(strstr(owner->reason, "(its name did not come; "));
+    assert_non_null(strstr(owner->reason, "(name unknown; "));
     relisted(owner);
     env_sim_http_end(resumed(owner, "20"));
     assert_true(kube_watch_is_fresh(owner->watch));
@@ -179,7 +179,7 @@ static void a_stranger_is_not_taken_for_an_api_server(void **state)
     model_answer(owner->model, model_next(owner->model), 403, "<html>");
     assert_non_null(strstr(owner->reason, "a web page"));
     model_answer(owner->model, model_next(owner->model), 404, "404 page not found\n");
-    assert_non_null(strstr(owner->reason, "the NeoSet definition is not installed"));
+    assert_non_null(strstr(owner->reason, "the NeoSet CRD is not installed"));
 }
 
 static void a_page_that_never_ends_is_given_up(void **state)
@@ -247,7 +247,7 @@ static void a_server_that_is_down_is_asked_less_and_less(void **state)
         asked++;
     }
     assert_in_range(asked, 20, 120);
-    assert_non_null(strstr(owner->reason, "cannot list pods in namespace db: no answer"));
+    assert_non_null(strstr(owner->reason, "cannot list pods in namespace db: no response"));
     relisted(owner);
     env_sim_http_end(resumed(owner, "20"));
     assert_true(kube_watch_is_fresh(owner->watch));
@@ -287,7 +287,7 @@ static void a_missing_definition_is_waited_for(void **state)
     }
     expect(owner, "LISTING STALE");
     assert_string_equal(owner->reason,
-                        "the NeoSet definition is not installed: kubectl apply -f deploy/crd.yaml; waiting");
+                        "the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting");
     relisted(owner);
     env_sim_http_end(resumed(owner, "20"));
     expect(owner, "begin +b end FRESH");

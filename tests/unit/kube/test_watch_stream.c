@@ -196,13 +196,12 @@ static void what_cannot_be_read_names_its_object(void **state)
         const char *says;
     } cases[] = {
         {"{\"type\":\"ADDED\",\"object\":{\"metadata\":{\"name\":\"mysql-4\",\"namespace\":\"db\"}}}\n",
-         "its object has no resourceVersion (db/mysql-4; what lies between this program and the API server "
-         "may "
-         "have damaged it; else look at the object with kubectl get pods)"},
+         "the object has no resourceVersion (db/mysql-4; a proxy may have corrupted the response; otherwise "
+         "inspect the object with kubectl get pods)"},
         {"{\"type\" : \"ADDED\", \"object\" : { \"metadata\" : { \"name\" : \"only\"}, \"a\": tru}}\n",
          "(only; "},
-        {"garbage\n", "(its name did not come; "},
-        {"{\"metadata\":{\"name\":\"a\\u001b[2J\"\n", "(its name did not come; "},
+        {"garbage\n", "(name unknown; "},
+        {"{\"metadata\":{\"name\":\"a\\u001b[2J\"\n", "(name unknown; "},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         model_data(owner->model, call, cases[i].line);
@@ -285,7 +284,7 @@ static void a_large_object_is_taken_and_a_larger_one_is_refused(void **state)
     expect(owner, "STALE");
     assert_string_equal(owner->reason,
                         "cannot watch pods in namespace db: an object is larger than 8 MiB (large; make it "
-                        "smaller or delete it: until then nothing newer of the pods is seen)");
+                        "smaller or delete it: the watch of pods is stalled until then)");
     relisted(owner);
     env_sim_http_end(resumed(owner, "20"));
 }
@@ -347,7 +346,9 @@ static void blank_lines_are_no_life(void **state)
     env_sim_run_for(owner->model->env, 10 * US_PER_S);
     expect(owner, "STALE");
     assert_true(call->client_gone);
-    assert_string_equal(owner->reason, "cannot watch pods in namespace db: the server has fallen silent");
+    assert_string_equal(
+        owner->reason,
+        "cannot watch pods in namespace db: the watch received no data before its idle timeout");
     env_sim_http_freeze(call);
     env_sim_http_end(resumed(owner, "12"));
 }
@@ -363,7 +364,9 @@ static void the_first_stream_is_noticed_to_freeze_as_well(void **state)
     expect(owner, "+b");
     env_sim_run_for(owner->model->env, 2 * US_PER_S);
     expect(owner, "STALE");
-    assert_string_equal(owner->reason, "cannot watch pods in namespace db: the server has fallen silent");
+    assert_string_equal(
+        owner->reason,
+        "cannot watch pods in namespace db: the watch received no data before its idle timeout");
     assert_true(call->client_gone);
     env_sim_http_freeze(call);
     env_sim_http_end(resumed(owner, "11"));
@@ -415,7 +418,7 @@ static void a_watch_that_is_not_answered_is_tried_on_a_fresh_connection(void **s
     expect(owner, "");
     env_sim_run_for(owner->model->env, 2 * US_PER_S);
     expect(owner, "STALE");
-    assert_string_equal(owner->reason, "cannot watch pods in namespace db: the server does not answer");
+    assert_string_equal(owner->reason, "cannot watch pods in namespace db: the server does not respond");
     assert_true(call->client_gone);
     env_sim_http_freeze(call);
     env_sim_http_end(resumed(owner, "10"));

@@ -429,10 +429,10 @@ static void without_the_definition_it_says_so_and_waits(void **state)
     pass(scene, US_PER_S);
     start(scene);
     pass(scene, 5 * US_PER_S);
-    assert_non_null(strstr(scene->program.said, "definition"));
+    assert_non_null(strstr(scene->program.said, "CRD"));
     const char *why = NULL;
     assert_false(controller_is_ready(scene->program.controller, &why));
-    assert_non_null(strstr(why, "definition"));
+    assert_non_null(strstr(why, "CRD"));
     sim_server_apply_file(scene->server, "deploy/crd.yaml");
     create_set(scene, 1, 1, "mysql:8.0");
     wait_for(scene, "Idle", "mysql:8.0", 1, 120 * US_PER_S);
