@@ -285,6 +285,7 @@ install: all ## (install) install under PREFIX (default /usr/local); DESTDIR is 
 	@install -m 0755 $(PROGRAMS:%=$(BUILD)/%) '$(DESTDIR)$(PREFIX)/bin/'
 	@ln -sf neosetctl '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset'
 	@install -m 0644 deploy/*.yaml '$(DESTDIR)$(PREFIX)/share/neoset/'
+	@install -D -m 0644 -t '$(DESTDIR)$(PREFIX)/share/neoset/gitlabcore' deploy/gitlabcore/*.yaml
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man > "$(BUILD)/$$program.1"; \
 	    install -m 0644 "$(BUILD)/$$program.1" '$(DESTDIR)$(PREFIX)/share/man/man1/'; done
 	@echo "installed below $(DESTDIR)$(PREFIX)"

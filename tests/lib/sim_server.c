@@ -173,9 +173,13 @@ static void send_answer(struct exchange *exchange)
     }
     char seconds[16];
     snprintf(seconds, sizeof(seconds), "%d", response->retry_after_s);
-    const struct http_header headers[] = {{"Audit-Id", response->audit_id ? response->audit_id : ""},
-                                          {"Retry-After", seconds}};
-    env_sim_http_answer(exchange->call, response->status, headers, response->retry_after_s > 0 ? 2 : 1,
+    struct http_header headers[3] = {{"Audit-Id", response->audit_id ? response->audit_id : ""}};
+    size_t count = 1;
+    if (response->retry_after_s > 0)
+        headers[count++] = (struct http_header){"Retry-After", seconds};
+    if (response->etag)
+        headers[count++] = (struct http_header){"ETag", response->etag};
+    env_sim_http_answer(exchange->call, response->status, headers, count,
                         response->body ? response->body : "", response->body_length);
 }
 
@@ -186,6 +190,7 @@ static struct kubesim_request request_of(const struct env_sim_call *call, bool n
         .path = call->path,
         .content_type = env_sim_http_header(call, "Content-Type"),
         .accept = env_sim_http_header(call, "Accept"),
+        .if_none_match = env_sim_http_header(call, "If-None-Match"),
         .audit_id = env_sim_http_header(call, "Audit-ID"),
         .user_agent = env_sim_http_header(call, "User-Agent"),
         .body = call->body,

@@ -3,6 +3,10 @@
  * What clients ask before they ask for objects: versions, groups, resources, health. */
 #include "kubesim/openapi.h"
 
+#include "base/sha256.h"
+
+#define AGGREGATED "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
+
 static int not_found(struct call *call)
 {
     return refuse_unknown_path(call);
@@ -68,9 +72,8 @@ static cJSON *make_group(const struct kubesim *sim, const char *group)
     return node;
 }
 
-static int answer_groups(struct call *call)
+static cJSON *make_group_list(const struct kubesim *sim)
 {
-    const struct kubesim *sim = call->sim;
     cJSON *list = json_new_object();
     json_add_str(list, "kind", "APIGroupList");
     json_add_str(list, "apiVersion", "v1");
@@ -83,8 +86,7 @@ static int answer_groups(struct call *call)
         if (!seen)
             json_append_item(groups, make_group(sim, group));
     }
-    answer_tree(call, 200, list);
-    return 0;
+    return list;
 }
 
 static int answer_group(struct call *call, const char *group)
@@ -151,7 +153,7 @@ static void add_subresource(cJSON *list, const struct kind *kind, const char *na
     json_append_item(list, resource);
 }
 
-static int answer_resources(struct call *call, const char *group, const char *version)
+static cJSON *make_resource_list(const struct kubesim *sim, const char *group, const char *version)
 {
     cJSON *list = json_new_object();
     json_add_str(list, "kind", "APIResourceList");
@@ -159,8 +161,8 @@ static int answer_resources(struct call *call, const char *group, const char *ve
     CLEANUP_FREE char *name = *group ? xasprintf("%s/%s", group, version) : xstrdup(version);
     json_add_str(list, "groupVersion", name);
     cJSON *resources = json_add_array(list, "resources");
-    for (size_t i = 0; i < call->sim->kind_count; i++) {
-        const struct kind *kind = call->sim->kinds[i];
+    for (size_t i = 0; i < sim->kind_count; i++) {
+        const struct kind *kind = sim->kinds[i];
         if (kind->undefined || strcmp(kind->group, group) != 0 || strcmp(kind->version, version) != 0)
             continue;
         add_resource(resources, kind);
@@ -173,7 +175,13 @@ static int answer_resources(struct call *call, const char *group, const char *ve
             add_subresource(resources, kind, "binding", "Binding", NULL, NULL, "create");
         }
     }
-    if (!resources->child) {
+    return list;
+}
+
+static int answer_resources(struct call *call, const char *group, const char *version)
+{
+    cJSON *list = make_resource_list(call->sim, group, version);
+    if (cJSON_GetArraySize(json_get(list, "resources")) == 0) {
         json_delete(list);
         return not_found(call);
     }
@@ -195,6 +203,94 @@ static int answer_core(struct call *call)
     return 0;
 }
 
+/* Converts an APIResourceList, in which subresources follow their resource. */
+static void add_aggregated_resources(cJSON *resources, const cJSON *list, const char *group,
+                                     const char *version)
+{
+    cJSON *subresources = NULL;
+    const cJSON *plain = NULL;
+    cJSON_ArrayForEach (plain, json_get(list, "resources")) {
+        cJSON *resource = json_new_object();
+        cJSON *kind = json_add_object(resource, "responseKind");
+        json_add_str(kind, "group", json_str(plain, "group") ?: group);
+        json_add_str(kind, "version", json_str(plain, "version") ?: version);
+        tree_copy_member(kind, plain, "kind");
+        tree_copy_member(resource, plain, "verbs");
+        const char *slash = strchr(json_str(plain, "name"), '/');
+        if (slash) {
+            json_add_str(resource, "subresource", slash + 1);
+            json_append_item(subresources, resource);
+            continue;
+        }
+        json_add_str(resource, "resource", json_str(plain, "name"));
+        json_add_str(resource, "singularResource", json_str(plain, "singularName"));
+        json_add_str(resource, "scope", json_bool_or(plain, "namespaced", false) ? "Namespaced" : "Cluster");
+        tree_copy_member(resource, plain, "shortNames");
+        tree_copy_member(resource, plain, "categories");
+        subresources = json_add_array(resource, "subresources");
+        json_append_item(resources, resource);
+    }
+}
+
+static cJSON *aggregated_version(const struct kubesim *sim, const char *group, const char *version)
+{
+    bool is_stale = str_equal(group, sim->stale_group);
+    cJSON *node = json_new_object();
+    json_add_str(node, "version", version);
+    json_add_str(node, "freshness", is_stale ? "Stale" : "Current");
+    if (!is_stale) {
+        CLEANUP_JSON cJSON *list = make_resource_list(sim, group, version);
+        add_aggregated_resources(json_add_array(node, "resources"), list, group, version);
+    }
+    return node;
+}
+
+/* group: an APIGroup, or NULL for the core group. */
+static cJSON *aggregated_group(const struct kubesim *sim, const cJSON *group)
+{
+    cJSON *node = json_new_object();
+    tree_copy_member(json_add_object(node, "metadata"), group, "name");
+    cJSON *versions = json_add_array(node, "versions");
+    if (!group)
+        json_append_item(versions, aggregated_version(sim, "", "v1"));
+    const cJSON *version = NULL;
+    cJSON_ArrayForEach (version, json_get(group, "versions"))
+        json_append_item(versions,
+                         aggregated_version(sim, json_str(group, "name"), json_str(version, "version")));
+    return node;
+}
+
+static int answer_aggregated(struct call *call, bool is_core)
+{
+    CLEANUP_JSON cJSON *list = json_new_object();
+    json_add_str(list, "kind", "APIGroupDiscoveryList");
+    json_add_str(list, "apiVersion", "apidiscovery.k8s.io/v2");
+    json_add_object(list, "metadata");
+    cJSON *items = json_add_array(list, "items");
+    if (is_core)
+        json_append_item(items, aggregated_group(call->sim, NULL));
+    CLEANUP_JSON cJSON *groups = is_core ? NULL : make_group_list(call->sim);
+    const cJSON *group = NULL;
+    cJSON_ArrayForEach (group, json_get(groups, "groups"))
+        json_append_item(items, aggregated_group(call->sim, group));
+
+    char *text = json_print(list);
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(text, strlen(text), digest);
+    CLEANUP_FREE char *hex = hex_encode(digest, sizeof(digest));
+    call->response->etag = xasprintf("\"%s\"", hex);
+    bool is_unchanged = str_equal(call->request->if_none_match, call->response->etag);
+    if (is_unchanged)
+        text[0] = '\0';
+    answer_text(call, is_unchanged ? 304 : 200, AGGREGATED, text, strlen(text));
+    return 0;
+}
+
+void kubesim_set_stale_group(struct kubesim *sim, const char *group)
+{
+    sim->stale_group = group;
+}
+
 int discovery_answer(struct call *call)
 {
     const struct path *path = &call->path;
@@ -211,12 +307,18 @@ int discovery_answer(struct call *call)
     }
     if (strcmp(first, "openapi") == 0)
         return openapi_answer(call);
+    const char *accept = call->request->accept;
+    bool is_aggregated = accept && strstr(accept, "as=APIGroupDiscoveryList") && strstr(accept, "v=v2;");
+    if (is_aggregated && path->segment_count == 1 && (str_equal(first, "api") || str_equal(first, "apis")))
+        return answer_aggregated(call, str_equal(first, "api"));
     if (strcmp(first, "api") == 0)
         return path->segment_count == 1 ? answer_core(call) : answer_resources(call, "", segments[1]);
     if (strcmp(first, "apis") != 0)
         return not_found(call);
-    if (path->segment_count == 1)
-        return answer_groups(call);
+    if (path->segment_count == 1) {
+        answer_tree(call, 200, make_group_list(call->sim));
+        return 0;
+    }
     if (path->segment_count == 2)
         return answer_group(call, segments[1]);
     return answer_resources(call, segments[1], segments[2]);

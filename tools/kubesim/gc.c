@@ -151,6 +151,7 @@ void gc_note(struct kubesim *sim, struct kind *kind, const cJSON *before, const 
 {
     note_existence(sim, kind, after ? after : before, after != NULL);
     statefulsets_look_soon(sim);
+    workloads_note(sim, kind, after);
     volumes_look_soon(sim, kind);
     quotas_look_soon(sim, kind);
     if (!after || !before) {

@@ -120,6 +120,8 @@ static void add_headers(struct MHD_Response *answer, const struct kubesim_respon
     MHD_add_response_header(answer, "Cache-Control", "no-cache, private");
     MHD_add_response_header(answer, "Content-Type",
                             response->content_type ? response->content_type : "application/json");
+    if (response->etag)
+        MHD_add_response_header(answer, "ETag", response->etag);
     if (response->retry_after_s > 0) {
         CLEANUP_FREE char *text = xasprintf("%d", response->retry_after_s);
         MHD_add_response_header(answer, "Retry-After", text);
@@ -180,6 +182,7 @@ static void hand_in(struct exchange *exchange, bool again)
                                             .path = exchange->path,
                                             .content_type = header(exchange, "Content-Type"),
                                             .accept = header(exchange, "Accept"),
+                                            .if_none_match = header(exchange, "If-None-Match"),
                                             .audit_id = header(exchange, "Audit-ID"),
                                             .user_agent = header(exchange, "User-Agent"),
                                             .user = user_of(exchange),

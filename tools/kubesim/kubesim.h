@@ -57,6 +57,7 @@ struct kubesim_request {
     const char *path;   /* percent-encoded, with the query */
     const char *content_type;
     const char *accept;
+    const char *if_none_match;
     const char *audit_id; /* the Audit-ID header */
     const char *user_agent;
     const char *user; /* who asks, for the audit log; NULL: "kubesim" */
@@ -81,6 +82,7 @@ struct kubesim_response {
     const char *content_type;
     int retry_after_s; /* 0: no Retry-After header */
     char *audit_id;    /* the Audit-ID header of the answer */
+    char *etag;        /* or NULL */
     char *warning;     /* text of one Warning header (299), or NULL */
 };
 
@@ -138,6 +140,16 @@ const char *kubesim_fault_help(void);
 void kubesim_set_gc(struct kubesim *sim, bool on, int64_t delay_us, int64_t blind_us);
 /* Runs StatefulSets from now on, as options.statefulsets from the start. */
 void kubesim_run_statefulsets(struct kubesim *sim);
+/* Marks a "Job" complete or failed, or a "Deployment", "DaemonSet" or "StatefulSet" rolled out with all or
+ * none of its replicas ready. False: there is no such object. */
+bool kubesim_mark(struct kubesim *sim, const char *kind_name, const char *namespace, const char *name,
+                  bool succeeded);
+/* Marks every new or changed one as succeeded, delay_us after the last such change; negative turns this off.
+ * The annotation kubesim/outcome, "fail" or "hold", overrides that for one object. StatefulSets are left out
+ * while kubesim runs them. */
+void kubesim_mark_automatically(struct kubesim *sim, int64_t delay_us);
+/* Aggregated discovery reports this group as Stale, without resources. group is borrowed; NULL: none. */
+void kubesim_set_stale_group(struct kubesim *sim, const char *group);
 /* Binds and resizes volumes from now on, as options.volumes from the start. */
 void kubesim_run_volumes(struct kubesim *sim);
 /* Answers as 1.37 from now on, as options.newer from the start. */

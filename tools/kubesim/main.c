@@ -32,6 +32,8 @@ struct options {
     bool gc_off;
     int64_t gc_delay_us, gc_blind_us;
     bool statefulsets;
+    bool workloads;
+    int64_t workloads_delay_us;
 };
 
 struct program {
@@ -65,6 +67,8 @@ static void print_help(FILE *out)
             "orphaned, and\n"
             "                          takes them for abandoned later (0)\n"
             "  --statefulsets          run StatefulSets\n"
+            "  --workloads SECONDS     after this delay, mark workloads ready and Jobs complete, unless\n"
+            "                          their annotation kubesim/outcome is 'fail' or 'hold'\n"
             "  --volumes               bind claims of dynamic classes, and grow volumes\n"
             "  --help\n\n%s\n%s\n%s",
             kubesim_fault_help(), kubelet_behaviour_help(), kubesim_volumes_help());
@@ -123,6 +127,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         GC_DELAY,
         GC_BLIND,
         SETS,
+        WORKLOADS,
         VOLUMES
     };
     static const struct option table[] = {{"listen", required_argument, NULL, LISTEN},
@@ -138,6 +143,7 @@ static int parse_options(int argc, char **argv, struct options *options)
                                           {"gc-delay", required_argument, NULL, GC_DELAY},
                                           {"gc-blind", required_argument, NULL, GC_BLIND},
                                           {"statefulsets", no_argument, NULL, SETS},
+                                          {"workloads", required_argument, NULL, WORKLOADS},
                                           {"volumes", no_argument, NULL, VOLUMES},
                                           {"help", no_argument, NULL, 'h'},
                                           {0}};
@@ -187,6 +193,11 @@ static int parse_options(int argc, char **argv, struct options *options)
             break;
         case SETS:
             options->statefulsets = true;
+            break;
+        case WORKLOADS:
+            options->workloads = true;
+            if (read_seconds("workloads", optarg, &options->workloads_delay_us) < 0)
+                return -1;
             break;
         case VOLUMES:
             options->volumes = true;
@@ -310,6 +321,8 @@ static int make_sim(struct program *program, struct error **err)
     program->sim = kubesim_make(&sim_options);
     kubesim_set_gc(program->sim, !program->options.gc_off, program->options.gc_delay_us,
                    program->options.gc_blind_us);
+    if (program->options.workloads)
+        kubesim_mark_automatically(program->sim, program->options.workloads_delay_us);
     int result = program->options.faults ? kubesim_fault_add(program->sim, program->options.faults, err) : 0;
     if (result == 0 && program->options.definition)
         result = load_definitions(program->sim, program->options.definition, err);

@@ -126,6 +126,7 @@ struct gc {
 struct kubesim {
     struct kubesim_options options;
     char *git_version;
+    const char *stale_group;
     struct kind *kinds[KINDS_MAX];
     size_t kind_count;
     struct schema_set *schemas; /* of the built-in kinds */
@@ -139,6 +140,8 @@ struct kubesim {
     int64_t sets_due_us;                  /* when StatefulSets are looked at next; INT64_MAX: nothing to do */
     int64_t volumes_due_us;               /* the same for volumes */
     int64_t quotas_due_us;                /* ... and for the status of quotas */
+    int64_t mark_due_us;                  /* ... and for marking workloads */
+    int64_t mark_delay_us;                /* negative: not marked automatically */
     struct set_note *set_notes;           /* statefulset_controller.c */
     struct volume_timer *volume_timers;   /* volumes.c */
     struct revision_note *revision_notes; /* revisions.c */
@@ -368,6 +371,10 @@ void watches_notify(struct kubesim *sim, const struct change *change);
 void gc_note(struct kubesim *sim, struct kind *kind, const cJSON *before, const cJSON *after);
 void gc_look_soon(struct kubesim *sim);
 void gc_tick(struct kubesim *sim);
+
+/* workloads.c. object is the new state, NULL when it was deleted. */
+void workloads_note(struct kubesim *sim, const struct kind *kind, const cJSON *object);
+void workloads_tick(struct kubesim *sim);
 
 /* statefulset_controller.c: something changed; do what is due. */
 void statefulsets_look_soon(struct kubesim *sim);

@@ -24,6 +24,7 @@ struct kubesim *kubesim_make(const struct kubesim_options *options)
     sim->resource_version = sim->history.forgotten = FIRST_VERSION;
     sim->sets_due_us = sim->volumes_due_us = sim->quotas_due_us = INT64_MAX;
     sim->gc = (struct gc){.off = options->gc_off, .delay_us = options->gc_delay_us, .due_us = INT64_MAX};
+    kubesim_mark_automatically(sim, -1);
     kinds_add_builtin(sim);
     namespaces_make_initial(sim);
     return sim;
@@ -390,6 +391,7 @@ void kubesim_response_done(struct kubesim_response *response)
     free(STEAL(response->body));
     free(STEAL(response->audit_id));
     free(STEAL(response->warning));
+    free(STEAL(response->etag));
 }
 
 /* --- time
@@ -399,6 +401,7 @@ void kubesim_tick(struct kubesim *sim)
 {
     gc_tick(sim);
     statefulsets_tick(sim);
+    workloads_tick(sim);
     volumes_tick(sim);
     quotas_tick(sim);
     watches_tick(sim, sim_now_us(sim));
@@ -407,6 +410,7 @@ void kubesim_tick(struct kubesim *sim)
 int64_t kubesim_next_tick_us(const struct kubesim *sim)
 {
     int64_t due_us = MIN(sim->gc.off ? INT64_MAX : sim->gc.due_us, watches_next_us(sim));
+    due_us = MIN(due_us, sim->mark_due_us);
     return MIN(MIN(due_us, sim->sets_due_us), MIN(sim->volumes_due_us, sim->quotas_due_us));
 }
 

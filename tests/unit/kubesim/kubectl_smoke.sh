@@ -132,7 +132,7 @@ else
     indent <"$scratch/watch"
 fi
 
-fails 'the server doesn.t have a resource type' get deployments
+fails 'the server doesn.t have a resource type' get replicasets
 says 'deleted' delete neo mysql
 says 'deleted' delete -f deploy/crd.yaml
 fails 'the server doesn.t have a resource type|could not find the requested resource' get neo

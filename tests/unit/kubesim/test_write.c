@@ -238,8 +238,8 @@ static void what_is_not_modelled_is_said_so(void **state)
 {
     (void)state;
     static const char *const paths[] = {
-        "/apis/apps/v1/namespaces/default/deployments",
-        "/apis/batch/v1/jobs",
+        "/apis/apps/v1/namespaces/default/replicasets",
+        "/apis/batch/v1/cronjobs",
         "/api/v1/namespaces/default/endpoints",
         "/apis/networking.k8s.io/v1/networkpolicies",
         PODS "/p/log",
