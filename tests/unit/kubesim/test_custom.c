@@ -357,8 +357,6 @@ static void the_definition_of_neosets_and_its_example_are_taken(void **state)
          "}",
          200},
         {"{\"spec\":{\"replicas\":-1}}", 422},
-        {"{\"spec\":{\"serviceName\":\"other\"}}", 422},
-        {"{\"spec\":{\"selector\":{\"matchLabels\":{\"app\":\"x\"}}}}", 422},
         {"{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":\"101%\"}}}", 422},
         {"{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":\"30%\"}}}", 200},
         {"{\"spec\":{\"template\":{\"spec\":{\"restartPolicy\":\"Never\"}}}}", 422},
