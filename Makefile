@@ -109,7 +109,7 @@ $(TEST_LIBRARY): $(call object,$(TEST_LIBRARY_SOURCES)) $(BASE)/gen/left-out
 define link
 	@mkdir -p $(@D)
 	@echo "  LINK  $@"
-	@$(CC) $(ALL_CFLAGS) $(LDFLAGS) $(filter %.o %.a,$^) $(EXTRA_LIBS) $(LDLIBS) -o $@
+	@$(CC) $(ALL_CFLAGS) $(LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) $(EXTRA_LIBS) $(LDLIBS) -o $@
 endef
 $(PROGRAMS:%=$(BUILD)/%): $(BUILD)/%: $(BUILD)/obj/src/cmd/%.o $(LIBRARY)
 	$(link)
@@ -132,6 +132,7 @@ $(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBR
 	$(link)
 
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
+$(BUILD)/tests/sim/test_look_back: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
 
 $(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.sql)
 	@mkdir -p $(@D)
@@ -171,8 +172,13 @@ JOBS ?= $(shell nproc)
 .PHONY: check check-now
 check: ## (start) build and run the fast tests; needs no cluster (SAN=address,undefined: with sanitizers)
 	$(call with_deps,build,check-now)
-check-now: all tests $(if $(SAN)$(VARIANT),,crash-build)
-	@tests/run --build $(BUILD) $(CHECK_ARGS)
+check-now: test-programs-now
+	@tests/run --build $(BUILD) $(CHECK_ARGS) $(if $(LEFT_OUT),--but $(LEFT_OUT:%=tests/unit/%))
+
+.PHONY: test-programs test-programs-now
+test-programs:
+	$(call with_deps,build,test-programs-now)
+test-programs-now: all tests $(if $(SAN)$(VARIANT),,crash-build)
 
 .PHONY: check-full
 check-full: ## (test) run the slow tests that `make check` and .ci/run leave out (STAGES="a b": only those; STAGES=--list)
@@ -213,6 +219,7 @@ lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck and s
 	$(call with_deps,lint,lint-now)
 lint-now: $(GENERATED)
 	@tools/lint/all
+	@tools/lint/reports
 	@tests/lint/run
 
 .PHONY: format
@@ -269,11 +276,15 @@ $(BENCHES): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LI
 
 # Fuzzers: one program a floor, the parser chosen by FUZZ_MODE. FUZZ_SECONDS is for each parser.
 FUZZ_SECONDS ?= 10
-.PHONY: fuzz fuzzers
+FUZZ_BUILD := CC=clang SAN=fuzzer-no-link,address,undefined
+.PHONY: fuzz fuzzers fuzzers-now
+fuzzers:
+	$(call with_deps,lint,fuzzers-now $(FUZZ_BUILD))
+fuzzers-now: $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES))
 fuzz: ## (test) fuzz each parser (FUZZ_SECONDS=10)
-	$(call with_deps,lint,fuzz-now CC=clang SAN=fuzzer-no-link$(comma)address$(comma)undefined)
-fuzz-now: $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES))
-	@tests/fuzz/run --build $(BUILD) --seconds $(FUZZ_SECONDS)
+	$(call with_deps,lint,fuzz-now $(FUZZ_BUILD))
+fuzz-now: fuzzers-now
+	@tests/fuzz/run --build $(BUILD) --seconds $(FUZZ_SECONDS) --sources '$(FUZZ_SOURCES)'
 $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): EXTRA_LIBS := -fsanitize=fuzzer
 $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): $(BUILD)/%: $(BUILD)/obj/%.o $(LIBRARY)
 	$(link)

@@ -37,9 +37,15 @@ void judge_break(struct judge *judge, int invariant, const char *format, ...)
 
 int64_t judge_since_us(const struct judge *judge, int64_t decided_us)
 {
-    if (decided_us <= judge->blind_until_us)
-        return NEVER_US;
-    return decided_us - TOLD_WITHIN_US - 4 * judge->world->draw->network_us;
+    /* After a watch fault the cache may be as old as the fault, or as an earlier one that was still in
+     * effect. */
+    int64_t current_us = decided_us;
+    for (int i = judge->watch_fault_count; i-- > 0;) {
+        int64_t fault_us = judge->watch_faults_us[i];
+        if (fault_us <= current_us && current_us <= fault_us + BLIND_US)
+            current_us = fault_us;
+    }
+    return current_us - TOLD_WITHIN_US - 4 * judge->world->draw->network_us;
 }
 
 struct seen_set *judge_set_of(struct judge *judge, const char *name)
@@ -187,20 +193,27 @@ bool judge_has_lost_journal(const struct judge *judge)
     return judge->journal_lost;
 }
 
+static void note_watch_fault(struct judge *judge)
+{
+    ENSURE(judge->watch_fault_count < OPERATIONS_MAX);
+    judge->watch_faults_us[judge->watch_fault_count++] = judge_now_us(judge);
+    judge->blind_until_us = judge_now_us(judge) + BLIND_US;
+}
+
 void judge_take_fault(struct judge *judge, const char *spec)
 {
     judge->disturbed_us = judge_now_us(judge);
     judge->fault_pending = judge->fault_pending || !str_equal(spec, "lease");
     if (str_starts_with(spec, "freeze") || strstr(spec, "stale") || str_starts_with(spec, "cut") ||
         str_starts_with(spec, "gone") || strstr(spec, "verb=list") || strstr(spec, "verb=watch"))
-        judge->blind_until_us = judge_now_us(judge) + BLIND_US;
+        note_watch_fault(judge);
 }
 
 void judge_take_rewind(struct judge *judge)
 {
     judge->rewound_us = judge_now_us(judge);
     judge->disturbed_us = judge_now_us(judge);
-    judge->blind_until_us = judge_now_us(judge) + BLIND_US;
+    note_watch_fault(judge);
     for (int i = 0; i < judge->world->draw->set_count; i++)
         judge_begin_epoch(&judge->sets[i]);
     /* What was accepted since the copy never was. */

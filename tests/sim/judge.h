@@ -2,7 +2,7 @@
  *
  * The judge of a run: watches what the server takes in, what leaves the controllers, what the journal has on
  * disk, and what the kubelet's containers really do, and ends the run with a sentence when an invariant of
- * the design is broken. It never asks the controller what it thinks. */
+ * README.md is broken. It never asks the controller what it thinks. */
 #pragma once
 
 #include "world.h"

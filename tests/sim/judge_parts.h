@@ -171,11 +171,13 @@ struct judge {
     struct seen_set sets[SETS_MAX];
     struct seen_key *keys;
     struct reader readers[PROGRAMS_MAX];
-    int64_t blind_until_us; /* watches may be silent or old up to then */
-    int64_t disturbed_us;   /* last time something was done to controllers or the network */
-    int64_t started_us;     /* the last start of a controller */
-    bool fault_pending;     /* one that was drawn may still hit */
-    cJSON *refused;         /* names of the revisions of which the server has refused a pod; NULL: none */
+    int64_t blind_until_us;                  /* watches may be silent or old up to then */
+    int64_t watch_faults_us[OPERATIONS_MAX]; /* oldest first */
+    int watch_fault_count;
+    int64_t disturbed_us; /* last time something was done to controllers or the network */
+    int64_t started_us;   /* the last start of a controller */
+    bool fault_pending;   /* one that was drawn may still hit */
+    cJSON *refused;       /* names of the revisions of which the server has refused a pod; NULL: none */
     bool journal_lost;
     int64_t rewound_us; /* since then the journal knows of what the server has forgotten; 0: never */
     unsigned thefts;    /* of the lease */

@@ -265,26 +265,39 @@ static int run_many(struct world *world)
     return search.totals.failures > 0;
 }
 
-/* Each planted bug, until the check of its own invariant finds it: what another one sees first proves nothing
- * of this one. */
+/* Only the bug's own invariant is checked, and the same seed must keep it without the bug. */
+static bool detects(struct world *world, const struct plant *plant, uint64_t seed, char **ret_sentence)
+{
+    struct draw draw;
+    sought = plant->invariant;
+    draw_only(sought < RESIZE_INVARIANTS_FIRST ? WORLDS_NEOSET : WORLDS_RESIZE);
+    draw_make(seed, &draw);
+    plant_set(plant->name);
+    run(world, &draw, OPERATIONS_MAX, false);
+    if (report->invariant != sought)
+        return false;
+    *ret_sentence = xstrdup(report->sentence);
+    plant_set(NULL);
+    run(world, &draw, OPERATIONS_MAX, false);
+    return report->invariant == 0;
+}
+
+/* Tries the seed of --seed, or else searches from seed 1. */
 static bool find_plant(struct world *world, const struct plant *plant)
 {
     double begun = now_s();
-    plant_set(plant->name);
-    sought = plant->invariant;
-    draw_only(sought < RESIZE_INVARIANTS_FIRST ? WORLDS_NEOSET : WORLDS_RESIZE);
-    for (int runs = 1; runs <= PLANT_RUNS_MAX; runs++) {
-        struct draw draw;
-        draw_make((uint64_t)runs, &draw);
-        run(world, &draw, OPERATIONS_MAX, false);
-        if (report->invariant != sought)
+    unsigned long long seed = options.has_seed ? options.seed : 1;
+    int runs = options.has_seed ? 1 : PLANT_RUNS_MAX;
+    for (int i = 0; i < runs; i++, seed++) {
+        CLEANUP_FREE char *sentence = NULL;
+        if (!detects(world, plant, seed, &sentence))
             continue;
-        printf("ok   invariant %2d  %-32s %5d runs %6.1f s: %s\n", plant->invariant, plant->name, runs,
-               now_s() - begun, report->sentence);
+        printf("ok   invariant %2d  %-32s seed %4llu %6.1f s: %s\n", plant->invariant, plant->name, seed,
+               now_s() - begun, sentence);
         fflush(stdout);
         return true;
     }
-    printf("FAIL invariant %2d  %-32s survives %d runs: %s\n", plant->invariant, plant->name, PLANT_RUNS_MAX,
+    printf("FAIL invariant %2d  %-32s not detected in %d runs: %s\n", plant->invariant, plant->name, runs,
            plant->sentence);
     return false;
 }
@@ -325,18 +338,18 @@ static int run_seed(struct world *world)
 
 static const char help[] =
     "usage: sim [--seed N [--operations K] [--aloud]] [--runs N] [--minutes M] [--avoid OPERATION]...\n"
-    "Plays simulated worlds with the real controller code, checks the invariants after every event.\n"
-    "  --seed N         this world (with --runs or --minutes: this one and those after it)\n"
-    "  --operations K   only its first K operations\n"
-    "  --aloud          print the whole story\n"
-    "  --runs N         so many worlds; --minutes M: for so long; --jobs J: so many at once (1)\n"
-    "  --go-on          do not stop at the first seed that breaks, and tell each in one line\n"
-    "  --worlds KIND    all, neoset: only those of NeoSets, resize: only those of a StatefulSet that grows\n"
-    "  --avoid NAME     draw no operations of this name (--list-operations lists them)\n"
-    "  --plain          draw nothing of what only half of all worlds have (draw_more.c), and only NeoSets\n"
-    "  --plant NAME     with this planted bug (--list-plants lists them)\n"
-    "  --planted        each planted bug, or the one of --plant, until it is found\n"
-    "  --with NAME      draw what is known to break under this name, too\n";
+    "Runs the controller's code in simulated clusters and checks the invariants after every event.\n"
+    "  --seed N         run this seed (with --runs or --minutes: start at this seed)\n"
+    "  --operations K   run only its first K operations\n"
+    "  --aloud          print every event\n"
+    "  --runs N         run N seeds; --minutes M: run for M minutes; --jobs J: J seeds at once (1)\n"
+    "  --go-on          continue after a failure; print one line for each\n"
+    "  --worlds KIND    all, neoset (only NeoSets) or resize (only StatefulSet volume expansion)\n"
+    "  --avoid NAME     leave out this operation (see --list-operations)\n"
+    "  --plain          only NeoSets, without the operations of draw_more.c\n"
+    "  --plant NAME     inject this bug (see --list-plants)\n"
+    "  --planted        find a seed that detects each bug, or that of --plant; --seed: try only that seed\n"
+    "  --with NAME      include this combination, which is known to fail\n";
 
 static bool take_worlds(const char *word)
 {
