@@ -52,7 +52,7 @@ static bool is_in_namespace(const struct audit_filter *filter, const char *names
 
 static bool is_object(const struct audit_filter *filter, const struct journal_entry *entry)
 {
-    return str_equal(filter->object, entry->object) && str_equal(filter->name, entry->name) &&
+    return journal_object_matches(filter->object, entry->object) && str_equal(filter->name, entry->name) &&
            is_in_namespace(filter, entry->namespace);
 }
 

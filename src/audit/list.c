@@ -102,7 +102,7 @@ static bool keep_open(void *context, const struct journal_step_record *step)
     if ((filter->namespace && !str_equal(filter->namespace, intent->namespace ? intent->namespace : "")) ||
         (filter->kind && !str_equal(filter->kind, intent->action)) ||
         (filter->object &&
-         (!str_equal(filter->object, intent->object) || !str_equal(filter->name, intent->name))))
+         (!journal_object_matches(filter->object, intent->object) || !str_equal(filter->name, intent->name))))
         return true;
     open->items = xreallocarray(open->items, open->count + 1, sizeof *open->items);
     open->items[open->count++] = (struct open_step){.journal = open->journal, .step = record_copy_step(step)};

@@ -112,7 +112,7 @@ static bool fits_step(const struct audit_filter *filter, const struct journal_st
 
 static bool names_object(const struct audit_filter *filter, const struct journal_entry *entry)
 {
-    return str_equal(filter->object, entry->object) && str_equal(filter->name, entry->name) &&
+    return journal_object_matches(filter->object, entry->object) && str_equal(filter->name, entry->name) &&
            fits_text(filter->namespace, entry->namespace);
 }
 
@@ -325,7 +325,7 @@ static bool gather_operation(void *context, const struct journal_operation_recor
 {
     struct gather *gather = context;
     const struct query *query = gather->flow->query;
-    gather->is_own = str_equal(operation->object, query->filter->object) &&
+    gather->is_own = journal_object_matches(query->filter->object, operation->object) &&
                      str_equal(operation->name, query->filter->name);
     if (query->kind != RECORD_OPERATION || !fits_operation(query->filter, operation))
         return true;

@@ -51,9 +51,10 @@ static bool is_shown(const struct story *story, const struct audit_filter *filte
     if (!filter || !filter->object)
         return true;
     const struct journal_entry *begin = part_begin(part);
-    bool is_own = str_equal(story->operation->object, filter->object) &&
+    bool is_own = journal_object_matches(filter->object, story->operation->object) &&
                   str_equal(story->operation->name, filter->name);
-    return is_own || (str_equal(begin->object, filter->object) && str_equal(begin->name, filter->name));
+    return is_own ||
+           (journal_object_matches(filter->object, begin->object) && str_equal(begin->name, filter->name));
 }
 
 /* "gate Pod/mysql-4"; is_short: without the kind, which the action tells as well: "gate mysql-4". */

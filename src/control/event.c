@@ -221,7 +221,7 @@ static struct event *event_of(struct event_recorder *recorder, const struct even
                               bool warning, const char *reason, const char *note)
 {
     CLEANUP_FREE char *short_note = cut_text(note, NOTE_MAX);
-    CLEANUP_FREE char *identity = xasprintf("%s/%s/%s/%s/%s/%s", kube_resource_info(subject->resource)->kind,
+    CLEANUP_FREE char *identity = xasprintf("%s/%s/%s/%s/%s/%s", kube_resource_id(subject->resource),
                                             subject->namespace ? subject->namespace : "", subject->name,
                                             subject->uid ? subject->uid : "", reason, short_note);
     struct event *event = NULL;

@@ -10,7 +10,7 @@ enum { LOOKUP_ROOM = 256 };
 
 char *gateway_object_key(enum kube_resource resource, const char *namespace, const char *name)
 {
-    return xasprintf("%s/%s/%s", kube_resource_info(resource)->kind, namespace ? namespace : "", name);
+    return xasprintf("%s/%s/%s", kube_resource_id(resource), namespace ? namespace : "", name);
 }
 
 /* A key to look up with, which is done for each pod in each turn: in room where it fits. */
@@ -27,8 +27,7 @@ static void lookup_done(struct lookup *lookup)
 static const char *lookup_key(struct lookup *lookup, enum kube_resource resource, const char *namespace,
                               const char *name)
 {
-    const char *const parts[] = {kube_resource_info(resource)->kind, "/", namespace ? namespace : "", "/",
-                                 name};
+    const char *const parts[] = {kube_resource_id(resource), "/", namespace ? namespace : "", "/", name};
     char *at = lookup->room;
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         size_t length = strlen(parts[i]);

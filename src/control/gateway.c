@@ -191,24 +191,24 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     flight->key = xasprintf("%s-%lld", journal_nonce(journal), (long long)seq);
     flight->body = preconditions_make_bytes(request, flight->key);
     /* Not even a digest of it: uid and version name the content (journal.md, "Secrets"). */
-    bool is_secret = str_equal(kube_resource_info(flight->resource)->kind, "Secret");
+    bool is_secret = step_is_secret(flight->resource);
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-1", flight->key);
     CLEANUP_FREE char *detail = intent_detail(flight);
-    flight->step = journal_append_intent(
-        journal,
-        &(struct journal_entry){.kind = JOURNAL_INTENT,
-                                .operation = flight->operation,
-                                .attempt = 1,
-                                .action = info->text,
-                                .object = kube_resource_info(flight->resource)->kind,
-                                .namespace = flight->namespace,
-                                .name = flight->name,
-                                .uid = flight->uid,
-                                .version = flight->version,
-                                .audit_id = audit_id,
-                                .reason = request->reason,
-                                .detail = detail},
-        is_secret ? NULL : flight->body, is_secret ? 0 : strlen(flight->body), info->keep_body && !is_secret);
+    flight->step = journal_append_intent(journal,
+                                         &(struct journal_entry){.kind = JOURNAL_INTENT,
+                                                                 .operation = flight->operation,
+                                                                 .attempt = 1,
+                                                                 .action = info->text,
+                                                                 .object = kube_resource_id(flight->resource),
+                                                                 .namespace = flight->namespace,
+                                                                 .name = flight->name,
+                                                                 .uid = flight->uid,
+                                                                 .version = flight->version,
+                                                                 .audit_id = audit_id,
+                                                                 .reason = request->reason,
+                                                                 .detail = detail},
+                                         is_secret ? NULL : flight->body,
+                                         is_secret ? 0 : strlen(flight->body), info->keep_body && !is_secret);
     ENSURE(flight->step == seq);
     flight->newest_seq = seq;
     flight->state = FLIGHT_INTENT;
@@ -311,7 +311,7 @@ static int submit(struct gateway *gateway, const struct step_request *request, s
     if (!has_room(gateway, request->restores_service))
         return -ERROR_REFUSED;
     /* Open in the journal and not taken up: recovery has not been here yet, or could not read it. */
-    if (journal_open_step_on(gateway->options.journal, kube_resource_info(request->resource)->kind,
+    if (journal_open_step_on(gateway->options.journal, kube_resource_id(request->resource),
                              request->namespace, request->name))
         return -ERROR_CONFLICT;
     if (request->lowers_availability && something_is_in_doubt(gateway, request))
@@ -490,8 +490,7 @@ bool gateway_is_open(const struct gateway *gateway, enum kube_resource resource,
                      const char *name)
 {
     return gateway_find_flight(gateway, resource, namespace, name) ||
-           journal_open_step_on(gateway->options.journal, kube_resource_info(resource)->kind, namespace,
-                                name);
+           journal_open_step_on(gateway->options.journal, kube_resource_id(resource), namespace, name);
 }
 
 bool gateway_find_open(const struct gateway *gateway, enum kube_resource resource, const char *namespace,
@@ -522,7 +521,7 @@ bool gateway_lowers_availability(const struct gateway *gateway, enum kube_resour
 /* What only a person can know is asked with the command that says it. */
 static char *parked_text(const struct flight *flight)
 {
-    const char *kind = kube_resource_info(flight->resource)->kind;
+    const char *kind = kube_resource_id(flight->resource);
     const char *words = flight->last_summary ? flight->last_summary : "";
     CLEANUP_FREE char *lower = xstrdup(kind);
     for (char *at = lower; *at; at++)

@@ -68,14 +68,38 @@ void gateway_end_pending(struct gateway *gateway, const struct workload *workloa
     gateway_drop_pending_end(gateway, end);
 }
 
+/* Earlier releases stored every kind without its group. Such an operation counts as this object's unless the
+ * bare name is the id of another kind, or an open step ties it to another object. */
+static const struct journal_open_operation *find_without_group(const struct gateway *gateway,
+                                                               const char *kind,
+                                                               const struct kube_ref *object,
+                                                               const struct workload *workload)
+{
+    const char *bare = kube_resource_info(object->resource)->kind;
+    enum kube_resource named;
+    if (kube_resource_by_name(bare, &named) == 0 && str_equal(kube_resource_id(named), bare))
+        return NULL;
+    const struct journal_open_operation *operation =
+        journal_open_operation_find(gateway->options.journal, kind, bare, object->namespace, object->name);
+    for (const struct flight *flight = gateway->flights; operation && flight; flight = flight->next)
+        if (flight->operation == operation->seq && flight->workload != workload)
+            return NULL;
+    return operation;
+}
+
 void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_resource resource,
                            const char *namespace, const char *name, const char *outcome, const char *reason)
 {
+    const struct workload *workload = gateway_find_workload(gateway, resource, namespace, name);
+    /* Look both up first: the arguments may be borrowed from an operation that ends here. */
     const struct journal_open_operation *operation = journal_open_operation_find(
-        gateway->options.journal, kind, kube_resource_info(resource)->kind, namespace, name);
-    if (operation)
-        end_operation(gateway, gateway_find_workload(gateway, resource, namespace, name), operation->seq,
-                      outcome, reason);
+        gateway->options.journal, kind, kube_resource_id(resource), namespace, name);
+    const struct journal_open_operation *older =
+        find_without_group(gateway, kind, &(struct kube_ref){resource, namespace, name}, workload);
+    const int64_t open[] = {operation ? operation->seq : 0, older ? older->seq : 0};
+    for (size_t i = 0; i < ARRAY_SIZE(open); i++)
+        if (open[i])
+            end_operation(gateway, workload, open[i], outcome, reason);
 }
 
 /* What has no goal in words (a repair, a clean-up) is stored with an empty one. */
@@ -87,7 +111,7 @@ static bool has_goal(const struct journal_open_operation *open, const struct ste
 int64_t gateway_take_operation(struct gateway *gateway, const struct step_request *request)
 {
     struct journal *journal = gateway->options.journal;
-    const char *object = kube_resource_info(request->operation_resource)->kind;
+    const char *object = kube_resource_id(request->operation_resource);
     const struct journal_open_operation *open = journal_open_operation_find(
         journal, request->operation_kind, object, request->operation_namespace, request->operation_name);
     if (open && has_goal(open, request)) {

@@ -61,13 +61,18 @@ static void open_copy_done(struct open_copy *copy)
 
 struct operation_search {
     int64_t seq;
+    const char *step_object;
     struct flight *flight;
 };
 static void take_operation_object(void *context, const struct journal_open_operation *operation)
 {
     struct operation_search *search = context;
-    enum kube_resource resource;
-    if (operation->seq != search->seq || kube_resource_by_name(operation->object, &resource) < 0)
+    if (operation->seq != search->seq)
+        return;
+    /* Earlier releases stored the operation of an apply without its API group; its step has the group. */
+    enum kube_resource resource = search->flight->resource;
+    if (!str_equal(operation->object, search->step_object) &&
+        kube_resource_by_name(operation->object, &resource) < 0)
         return;
     const char *namespace = operation->namespace && *operation->namespace ? operation->namespace : NULL;
     flight_join_workload(search->flight, resource, namespace, operation->name);
@@ -102,7 +107,7 @@ static struct flight *flight_of_copy(struct gateway *gateway, const struct open_
     flight->undecided = true;
     flight->state = FLIGHT_PAUSE;
     take_detail(flight, copy->detail);
-    struct operation_search search = {.seq = copy->operation, .flight = flight};
+    struct operation_search search = {.seq = copy->operation, .step_object = copy->object, .flight = flight};
     journal_open_operations_each(gateway->options.journal, take_operation_object, &search);
     size_t length = 0;
     if (step_kind_info(kind)->keep_body)

@@ -19,6 +19,11 @@ const struct step_kind_info *step_kind_info(enum step_kind kind)
     return &kinds[kind];
 }
 
+bool step_is_secret(enum kube_resource resource)
+{
+    return str_equal(kube_resource_info(resource)->kind, "Secret");
+}
+
 bool step_posts(enum step_kind kind)
 {
     return strcmp(step_kind_info(kind)->method, "POST") == 0;

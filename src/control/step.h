@@ -118,6 +118,8 @@ struct step_kind_info {
 };
 const struct step_kind_info *step_kind_info(enum step_kind kind);
 int step_kind_of_text(const char *text); /* -1: unknown */
+/* Neither the body of a write to this resource nor its digest may be stored. */
+bool step_is_secret(enum kube_resource resource);
 /* It makes an object: it has no preconditions. */
 bool step_creates(enum step_kind kind);
 /* Its path ends with the collection: the name is in the body alone. */

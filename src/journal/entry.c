@@ -28,3 +28,11 @@ bool journal_kind_is_outcome(enum journal_kind kind)
     return kind == JOURNAL_APPLIED || kind == JOURNAL_REJECTED || kind == JOURNAL_OVERTAKEN ||
            kind == JOURNAL_NOT_SENT || kind == JOURNAL_ABSENT;
 }
+
+bool journal_object_matches(const char *wanted, const char *object)
+{
+    if (!wanted || !object)
+        return wanted == object;
+    size_t length = strchr(wanted, '.') ? strlen(object) : strcspn(object, ".");
+    return strlen(wanted) == length && strncmp(wanted, object, length) == 0;
+}

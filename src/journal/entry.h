@@ -74,3 +74,6 @@ struct journal_entry {
     const char *detail;  /* JSON text */
     const uint8_t *hash; /* SHA256_SIZE bytes; NULL before it is appended */
 };
+/* `wanted` names this stored kind: exactly, or without its API group ("Gateway" for "Gateway.example.com").
+ */
+bool journal_object_matches(const char *wanted, const char *object);

@@ -32,6 +32,14 @@ void query_add_text(struct query *query, const char *sql, const char *text)
     query->parameters[query->count - 1].text = text;
 }
 
+void query_add_object(struct query *query, const char *wanted)
+{
+    query_add_text(query,
+                   strchr(wanted, '.') ? " AND +object = "
+                                       : " AND substr(object, 1, instr(object || '.', '.') - 1) = ",
+                   wanted);
+}
+
 void query_done(struct query *query)
 {
     buf_done(&query->sql);

@@ -177,7 +177,7 @@ static void add_conditions(struct query *query, const struct entry_cursor *curso
     else if (filter->namespace)
         query_add(query, by_name ? " AND namespace IS NULL" : " AND +namespace IS NULL");
     if (filter->object)
-        query_add_text(query, " AND object = ", filter->object);
+        query_add_object(query, filter->object);
     if (cursor->action)
         query_add_text(query, " AND action = ", cursor->action);
     if (filter->since_us)

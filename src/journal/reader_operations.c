@@ -71,7 +71,7 @@ static void add_conditions(struct query *query, const struct journal_operation_f
     if (filter->namespace)
         query_add_text(query, filter->name ? " AND namespace = " : " AND +namespace = ", filter->namespace);
     if (filter->object)
-        query_add_text(query, " AND +object = ", filter->object);
+        query_add_object(query, filter->object);
     if (filter->kind)
         query_add_text(query, " AND +kind = ", filter->kind);
     if (filter->since_us)

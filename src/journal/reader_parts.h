@@ -42,6 +42,8 @@ void query_add(struct query *query, const char *sql);
 /* Adds "condition ?n": the text must end where the parameter goes. text NULL binds NULL. */
 void query_add_number(struct query *query, const char *sql, int64_t number);
 void query_add_text(struct query *query, const char *sql, const char *text);
+/* The condition of journal_object_matches(). */
+void query_add_object(struct query *query, const char *wanted);
 void query_done(struct query *query);
 int query_prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
                   struct error **err);

@@ -20,12 +20,13 @@ static const struct {
     const char *name;
     enum kube_resource resource;
 } short_names[] = {
-    {"neo", KUBE_NEOSET}, {"po", KUBE_POD},          {"pvc", KUBE_CLAIM},
-    {"ev", KUBE_EVENT},   {"sts", KUBE_STATEFULSET}, {"crd", KUBE_DEFINITION},
+    {"neo", KUBE_NEOSET},      {"po", KUBE_POD},         {"pvc", KUBE_CLAIM},      {"ev", KUBE_EVENT},
+    {"sts", KUBE_STATEFULSET}, {"crd", KUBE_DEFINITION}, {"glc", KUBE_GITLABCORE},
 };
 
 /* What kube_resource_intern made, in the order of their numbers behind those of the table. */
 static struct kube_resource_info *others[KUBE_OTHERS_MAX];
+static char *other_ids[KUBE_OTHERS_MAX];
 static size_t other_count;
 
 const struct kube_resource_info *kube_resource_info(enum kube_resource resource)
@@ -33,6 +34,21 @@ const struct kube_resource_info *kube_resource_info(enum kube_resource resource)
     size_t number = (size_t)resource;
     PRE(number < KUBE_RESOURCE_COUNT + other_count);
     return number < KUBE_RESOURCE_COUNT ? &resources[number] : others[number - KUBE_RESOURCE_COUNT];
+}
+
+const char *kube_resource_id(enum kube_resource resource)
+{
+    size_t number = (size_t)resource;
+    PRE(number < KUBE_RESOURCE_COUNT + other_count);
+    return number < KUBE_RESOURCE_COUNT ? resources[number].kind : other_ids[number - KUBE_RESOURCE_COUNT];
+}
+
+static char *make_id(const struct kube_resource_info *info)
+{
+    for (size_t i = 0; i < KUBE_RESOURCE_COUNT; i++)
+        if (str_equal(resources[i].kind, info->kind) && str_equal(resources[i].group, info->group))
+            return xstrdup(info->kind);
+    return strchr(info->group, '.') ? xasprintf("%s.%s", info->kind, info->group) : xstrdup(info->kind);
 }
 
 static struct kube_resource_info *copy_info(const struct kube_resource_info *info)
@@ -58,6 +74,7 @@ int kube_resource_intern(const struct kube_resource_info *info, enum kube_resour
     }
     if (other_count == KUBE_OTHERS_MAX)
         return -ERROR_TOO_LARGE;
+    other_ids[other_count] = make_id(info);
     others[other_count++] = copy_info(info);
     *ret = (enum kube_resource)(KUBE_RESOURCE_COUNT + other_count - 1);
     return 0;
@@ -81,12 +98,14 @@ int kube_resource_of_text(const char *text, const char *kind, enum kube_resource
         *slash = '\0';
         parts[i] = slash + 1;
     }
-    struct kube_resource_info info = {.kind = kind,
+    CLEANUP_FREE char *bare_kind = xstrndup(kind, strcspn(kind, "."));
+    struct kube_resource_info info = {.kind = bare_kind,
                                       .group = parts[0],
                                       .version = parts[1],
                                       .plural = parts[2],
                                       .namespaced = str_equal(parts[3], "namespaced")};
-    if (!*kind || !*info.version || !*info.plural || (!info.namespaced && !str_equal(parts[3], "cluster")))
+    if (!*info.kind || !*info.version || !*info.plural ||
+        (!info.namespaced && !str_equal(parts[3], "cluster")))
         return -ERROR_INVALID;
     return kube_resource_intern(&info, ret);
 }
@@ -94,6 +113,12 @@ int kube_resource_of_text(const char *text, const char *kind, enum kube_resource
 int kube_resource_by_name(const char *name, enum kube_resource *ret)
 {
     PRE(name && ret);
+    for (size_t i = 0; i < KUBE_RESOURCE_COUNT + other_count; i++) {
+        if (strcasecmp(name, kube_resource_id((enum kube_resource)i)) == 0) {
+            *ret = (enum kube_resource)i;
+            return 0;
+        }
+    }
     for (size_t i = 0; i < KUBE_RESOURCE_COUNT + other_count; i++) {
         const struct kube_resource_info *info = kube_resource_info((enum kube_resource)i);
         /* The singular is the kind in lower case. */

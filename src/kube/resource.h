@@ -19,6 +19,11 @@
     X(LEASE, "Lease", "coordination.k8s.io", "v1", "leases", true)                                           \
     X(DEFINITION, "CustomResourceDefinition", "apiextensions.k8s.io", "v1", "customresourcedefinitions",     \
       false)                                                                                                 \
+    X(SECRET, "Secret", "", "v1", "secrets", true)                                                           \
+    X(CONFIGMAP, "ConfigMap", "", "v1", "configmaps", true)                                                  \
+    X(JOB, "Job", "batch", "v1", "jobs", true)                                                               \
+    X(GITLABCORE, "GitLabCore", "apps.gitlab.com", "v2alpha1", "gitlabcores", true)                          \
+    X(GITLABSECRETS, "GitLabSecrets", "apps.gitlab.com", "v2alpha1", "gitlabsecrets", true)                  \
     X(SELF_REVIEW, "SelfSubjectAccessReview", "authorization.k8s.io", "v1", "selfsubjectaccessreviews", false)
 
 enum kube_resource {
@@ -37,7 +42,10 @@ struct kube_resource_info {
 };
 
 const struct kube_resource_info *kube_resource_info(enum kube_resource resource);
-/* By kind, plural, singular or kubectl's short name ("neo", "po", "pvc", "sts" ...), in any case;
+/* The name of a kind in the journal, the same for all its versions: "Gateway.networking.istio.io". The group
+ * is left out for the kinds above, and for groups without a dot ("apps"), which no CRD can use. */
+const char *kube_resource_id(enum kube_resource resource);
+/* By id, kind, plural, singular or kubectl's short name ("neo", "po", "pvc", "sts" ...), in any case;
  * -ERROR_NOT_FOUND. */
 int kube_resource_by_name(const char *name, enum kube_resource *ret);
 enum { KUBE_OTHERS_MAX = 1024 };
@@ -47,7 +55,7 @@ enum { KUBE_OTHERS_MAX = 1024 };
  * kept beside it: the one thing here that changes. -ERROR_TOO_LARGE: more than KUBE_OTHERS_MAX. */
 int kube_resource_intern(const struct kube_resource_info *info, enum kube_resource *ret);
 /* "apps/v1/deployments/namespaced", from which kube_resource_of_text makes the same resource again in another
- * process, with its kind; the caller's. -ERROR_INVALID: text is none. */
+ * process, with its kind or id; the caller's. -ERROR_INVALID: text is none. */
 char *kube_resource_text(enum kube_resource resource);
 int kube_resource_of_text(const char *text, const char *kind, enum kube_resource *ret);
 
