@@ -86,6 +86,7 @@ static enum step_verdict resolve(const struct flight *flight, const cJSON *objec
         (void)json_parse(flight->body, strlen(flight->body), &sent, NULL);
     struct step_doubt doubt = {
         .kind = flight->kind,
+        .resource = flight->resource,
         .key = flight->key,
         .uid = flight->uid,
         .version = flight->version,

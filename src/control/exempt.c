@@ -3,6 +3,7 @@
 
 #include "control/answer.h"
 #include "control/preconditions.h"
+#include "control/status_fields.h"
 #include "kube/object.h"
 
 #include <stdio.h>
@@ -16,13 +17,6 @@ static const struct exempt_kind_info {
 #define X(name, text_, methods_, pool_) [EXEMPT_##name] = {.text = text_, .methods = methods_, .pool = pool_},
     EXEMPT_KINDS(X)
 #undef X
-};
-
-/* The members of status that a later decision reads. */
-static const char *const deciding_fields[] = {
-    "currentRevisionName", "currentRevisionProven", "updateRevisionName",
-    "currentPartition",    "collisionCount",        "doneOrdinals",
-    "leftStableOrdinals",  "currentImage",          "targetImage",
 };
 
 struct exempt_call {
@@ -87,21 +81,13 @@ int64_t exempt_count(const struct exempt *exempt, enum exempt_kind kind)
     return exempt->counts[kind];
 }
 
-bool exempt_is_deciding_field(const char *field)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(deciding_fields); i++)
-        if (strcmp(field, deciding_fields[i]) == 0)
-            return true;
-    return false;
-}
-
 bool exempt_has_deciding_field(enum kube_resource resource, const cJSON *status)
 {
-    if (resource != KUBE_NEOSET)
-        return true; /* nothing of other kinds is known to describe only: a pod's status holds the gate */
+    if (resource == KUBE_POD)
+        return true; /* its status holds the readiness gate */
     const cJSON *member = NULL;
     cJSON_ArrayForEach (member, status)
-        if (exempt_is_deciding_field(member->string))
+        if (status_field_decides(resource, member->string))
             return true;
     return false;
 }

@@ -10,7 +10,7 @@
 
 /* X(NAME, text in the Audit-ID, method or methods, connection pool) */
 #define EXEMPT_KINDS(X)                                                                                      \
-    X(STATUS, "status", "PATCH", HTTP_POOL_REQUEST)          /* descriptive fields of a NeoSet's status */   \
+    X(STATUS, "status", "PATCH", HTTP_POOL_REQUEST)          /* descriptive fields of a status */            \
     X(EVENT, "event", "POST PATCH", HTTP_POOL_REQUEST)       /* Events */                                    \
     X(LEASE, "lease", "POST PATCH", HTTP_POOL_LEASE)         /* our Lease: taking, renewing, giving back */  \
     X(DRY_RUN, "dry-run", "POST PATCH", HTTP_POOL_REQUEST)   /* dryRun=All in the query: stores nothing */   \
@@ -56,8 +56,6 @@ struct exempt_request {
  * was written did not come from the API server: done hears KUBE_NO_ANSWER. */
 void exempt_write(struct exempt *exempt, const struct exempt_request *request, kube_done *done,
                   void *context);
-/* A later decision reads this member of a NeoSet's status. */
-bool exempt_is_deciding_field(const char *field);
 /* True when status holds a field that decides, for this resource: such a write is a step, never exempt. */
 bool exempt_has_deciding_field(enum kube_resource resource, const cJSON *status);
 /* How many writes were sent, by kind. */

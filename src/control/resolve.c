@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/resolve.h"
 
-#include "control/exempt.h"
+#include "control/status_fields.h"
 #include "kube/object.h"
 
 #include <ctype.h>
@@ -152,16 +152,16 @@ enum step_verdict step_resolve_gate(const struct step_doubt *doubt, const cJSON 
     return open_or_absent(doubt, object);
 }
 
-/* The members that decide. What only describes went along, and is written anew all the time. NULL: none was
- * sent. */
-static cJSON *deciding_of(const cJSON *sent)
+/* The deciding fields that were sent, because unjournaled writes may have changed the others since. If none
+ * decides, all that were sent. */
+static cJSON *compared_status(const struct step_doubt *doubt)
 {
-    const cJSON *status = json_get(sent, "status"), *member = NULL;
-    cJSON *deciding = status ? json_new_object() : NULL;
+    const cJSON *status = json_get(doubt->sent, "status"), *member = NULL;
+    CLEANUP_JSON cJSON *deciding = json_new_object();
     cJSON_ArrayForEach (member, status)
-        if (exempt_is_deciding_field(member->string))
+        if (status_field_decides(doubt->resource, member->string))
             json_add_item(deciding, member->string, json_copy(member));
-    return deciding;
+    return deciding->child || !status ? STEAL(deciding) : json_copy(status);
 }
 
 /* Status carries no key: the value tells. An equal value at the very version that we sent is as good: the
@@ -170,8 +170,8 @@ enum step_verdict step_resolve_advance(const struct step_doubt *doubt, const cJS
 {
     if (is_another(doubt, object))
         return STEP_OVERTAKEN;
-    CLEANUP_JSON cJSON *wanted = deciding_of(doubt->sent);
-    if (wanted && step_is_contained(wanted, json_get(object, "status")))
+    CLEANUP_JSON cJSON *wanted = compared_status(doubt);
+    if (wanted->child && step_is_contained(wanted, json_get(object, "status")))
         return STEP_APPLIED;
     return open_or_absent(doubt, object);
 }

@@ -9,6 +9,7 @@
 
 struct step_doubt {
     enum step_kind kind;
+    enum kube_resource resource;
     const char *key;     /* <nonce>-<seq>; the same for every attempt */
     const char *uid;     /* precondition; NULL for creates */
     const char *version; /* precondition; NULL for creates */

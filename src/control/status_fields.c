@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "control/status_fields.h"
+
+static const char *const neoset[] = {"currentRevisionName", "currentRevisionProven",
+                                     "updateRevisionName",  "currentPartition",
+                                     "collisionCount",      "doneOrdinals",
+                                     "leftStableOrdinals",  "currentImage",
+                                     "targetImage",         NULL};
+static const char *const gitlabcore[] = {"version",          "targetVersion", "rejectedVersion",
+                                         "uncheckedVersion", "renderedKinds", "hooks",
+                                         "upgrade",          "finishedJobs",  NULL};
+static const char *const gitlabsecrets[] = {"secrets", NULL};
+
+static const char *const *const deciding[KUBE_RESOURCE_COUNT] = {
+    [KUBE_NEOSET] = neoset,
+    [KUBE_GITLABCORE] = gitlabcore,
+    [KUBE_GITLABSECRETS] = gitlabsecrets,
+};
+
+bool status_field_decides(enum kube_resource resource, const char *field)
+{
+    if ((size_t)resource >= KUBE_RESOURCE_COUNT)
+        return false;
+    for (const char *const *name = deciding[resource]; name && *name; name++)
+        if (str_equal(*name, field))
+            return true;
+    return false;
+}
