@@ -66,15 +66,32 @@ static void flight_release(struct flight *flight)
     free(flight);
 }
 
-void flight_set_under_way(struct flight *flight, bool under_way)
+static void announce_room(void *context)
 {
-    flight->gateway->under_way += (int)under_way - (int)flight->under_way;
-    flight->under_way = under_way;
+    struct gateway *gateway = context;
+    gateway->room_timer = NULL;
+    gateway->options.room(gateway->options.context);
 }
 
-bool gateway_is_busy(const struct gateway *gateway)
+void flight_set_under_way(struct flight *flight, bool under_way)
 {
-    return gateway->under_way >= UNDER_WAY_MAX;
+    struct gateway *gateway = flight->gateway;
+    bool makes_room = flight->under_way && !under_way && gateway->under_way >= UNDER_WAY_MAX;
+    gateway->under_way += (int)under_way - (int)flight->under_way;
+    flight->under_way = under_way;
+    if (makes_room && gateway->options.room && !gateway->room_timer)
+        gateway->room_timer = env_timer_start(gateway->options.env, 0, announce_room, gateway);
+}
+
+bool gateway_is_busy(const struct gateway *gateway, enum kube_resource operation_resource)
+{
+    if (gateway->under_way < UNDER_WAY_MAX)
+        return false;
+    int own = 0;
+    for (const struct flight *flight = gateway->flights; flight && own < UNDER_WAY_RESERVED;
+         flight = flight->next)
+        own += flight->under_way && flight->operation_resource == operation_resource;
+    return own == UNDER_WAY_RESERVED;
 }
 
 /* --- life ----------------------------------------------------------------------------------------------- */
@@ -114,6 +131,7 @@ void gateway_free(struct gateway *gateway)
         flight_unlink(flight);
         flight_release(flight);
     }
+    env_timer_cancel(gateway->options.env, &gateway->room_timer);
     gateway_forget_closed(gateway);
     gateway_forget_done_edges(gateway);
     free(gateway);
@@ -121,7 +139,7 @@ void gateway_free(struct gateway *gateway)
 
 /* --- when nothing new may be sent ----------------------------------------------------------------------- */
 
-static bool has_room(const struct gateway *gateway, bool in_reserve)
+static bool has_room(const struct gateway *gateway, enum kube_resource operation_resource, bool in_reserve)
 {
     const struct gateway_options *options = &gateway->options;
     enum journal_health health = journal_health(options->journal);
@@ -129,13 +147,14 @@ static bool has_room(const struct gateway *gateway, bool in_reserve)
         return false;
     if (gateway->stopping || env_boot_us(options->env) < gateway->hold_until_boot_us)
         return false;
-    return (!options->may_write || options->may_write(options->context)) && !gateway_is_busy(gateway);
+    return (!options->may_write || options->may_write(options->context)) &&
+           !gateway_is_busy(gateway, operation_resource);
 }
 
 bool flight_has_room(const struct flight *flight)
 {
     const struct flight *step = flight->blocks ? flight->blocks : flight;
-    return has_room(flight->gateway, step->keeps_from_service);
+    return has_room(flight->gateway, step->operation_resource, step->keeps_from_service);
 }
 
 static void hold_is_over(void *context)
@@ -280,7 +299,7 @@ static int submit_again(struct flight *flight, const struct step_request *reques
     flight->keeps_from_service = !is_same && request->restores_service;
     if (flight->state != FLIGHT_OPEN || !is_same)
         return -ERROR_CONFLICT;
-    if (!has_room(flight->gateway, request->restores_service))
+    if (!has_room(flight->gateway, request->operation_resource, request->restores_service))
         return -ERROR_REFUSED;
     if (!has_same_bytes(flight, request))
         return -ERROR_CONFLICT;
@@ -308,7 +327,7 @@ static int submit(struct gateway *gateway, const struct step_request *request, s
     struct flight *open = gateway_find_flight(gateway, request->resource, request->namespace, request->name);
     if (open)
         return submit_again(open, request, done, context);
-    if (!has_room(gateway, request->restores_service))
+    if (!has_room(gateway, request->operation_resource, request->restores_service))
         return -ERROR_REFUSED;
     /* Open in the journal and not taken up: recovery has not been here yet, or could not read it. */
     if (journal_open_step_on(gateway->options.journal, kube_resource_id(request->resource),

@@ -31,6 +31,8 @@ struct gateway_options {
     /* What was refused for now may be accepted again (the journal is well, a hold is over). NULL: nobody
      * waits. */
     void (*resume)(void *context);
+    /* The gateway was busy and a request has finished. Called from the event loop. May be NULL. */
+    void (*room)(void *context);
     /* An open step's fate changed outside a submit (recovery, late answers): wake the operation's object. */
     void (*wake)(void *context, enum kube_resource resource, const char *namespace, const char *name);
     void *context;
@@ -53,8 +55,9 @@ void gateway_forget(struct gateway *gateway, const void *context);
 
 /* As many steps are under way (first attempts, later ones and blocks) as are good for a server and for the
  * steps: each has 10 s from being handed over, the wait for a connection included. gateway_submit() refuses
- * more; the outcome of any makes room. */
-bool gateway_is_busy(const struct gateway *gateway);
+ * more; the outcome of any makes room. The operations of each resource may always have a few steps in flight,
+ * so one reconciler cannot starve another. */
+bool gateway_is_busy(const struct gateway *gateway, enum kube_resource operation_resource);
 /* A step is open on this object (submitted, under way or in doubt). */
 bool gateway_is_open(const struct gateway *gateway, enum kube_resource resource, const char *namespace,
                      const char *name);

@@ -151,6 +151,7 @@ struct gateway {
     int64_t hold_until_boot_us;
     unsigned not_sent_in_a_row;
     struct env_timer *hold_timer;
+    struct env_timer *room_timer;
     env_callback *recovered;
     void *recovered_context;
     struct env_timer *recover_timer;
@@ -174,6 +175,8 @@ enum { PARK_AFTER_READS = 5 };
  * for others until its time is over, and below what an API server lets wait (max-mutating-requests-inflight
  * is 200). */
 enum { UNDER_WAY_MAX = 64 };
+/* The operations of one resource may have this many in flight even above that limit. */
+enum { UNDER_WAY_RESERVED = 8 };
 
 /* gateway.c */
 struct flight *flight_make(struct gateway *gateway, enum step_kind kind, enum kube_resource resource,

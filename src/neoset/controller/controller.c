@@ -417,7 +417,7 @@ static void gateway_wakes(void *context, enum kube_resource resource, const char
 static bool gateway_has_room(void *context)
 {
     const struct controller *controller = context;
-    return !gateway_is_busy(controller->gateway);
+    return !gateway_is_busy(controller->gateway, KUBE_NEOSET);
 }
 
 static void gateway_resumes(void *context)

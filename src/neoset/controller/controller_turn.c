@@ -196,7 +196,7 @@ static void submit_step(struct controller *controller, struct set_group *group,
     CLEANUP_FREE char *fingerprint = xstrdup_or_null(step->fingerprint);
     CLEANUP_FREE char *reason = xstrdup(step->reason ? step->reason : step->name);
     struct step_request kept = {.resource = step->resource, .name = name, .fingerprint = fingerprint};
-    bool is_busy = gateway_is_busy(controller->gateway);
+    bool is_busy = gateway_is_busy(controller->gateway, KUBE_NEOSET);
     int result = gateway_submit(controller->gateway, step, controller_step_done, controller);
     if (result == -ERROR_REFUSED && is_busy)
         loop_wake(controller->loop, group->key); /* planned anew when there is room */

@@ -91,7 +91,7 @@ static void what_is_under_way_is_bounded(void **state)
 {
     struct scene *scene = *state;
     size_t accepted = 0;
-    for (; !gateway_is_busy(scene->gateway); accepted++) {
+    for (; !gateway_is_busy(scene->gateway, KUBE_NEOSET); accepted++) {
         CLEANUP_FREE char *pod = xasprintf("mysql-%zu", accepted);
         assert_true(accepted < CALLS_MAX);
         assert_int_equal(scene_submit(scene, scene_create(pod, "a")), 0);
@@ -100,11 +100,11 @@ static void what_is_under_way_is_bounded(void **state)
     assert_false(gateway_is_open(scene->gateway, KUBE_POD, "db", "one-too-many-0"));
     /* An answer makes room; so does one that leaves the step in doubt: it may stay so for long. */
     scene_answer(scene, scene_expect(scene, "POST", NULL), 201, OBJECT("Pod", "db", "mysql-0", "u1"));
-    assert_false(gateway_is_busy(scene->gateway));
+    assert_false(gateway_is_busy(scene->gateway, KUBE_NEOSET));
     assert_int_equal(scene_submit(scene, scene_delete("other-0")), 0);
-    assert_true(gateway_is_busy(scene->gateway));
+    assert_true(gateway_is_busy(scene->gateway, KUBE_NEOSET));
     scene_cut(scene, scene_expect(scene, "POST", NULL));
-    assert_false(gateway_is_busy(scene->gateway));
+    assert_false(gateway_is_busy(scene->gateway, KUBE_NEOSET));
 }
 
 /* --- not sent, not now ---------------------------------------------------------------------------------- */

@@ -212,7 +212,7 @@ static void a_refused_block_backs_off(void **state)
 /* Creates until nothing more may be under way; the first of them, of other-0. */
 static struct env_sim_call *fill_up(struct scene *scene)
 {
-    for (int i = 0; !gateway_is_busy(scene->gateway); i++) {
+    for (int i = 0; !gateway_is_busy(scene->gateway, KUBE_NEOSET); i++) {
         CLEANUP_FREE char *pod = xasprintf("other-%d", i);
         assert_int_equal(scene_submit(scene, scene_create(pod, "a")), 0);
     }
