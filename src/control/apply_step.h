@@ -23,3 +23,5 @@ struct step_request *apply_step_make(struct env *env, const struct apply_step *a
 
 /* The managedFields entry that field_manager's applies maintain on object, or NULL. */
 const cJSON *apply_step_entry(const cJSON *object, const char *field_manager);
+/* The time in that entry, or "" if there is none. */
+const char *apply_step_time(const cJSON *object, const char *field_manager);

@@ -46,6 +46,7 @@ static enum journal_kind kind_of_verdict(enum step_verdict verdict)
     case STEP_APPLIED:
         return JOURNAL_APPLIED;
     case STEP_OVERTAKEN:
+    case STEP_UNCONFIRMED:
         return JOURNAL_OVERTAKEN;
     case STEP_REJECTED:
         return JOURNAL_REJECTED;
@@ -93,6 +94,10 @@ static enum step_verdict resolve(const struct flight *flight, const cJSON *objec
         .sent = sent,
         .owner = flight->owner,
         .horizon_passed = flight->read_boot_us >= flight_horizon_boot_us(flight),
+        .may_have_landed = flight->unanswered && !flight->was_blocked,
+        .field_manager = flight->field_manager,
+        .applied_before = flight->applied_before,
+        .expires_wall_us = flight->sent_wall_us + HORIZON_US,
     };
     return step_kind_info(flight->kind)->resolve(&doubt, object);
 }
@@ -101,6 +106,8 @@ static const char *verdict_reason(const struct flight *flight, enum step_verdict
 {
     if (verdict == STEP_APPLIED)
         return NULL;
+    if (verdict == STEP_UNCONFIRMED)
+        return "unconfirmed: the write may have been applied, but the object does not prove it";
     if (flight->last_summary && *flight->last_summary)
         return flight->last_summary;
     if (verdict == STEP_OVERTAKEN)
@@ -132,7 +139,7 @@ static void take_verdict(struct flight *flight, const cJSON *object)
     CLEANUP_FREE char *settled = NULL;
     enum step_verdict word;
     /* The word itself moved the version, so that what was open looks as if it could never be any more. */
-    bool may_settle = verdict == STEP_OPEN || verdict == STEP_ABSENT;
+    bool may_settle = verdict == STEP_OPEN || verdict == STEP_ABSENT || verdict == STEP_UNCONFIRMED;
     if (may_settle && settled_by_person(flight, object, &word, &settled))
         verdict = word;
     if (verdict == STEP_OPEN)

@@ -28,6 +28,10 @@ static void remember_answer(struct flight *flight, const struct kube_answer *ans
     flight->last_http = answer->http;
     str_replace(&flight->last_reason, answer->reason ? answer->reason : "");
     str_replace(&flight->last_summary, answer->summary);
+    /* The message of an admission webhook or policy may quote the Secret. */
+    char *denial = step_is_secret(flight->resource) ? strstr(flight->last_summary, " denied ") : NULL;
+    if (denial)
+        denial[strcspn(denial, ":")] = '\0';
 }
 
 static void fall_in_doubt(struct flight *flight, int64_t read_after_us)
@@ -113,7 +117,7 @@ static void take_answer(struct flight *flight, const struct kube_answer *answer)
         if (flight->unanswered)
             fall_in_doubt(flight, backoff_us(flight, -1));
         else
-            flight_close(flight, JOURNAL_REJECTED, answer->http, NULL, answer->summary);
+            flight_close(flight, JOURNAL_REJECTED, answer->http, NULL, flight->last_summary);
         return;
     case ANSWER_AGAIN:
         take_again(flight, answer);

@@ -60,6 +60,7 @@ static void flight_release(struct flight *flight)
         flight->last_reason,
         flight->last_summary,
         flight->field_manager,
+        flight->applied_before,
     };
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
@@ -193,6 +194,11 @@ static char *intent_detail(const struct flight *flight)
         json_add_str(detail, "owner", flight->owner);
     if (flight->lowers_availability)
         json_add_bool(detail, "lowers_availability", true);
+    if (flight->applied_before) {
+        json_add_str(detail, "field_manager", flight->field_manager);
+        json_add_str(detail, "applied_before", flight->applied_before);
+        json_add_int64(detail, "sent_us", env_wall_us(flight->gateway->options.env));
+    }
     if (flight->blocks)
         json_add_int64(detail, "blocks", flight->blocks->step);
     if ((size_t)flight->resource >= KUBE_RESOURCE_COUNT) {
@@ -250,6 +256,7 @@ static struct flight *flight_of_request(struct gateway *gateway, const struct st
                          request->operation_name);
     flight->lowers_availability = request->lowers_availability;
     flight->field_manager = xstrdup_or_null(request->field_manager);
+    flight->applied_before = xstrdup_or_null(request->applied_before);
     flight->is_forced = request->is_forced;
     flight->is_strict = request->is_strict;
     return flight;
@@ -402,6 +409,9 @@ void flight_hand_over(struct flight *flight, bool (*before_send)(void *context),
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-%d", flight->key, flight->unknowns + 1);
     flight->state = FLIGHT_SENT;
     flight->left = false;
+    flight->sent_wall_us = env_wall_us(options->env);
+    bool keeps_managed_fields =
+        str_equal(info->content_type, KUBE_APPLY) || info->resolve == step_resolve_metadata;
     flight->call = kube_write(options->client, kube_permit_issue(options->client),
                               &(struct kube_write){.method = info->method,
                                                    .path = path,
@@ -411,6 +421,7 @@ void flight_hand_over(struct flight *flight, bool (*before_send)(void *context),
                                                    .audit_id = audit_id,
                                                    .pool = HTTP_POOL_REQUEST,
                                                    .timeout_us = write_timeout_us(options),
+                                                   .keeps_managed_fields = keeps_managed_fields,
                                                    .before_send = before_send},
                               done, flight);
 }
@@ -489,8 +500,11 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
     flight_unlink(flight);
     gateway_note_decided(gateway, flight);
     struct flight *blocked = flight->blocks;
-    if (blocked)
+    if (blocked) {
         blocked->block = NULL;
+        if (kind == JOURNAL_APPLIED && str_equal(flight->version, blocked->version))
+            blocked->was_blocked = true;
+    }
     if (flight->block)
         flight->block->blocks = NULL;
     if (blocked)

@@ -65,7 +65,9 @@ struct flight {
     char *operation_namespace;
     char *operation_name; /* NULL: not known any more */
     bool lowers_availability;
-    char *field_manager; /* NULL: the gateway's */
+    char *field_manager;  /* NULL: the gateway's */
+    char *applied_before; /* of an apply: see step_request */
+    int64_t sent_wall_us; /* of an apply: when its last known attempt began */
     bool is_forced;
     bool is_strict;
 
@@ -75,6 +77,7 @@ struct flight {
     bool under_way;              /* counted as such: from its intent to the answer */
     bool left;                   /* the attempt under way may have left */
     bool unanswered;             /* some attempt may have left and nobody knows what became of it */
+    bool was_blocked;            /* a block used up its resourceVersion, so it was not applied */
     bool refused;                /* the newest attempt: answered, and definitely not executed */
     int64_t decided_boot_us;     /* when it was asked for last */
     int64_t left_boot_us;        /* the last moment an attempt may have left */

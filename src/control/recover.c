@@ -86,6 +86,9 @@ static void take_detail(struct flight *flight, const char *text)
     flight->fingerprint = xstrdup_or_null(json_str(detail, "fingerprint"));
     flight->subresource = xstrdup_or_null(json_str(detail, "subresource"));
     flight->owner = xstrdup_or_null(json_str(detail, "owner"));
+    flight->field_manager = xstrdup_or_null(json_str(detail, "field_manager"));
+    flight->applied_before = xstrdup_or_null(json_str(detail, "applied_before"));
+    flight->sent_wall_us = json_int64_or(detail, "sent_us", 0);
     flight->lowers_availability = json_bool_or(detail, "lowers_availability", false);
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/resolve.h"
 
+#include "base/time_text.h"
+#include "control/apply_step.h"
 #include "control/status_fields.h"
 #include "kube/object.h"
 
@@ -176,18 +178,72 @@ enum step_verdict step_resolve_advance(const struct step_doubt *doubt, const cJS
     return open_or_absent(doubt, object);
 }
 
-/* The version that it was sent for is still there: it may arrive, or has changed nothing. Another one may be
- * its work: whoever wanted it tries again, and finds that nothing is left to do. */
-enum step_verdict step_resolve_apply(const struct step_doubt *doubt, const cJSON *object)
+static enum step_verdict unconfirmed_or(const struct step_doubt *doubt, enum step_verdict verdict)
 {
-    return is_another(doubt, object) ? STEP_OVERTAKEN : open_or_absent(doubt, object);
+    return doubt->may_have_landed ? STEP_UNCONFIRMED : verdict;
 }
 
+/* Only an apply by our field manager sets the time of its entry; other writers can only take fields out of
+ * it. An unchanged time proves nothing, because it counts whole seconds. */
+static enum step_verdict resolve_from_entry(const struct step_doubt *doubt, const cJSON *object,
+                                            enum step_verdict otherwise)
+{
+    const char *applied = apply_step_time(object, doubt->field_manager);
+    int64_t applied_us = 0;
+    if (!doubt->applied_before || str_equal(applied, doubt->applied_before) ||
+        time_parse_rfc3339(applied, &applied_us, NULL) < 0)
+        return unconfirmed_or(doubt, otherwise);
+    return doubt->may_have_landed && applied_us <= doubt->expires_wall_us ? STEP_APPLIED : STEP_UNCONFIRMED;
+}
+
+enum step_verdict step_resolve_apply(const struct step_doubt *doubt, const cJSON *object)
+{
+    if (is_another(doubt, object))
+        return unconfirmed_or(doubt, STEP_OVERTAKEN);
+    if (str_equal(version_of(object), doubt->version))
+        return STEP_OPEN;
+    return resolve_from_entry(doubt, object, STEP_ABSENT);
+}
+
+/* A missing object may have been created and deleted again, as a Job with a TTL is. */
 enum step_verdict step_resolve_apply_new(const struct step_doubt *doubt, const cJSON *object)
 {
     if (object)
-        return STEP_OVERTAKEN;
-    return doubt->horizon_passed ? STEP_ABSENT : STEP_OPEN;
+        return resolve_from_entry(doubt, object, STEP_OVERTAKEN);
+    return doubt->horizon_passed ? unconfirmed_or(doubt, STEP_ABSENT) : STEP_OPEN;
+}
+
+static bool has_sent_metadata(const struct step_doubt *doubt, const cJSON *object)
+{
+    bool compared = false;
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, json_get(doubt->sent, "metadata")) {
+        if (str_equal(member->string, "uid") || str_equal(member->string, "resourceVersion"))
+            continue;
+        const cJSON *live = json_path(object, "metadata", member->string, NULL);
+        /* The server omits an empty list. */
+        bool removes = cJSON_IsNull(member) || (cJSON_IsArray(member) && !member->child);
+        if (removes && (!live || (cJSON_IsArray(live) && !live->child)))
+            compared = true;
+        else
+            compared =
+                cJSON_IsArray(member) ? live && json_equal(member, live) : step_is_contained(member, live);
+        if (!compared)
+            break;
+    }
+    return compared;
+}
+
+/* Removing the last finalizer can remove the object too. */
+enum step_verdict step_resolve_metadata(const struct step_doubt *doubt, const cJSON *object)
+{
+    if (is_another(doubt, object))
+        return unconfirmed_or(doubt, STEP_OVERTAKEN);
+    if (str_equal(version_of(object), doubt->version))
+        return STEP_OPEN;
+    if (has_sent_metadata(doubt, object))
+        return doubt->may_have_landed ? STEP_APPLIED : STEP_OVERTAKEN;
+    return unconfirmed_or(doubt, STEP_ABSENT);
 }
 
 enum step_verdict step_resolve_delete(const struct step_doubt *doubt, const cJSON *object)

@@ -10,12 +10,17 @@
 struct step_doubt {
     enum step_kind kind;
     enum kube_resource resource;
-    const char *key;     /* <nonce>-<seq>; the same for every attempt */
-    const char *uid;     /* precondition; NULL for creates */
-    const char *version; /* precondition; NULL for creates */
-    const cJSON *sent;   /* the body as it was sent; NULL when it was not kept over a restart */
-    const char *owner;   /* uid of the controller in the body of a create, or NULL */
-    bool horizon_passed; /* no attempt of it can still arrive */
+    const char *key;      /* <nonce>-<seq>; the same for every attempt */
+    const char *uid;      /* precondition; NULL for creates */
+    const char *version;  /* precondition; NULL for creates */
+    const cJSON *sent;    /* the body as it was sent; NULL when it was not kept over a restart */
+    const char *owner;    /* uid of the controller in the body of a create, or NULL */
+    bool horizon_passed;  /* no attempt of it can still arrive */
+    bool may_have_landed; /* an attempt got no response, and nothing has ruled it out since */
+    /* Of an apply. Intents written by earlier releases lack these. */
+    const char *field_manager;
+    const char *applied_before; /* apply_step_time() when the step was planned */
+    int64_t expires_wall_us;    /* an apply after this time is not this step */
 };
 
 /* The step key that object carries, or NULL. */

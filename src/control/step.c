@@ -156,6 +156,7 @@ void step_request_free(struct step_request *request)
         request->operation_namespace,
         request->operation_name,
         request->field_manager,
+        request->applied_before,
     };
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);

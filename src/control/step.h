@@ -29,10 +29,11 @@ step_stamp step_stamp_annotation, step_stamp_in_place, step_stamp_gate, step_sta
 /* What reading the cluster says of a step in doubt. */
 enum step_verdict {
     STEP_APPLIED,
-    STEP_OVERTAKEN, /* another uid, gone, or as wanted but not by us */
-    STEP_REJECTED,  /* a create whose name belongs to someone else */
-    STEP_ABSENT,    /* its precondition can never hold again */
-    STEP_OPEN,      /* it may still arrive: send again, or make it impossible */
+    STEP_OVERTAKEN,   /* another uid, gone, or as wanted but not by us */
+    STEP_REJECTED,    /* a create whose name belongs to someone else */
+    STEP_ABSENT,      /* its precondition can never hold again */
+    STEP_OPEN,        /* it may still arrive: send again, or make it impossible */
+    STEP_UNCONFIRMED, /* it cannot arrive any more, but may have been applied; recorded as overtaken */
 };
 /* object: what the API server (not a cache) has under the step's name, NULL for 404. */
 typedef enum step_verdict step_resolve(const struct step_doubt *doubt, const cJSON *object);
@@ -41,8 +42,10 @@ typedef enum step_verdict step_resolve(const struct step_doubt *doubt, const cJS
 step_resolve step_resolve_create, step_resolve_create_shared, step_resolve_recreate, step_resolve_patch,
     step_resolve_grow, step_resolve_managers, step_resolve_gate, step_resolve_advance, step_resolve_delete,
     step_resolve_orphan_delete;
-/* A user's manifest carries no key: only an answer says that it was applied. */
+/* A user's manifest carries no key: the evidence is our managedFields entry. */
 step_resolve step_resolve_apply, step_resolve_apply_new;
+/* A patch of metadata without a key: the evidence is the values. */
+step_resolve step_resolve_metadata;
 
 /* X(NAME, text in the journal, method, content type, keep the body, stamp, resolver).
  * A kind without a resolver does not compile. */
@@ -72,6 +75,14 @@ step_resolve step_resolve_apply, step_resolve_apply_new;
       step_resolve_managers)                                                                                 \
     X(APPLY, "apply", "PATCH", KUBE_APPLY, false, step_stamp_none, step_resolve_apply)                       \
     X(APPLY_NEW, "apply-new", "PATCH", KUBE_APPLY, false, step_stamp_none, step_resolve_apply_new)           \
+    X(CREATE_HOOK, "create-hook", "POST", KUBE_JSON, false, step_stamp_annotation, step_resolve_create)      \
+    X(CREATE_SECRET, "create-secret", "POST", KUBE_JSON, false, step_stamp_annotation,                       \
+      step_resolve_recreate)                                                                                 \
+    X(EXTEND_SECRET, "extend-secret", "PATCH", KUBE_MERGE, false, step_stamp_annotation, step_resolve_patch) \
+    X(PATCH_METADATA, "patch-metadata", "PATCH", KUBE_MERGE, true, step_stamp_none, step_resolve_metadata)   \
+    X(REMOVE_FINALIZER, "remove-finalizer", "PATCH", KUBE_MERGE, true, step_stamp_none,                      \
+      step_resolve_metadata)                                                                                 \
+    X(TAKE_FIELDS, "take-fields", "PATCH", KUBE_MERGE, true, step_stamp_none, step_resolve_metadata)         \
     X(BLOCK, "block", "PATCH", KUBE_MERGE, true, step_stamp_annotation, step_resolve_patch)
 
 #define KUBE_JSON "application/json"
@@ -91,7 +102,14 @@ step_resolve step_resolve_apply, step_resolve_apply_new;
     X("settings")                                                                                            \
     X("apply")                                                                                               \
     X("undo")                                                                                                \
-    X("settle")
+    X("settle")                                                                                              \
+    X("release")                                                                                             \
+    X("install")                                                                                             \
+    X("upgrade")                                                                                             \
+    X("hook")                                                                                                \
+    X("hooks")                                                                                               \
+    X("secrets")                                                                                             \
+    X("uninstall")
 #define OPERATION_OUTCOMES(X)                                                                                \
     X("completed")                                                                                           \
     X("failed")                                                                                              \
@@ -165,10 +183,10 @@ struct step_request {
     /* It only lets a pod serve, or brings one back that we took down. When its disk is full the journal's
      * reserve is spent on these, and on blocking a step that is in their way. */
     bool restores_service;
-    /* Of an apply: who is to own the fields (NULL: the gateway's), and whether others' are taken over. */
-    char *field_manager;
-    bool is_forced;
-    bool is_strict; /* a field that the server does not know is refused, not dropped */
+    char *field_manager;  /* NULL: the gateway's */
+    char *applied_before; /* of an apply: apply_step_time() of the live object */
+    bool is_forced;       /* of an apply: take fields over from other managers */
+    bool is_strict;       /* a field that the server does not know is refused, not dropped */
 };
 struct step_request *step_request_make(enum step_kind kind, enum kube_resource resource,
                                        const char *namespace, const char *name);

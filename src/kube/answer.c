@@ -130,6 +130,16 @@ static void add_undecoded(const char *message, struct buf *summary)
     buf_addf(summary, ": %s%s", unknown ? "" : "a value of the wrong type for ", line);
 }
 
+/* Of an apply that does not fit the schema: the first field path. The text after it may quote the value. */
+static void add_mistyped_path(const char *message, struct buf *summary)
+{
+    const char *path =
+        str_starts_with(message, "failed to create typed patch object") ? strstr(message, " .") : NULL;
+    if (path)
+        buf_addf(summary, ": unknown field, duplicate entry or wrong type at %.*s",
+                 (int)strcspn(path + 1, ": \n"), path + 1);
+}
+
 /* "409 Conflict: metadata.uid (FieldValueInvalid): first line", cut. */
 static void summarise(struct kube_answer *answer)
 {
@@ -144,6 +154,8 @@ static void summarise(struct kube_answer *answer)
             buf_addf(&summary, ": %s", line);
         else if (answer->http == 400)
             add_undecoded(answer->message, &summary);
+        else if (answer->http == 500)
+            add_mistyped_path(answer->message, &summary);
     } else if (answer->outcome != KUBE_OK) {
         kube_first_line(answer->message, line, sizeof(line));
         buf_addf(&summary, "%s: %s", answer->outcome == KUBE_NOT_SENT ? "not sent" : "no response", line);

@@ -85,7 +85,7 @@ struct kube_write {
     const char *audit_id; /* sent as Audit-ID */
     enum http_pool pool;
     int64_t timeout_us;
-    bool is_dry; /* nothing is stored: the answer is wanted whole, with its managedFields */
+    bool keeps_managed_fields; /* in the response to a write; otherwise the parser skips them */
     /* Last moment before the bytes leave: false keeps them here (the call ends KUBE_NOT_SENT). */
     bool (*before_send)(void *context);
 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply.h"
-#include "base/sha256.h"
 #include "base/time_text.h"
 #include "cmd/neosetctl/apply_parts.h"
+#include "control/apply_step.h"
 #include "journal/reader.h"
 #include "kube/object.h"
 
@@ -147,38 +147,18 @@ static void show(const struct apply *apply)
 
 /* --- writing -------------------------------------------------------------------------------------------- */
 
-/* What is asked, without saying it: to know it again. Of a Secret nothing that could be guessed at. */
-static char *fingerprint_of(const struct apply *apply, const struct apply_item *item)
-{
-    if (str_equal(json_str(item->manifest->object, "kind"), "Secret")) {
-        uint8_t bytes[8];
-        env_random(apply->wanted->server->env, bytes, sizeof bytes);
-        CLEANUP_FREE char *text = hex_encode(bytes, sizeof bytes);
-        return xasprintf("apply=%s", text);
-    }
-    CLEANUP_FREE char *text = json_print_sorted(item->manifest->object);
-    uint8_t digest[SHA256_SIZE];
-    sha256_once(text, strlen(text), digest);
-    CLEANUP_FREE char *hash = hex_encode(digest, SHA256_SIZE / 2);
-    return xasprintf("apply=%s", hash);
-}
-
 static struct step_request *make_step(const struct apply *apply, const struct apply_item *item)
 {
-    enum step_kind kind = item->uid ? STEP_APPLY : STEP_APPLY_NEW;
-    struct step_request *request = step_request_make(kind, item->resource, item->namespace, item->name);
-    request->uid = xstrdup_or_null(item->uid);
-    request->version = xstrdup_or_null(item->version);
-    request->body = json_copy(item->manifest->object);
-    request->field_manager = xstrdup(apply->field_manager);
-    request->is_forced = apply->is_forced;
-    request->fingerprint = fingerprint_of(apply, item);
-    request->reason = xasprintf("%s: apply as %s", item->name, apply->field_manager);
-    request->operation_kind = xstrdup("apply");
-    request->operation_resource = item->resource;
-    request->operation_namespace = xstrdup_or_null(item->namespace);
-    request->operation_name = xstrdup(item->name);
-    return request;
+    CLEANUP_FREE char *reason = xasprintf("%s: apply as %s", item->name, apply->field_manager);
+    struct apply_step step = {.resource = item->resource,
+                              .object = item->manifest->object,
+                              .live = item->tried_on,
+                              .field_manager = apply->field_manager,
+                              .is_forced = apply->is_forced,
+                              .reason = reason,
+                              .operation_kind = "apply",
+                              .operation_object = {item->resource, item->namespace, item->name}};
+    return apply_step_make(apply->wanted->server->env, &step);
 }
 
 /* What an earlier run began is settled by now, or open and said so; this run says what is wanted. */
@@ -444,8 +424,7 @@ int ctl_apply(const struct ctl_apply *wanted, struct error **err)
         wanted->say(wanted->context, "nothing was written (--dry-run)");
     for (size_t i = 0; i < apply.count; i++) {
         json_delete(apply.items[i].live);
-        free(apply.items[i].uid);
-        free(apply.items[i].version);
+        json_delete(apply.items[i].tried_on);
         free(apply.items[i].problem);
     }
     free(apply.items);

@@ -29,9 +29,8 @@ struct apply_item {
     enum apply_result result;
     bool is_looked_at; /* live is what a list of the server has of it, for the trial to take; NULL: nothing */
     cJSON *live;
-    char *uid; /* of the live object; NULL: there is none */
-    char *version;
-    char *problem; /* why it is refused, for people */
+    cJSON *tried_on; /* what apply_step_make() needs of the object that the dry run saw; NULL: not found */
+    char *problem;   /* why it is refused, for people */
     bool is_written;
 };
 

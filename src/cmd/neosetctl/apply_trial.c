@@ -169,13 +169,30 @@ static bool says_absent(const struct kube_answer *answer)
     return answer->outcome == KUBE_REFUSED && answer->http == 404 && !answer->stranger;
 }
 
+static bool is_bulky(const cJSON *member)
+{
+    return str_equal(member->string, "fieldsV1") || str_equal(member->string, "annotations") ||
+           str_equal(member->string, "labels");
+}
+
+/* One is kept for each of up to 10,000 objects. */
+static cJSON *brief_copy(const cJSON *live)
+{
+    cJSON *copy = json_new_object();
+    const cJSON *metadata = json_get(live, "metadata");
+    if (metadata)
+        json_add_item(copy, "metadata", json_copy(metadata));
+    json_prune(copy, is_bulky);
+    return copy;
+}
+
 /* NULL: there is none. Takes live. */
 static void take_live(struct trial *trial, cJSON *live)
 {
     json_delete(trial->live);
     trial->live = live;
-    str_replace(&trial->item->uid, live ? kube_object_uid(live) : NULL);
-    str_replace(&trial->item->version, live ? kube_object_version(live) : NULL);
+    json_delete(trial->item->tried_on);
+    trial->item->tried_on = live ? brief_copy(live) : NULL;
 }
 
 static void looked(void *context, const struct kube_answer *answer)

@@ -227,7 +227,7 @@ static void every_kind_has_a_name_of_its_own(void **state)
         assert_non_null(info->stamp);
         /* What holds a pod template may carry passwords: digest only. */
         bool holds_template = strcmp(info->method, "POST") == 0 || kind == STEP_RESTORE_TEMPLATE ||
-                              strcmp(info->content_type, KUBE_APPLY) == 0;
+                              kind == STEP_EXTEND_SECRET || strcmp(info->content_type, KUBE_APPLY) == 0;
         assert_int_equal(info->keep_body, !holds_template);
     }
     assert_int_equal(step_kind_of_text("no such kind"), -1);
