@@ -6,11 +6,15 @@
 
 #include "kube/answer.h"
 
+#define KUBE_ACCEPT_METADATA_LIST                                                                            \
+    "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+
 /* Everything is borrowed for the call of kube_call_start. */
 struct kube_request {
     const char *method;
     const char *path;
-    const char *accept; /* NULL: application/json */
+    const char *accept;        /* NULL: application/json */
+    const char *if_none_match; /* an ETag, or NULL */
     const char *content_type;
     const char *body;
     size_t body_length;

@@ -52,6 +52,7 @@ static void call_free(struct kube_call *call)
     free((char *)call->request.method);
     free((char *)call->request.path);
     free((char *)call->request.accept);
+    free((char *)call->request.if_none_match);
     free((char *)call->request.content_type);
     free((char *)call->request.audit_id);
     free(call->body);
@@ -154,6 +155,7 @@ static struct http_header *make_headers(const struct kube_call *call, size_t *re
     const struct kube_config *config = call->client->config;
     const struct http_header wanted[] = {
         {"Accept", request->accept ? request->accept : "application/json"},
+        {"If-None-Match", request->if_none_match},
         {"User-Agent", USER_AGENT},
         {"Authorization", call->identity->authorization},
         {"Content-Type", request->content_type},
@@ -263,6 +265,7 @@ struct kube_call *kube_call_start(struct kube_client *client, const struct kube_
     call->request.accept = xstrdup_or_null(request->accept);
     call->request.content_type = xstrdup_or_null(request->content_type);
     call->request.audit_id = xstrdup_or_null(request->audit_id);
+    call->request.if_none_match = xstrdup_or_null(request->if_none_match);
     call->request.body = NULL;
     call->body = request->body ? xmemdup0(request->body, request->body_length) : NULL;
     call->done = done;

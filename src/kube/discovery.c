@@ -9,20 +9,47 @@ struct kube_discovery {
     void *context;
 };
 
-/* An APIResourceList names the resource. */
-static bool is_listed(const cJSON *list, const char *plural)
+char *kube_discovery_path(const char *api_version)
 {
-    const cJSON *element;
-    cJSON_ArrayForEach (element, json_get(list, "resources"))
-        if (str_equal(json_str(element, "name"), plural))
-            return true;
-    return false;
+    const char *slash = strchr(api_version, '/');
+    if (!slash) {
+        CLEANUP_FREE char *version = kube_percent_encode(api_version);
+        return xasprintf("/api/%s", version);
+    }
+    CLEANUP_FREE char *group_name = xstrndup(api_version, (size_t)(slash - api_version));
+    CLEANUP_FREE char *group = kube_percent_encode(group_name);
+    CLEANUP_FREE char *version = kube_percent_encode(slash + 1);
+    return xasprintf("/apis/%s/%s", group, version);
+}
+
+int kube_discovery_find(const cJSON *list, const char *api_version, const char *kind, enum kube_resource *ret)
+{
+    const char *slash = strchr(api_version, '/');
+    CLEANUP_FREE char *group = xstrndup(api_version, slash ? (size_t)(slash - api_version) : 0);
+    struct kube_resource_info info = {
+        .kind = kind, .group = group, .version = slash ? slash + 1 : api_version};
+    if (!kind || !*kind || !*info.version)
+        return -ERROR_NOT_FOUND;
+    const cJSON *resource = NULL;
+    cJSON_ArrayForEach (resource, json_get(list, "resources")) {
+        info.plural = json_str(resource, "name");
+        info.namespaced = json_bool_or(resource, "namespaced", false);
+        /* A subresource such as "pods/status" has the same kind. */
+        if (info.plural && *info.plural && !strchr(info.plural, '/') &&
+            str_equal(json_str(resource, "kind"), kind))
+            return kube_resource_intern(&info, ret);
+    }
+    return -ERROR_NOT_FOUND;
 }
 
 static enum kube_served read_served(const struct kube_answer *answer, enum kube_resource resource)
 {
-    if (answer->outcome == KUBE_OK)
-        return is_listed(answer->body, kube_resource_info(resource)->plural) ? KUBE_SERVED : KUBE_NOT_SERVED;
+    if (answer->outcome == KUBE_OK) {
+        CLEANUP_FREE char *version = kube_resource_api_version(resource);
+        int result =
+            kube_discovery_find(answer->body, version, kube_resource_info(resource)->kind, &resource);
+        return result == 0 ? KUBE_SERVED : KUBE_NOT_SERVED;
+    }
     return answer->http == 404 && !answer->stranger ? KUBE_NOT_SERVED : KUBE_SERVED_UNKNOWN;
 }
 

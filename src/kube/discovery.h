@@ -6,6 +6,12 @@
 
 #include "kube/client.h"
 
+/* Where an API version lists its resources: "/apis/apps/v1" for "apps/v1". The caller frees it. */
+char *kube_discovery_path(const char *api_version);
+/* Finds a kind in the response from that path. Errors: NOT_FOUND; TOO_LARGE as for kube_resource_intern(). */
+int kube_discovery_find(const cJSON *list, const char *api_version, const char *kind,
+                        enum kube_resource *ret);
+
 enum kube_served {
     KUBE_SERVED,
     KUBE_NOT_SERVED,     /* the definition is missing, or this version of it is not served */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/list.h"
 
-#include "kube/answer.h"
+#include "kube/call.h"
 
 /* A list that the server forgot in the middle of it - a chunk came too late, or its history was compacted -
  * is begun anew so often; the last time it is asked for in one piece, of which nothing can be forgotten. */
@@ -11,6 +11,7 @@ struct kube_list {
     struct kube_client *client;
     enum kube_resource resource;
     char *namespace, *selector;
+    const char *accept; /* NULL: whole objects */
     int64_t timeout_us;
     struct kube_call *call;
     cJSON *items;
@@ -81,12 +82,17 @@ static void ask(struct kube_list *list, const char *next)
         kube_path_add_query(&path, "labelSelector", list->selector);
     if (next)
         kube_path_add_query(&path, "continue", next);
-    list->call = kube_get(list->client, path, list->timeout_us, answered, list);
+    struct kube_request request = {.method = "GET",
+                                   .path = path,
+                                   .accept = list->accept,
+                                   .pool = HTTP_POOL_REQUEST,
+                                   .timeout_us = list->timeout_us};
+    list->call = kube_call_start(list->client, &request, answered, list);
 }
 
-struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource resource,
-                                  const char *namespace, const char *selector, int64_t timeout_us,
-                                  kube_list_done *done, void *context)
+static struct kube_list *list_make(struct kube_client *client, enum kube_resource resource,
+                                   const char *namespace, const char *selector, int64_t timeout_us,
+                                   kube_list_done *done, void *context)
 {
     struct kube_list *list = xcalloc(1, sizeof(*list));
     *list = (struct kube_list){.client = client,
@@ -97,6 +103,24 @@ struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource
                                .items = json_new_array(),
                                .done = done,
                                .context = context};
+    return list;
+}
+
+struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource resource,
+                                  const char *namespace, const char *selector, int64_t timeout_us,
+                                  kube_list_done *done, void *context)
+{
+    struct kube_list *list = list_make(client, resource, namespace, selector, timeout_us, done, context);
+    ask(list, NULL);
+    return list;
+}
+
+struct kube_list *kube_list_metadata_start(struct kube_client *client, enum kube_resource resource,
+                                           const char *namespace, const char *selector, int64_t timeout_us,
+                                           kube_list_done *done, void *context)
+{
+    struct kube_list *list = list_make(client, resource, namespace, selector, timeout_us, done, context);
+    list->accept = KUBE_ACCEPT_METADATA_LIST;
     ask(list, NULL);
     return list;
 }

@@ -17,5 +17,9 @@ typedef void kube_list_done(void *context, cJSON *items, const struct kube_answe
 struct kube_list *kube_list_start(struct kube_client *client, enum kube_resource resource,
                                   const char *namespace, const char *selector, int64_t timeout_us,
                                   kube_list_done *done, void *context);
+/* The same with only the metadata of each object, managedFields included. Do not rely on an item's kind. */
+struct kube_list *kube_list_metadata_start(struct kube_client *client, enum kube_resource resource,
+                                           const char *namespace, const char *selector, int64_t timeout_us,
+                                           kube_list_done *done, void *context);
 /* Sets *list to NULL; NULL is fine. */
 void kube_list_cancel(struct kube_list **list);

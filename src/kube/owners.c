@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/owners.h"
 
+#include "kube/discovery.h"
 #include "kube/object.h"
 
 struct kube_owners {
@@ -21,43 +22,6 @@ static void owners_free(struct kube_owners *owners)
     json_delete(owners->gone);
     free(owners->namespace);
     free(owners);
-}
-
-/* "/apis/apps/v1" of "apps/v1", "/api/v1" of "v1"; the caller's. */
-static char *root_of(const char *api_version)
-{
-    const char *slash = strchr(api_version, '/');
-    if (!slash) {
-        CLEANUP_FREE char *version = kube_percent_encode(api_version);
-        return xasprintf("/api/%s", version);
-    }
-    CLEANUP_FREE char *group_name = xstrndup(api_version, (size_t)(slash - api_version));
-    CLEANUP_FREE char *group = kube_percent_encode(group_name);
-    CLEANUP_FREE char *version = kube_percent_encode(slash + 1);
-    return xasprintf("/apis/%s/%s", group, version);
-}
-
-/* What the server calls the collection of this kind; NULL: it does not tell. */
-static const cJSON *find_resource(const cJSON *list, const char *kind)
-{
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(list, "resources"))
-        if (str_equal(json_str(resource, "kind"), kind) && json_str(resource, "name") &&
-            !strchr(json_str(resource, "name"), '/'))
-            return resource;
-    return NULL;
-}
-
-/* Where the owner is read; the caller's. */
-static char *path_of(const struct kube_owners *owners, const cJSON *resource)
-{
-    CLEANUP_FREE char *root = root_of(json_str(owners->owner, "apiVersion"));
-    CLEANUP_FREE char *plural = kube_percent_encode(json_str(resource, "name"));
-    CLEANUP_FREE char *in = kube_percent_encode(owners->namespace);
-    CLEANUP_FREE char *own = kube_percent_encode(json_str(owners->owner, "name"));
-    return json_bool_or(resource, "namespaced", false)
-               ? xasprintf("%s/namespaces/%s/%s/%s", root, in, plural, own)
-               : xasprintf("%s/%s/%s", root, plural, own);
 }
 
 static void ask_next(struct kube_owners *owners);
@@ -83,13 +47,13 @@ static void discovered(void *context, const struct kube_answer *answer)
 {
     struct kube_owners *owners = context;
     owners->call = NULL;
-    const cJSON *resource =
-        answer->outcome == KUBE_OK ? find_resource(answer->body, json_str(owners->owner, "kind")) : NULL;
-    if (!resource) {
+    enum kube_resource resource;
+    if (answer->outcome != KUBE_OK || kube_discovery_find(answer->body, json_str(owners->owner, "apiVersion"),
+                                                          json_str(owners->owner, "kind"), &resource) < 0) {
         ask_next(owners);
         return;
     }
-    CLEANUP_FREE char *path = path_of(owners, resource);
+    CLEANUP_FREE char *path = kube_path(resource, owners->namespace, json_str(owners->owner, "name"), NULL);
     owners->call = kube_get(owners->client, path, owners->timeout_us, found, owners);
 }
 
@@ -108,7 +72,7 @@ static const cJSON *first_from(const cJSON *owner)
 
 static void ask(struct kube_owners *owners)
 {
-    CLEANUP_FREE char *root = root_of(json_str(owners->owner, "apiVersion"));
+    CLEANUP_FREE char *root = kube_discovery_path(json_str(owners->owner, "apiVersion"));
     owners->call = kube_get(owners->client, root, owners->timeout_us, discovered, owners);
 }
 

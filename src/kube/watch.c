@@ -156,7 +156,7 @@ const char *watch_accept(const struct kube_watch *watch, bool list)
 {
     if (!watch->metadata_only)
         return NULL;
-    return list ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+    return list ? KUBE_ACCEPT_METADATA_LIST
                 : "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 }
 

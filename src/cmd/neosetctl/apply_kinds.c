@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply_parts.h"
+#include "kube/discovery.h"
 #include "kube/object.h"
 
 /* --- asking --------------------------------------------------------------------------------------------- */
@@ -17,17 +18,7 @@ static int find_group(struct apply *apply, const char *version, const cJSON **re
     if (!known) {
         cJSON *list = NULL;
         CLEANUP_ERROR struct error *own = NULL;
-        CLEANUP_FREE char *encoded = NULL;
-        const char *slash = strchr(version, '/');
-        if (slash) {
-            CLEANUP_FREE char *group = xstrndup(version, (size_t)(slash - version));
-            CLEANUP_FREE char *one = kube_percent_encode(group);
-            CLEANUP_FREE char *other = kube_percent_encode(slash + 1);
-            encoded = xasprintf("%s/%s", one, other);
-        } else {
-            encoded = kube_percent_encode(version);
-        }
-        CLEANUP_FREE char *path = xasprintf("%s%s", slash ? "/apis/" : "/api/", encoded);
+        CLEANUP_FREE char *path = kube_discovery_path(version);
         CLEANUP_FREE char *what = xasprintf("the server's resources of %.200s", version);
         int r = ctl_get(apply->wanted->server, path, what, &list, &own);
         if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED) {
@@ -40,18 +31,6 @@ static int find_group(struct apply *apply, const char *version, const cJSON **re
     }
     *ret = cJSON_IsNull(known) ? NULL : known;
     return 0;
-}
-
-/* The resource of a kind, not one of its subresources ("deployments/scale" has kind Scale). */
-static const cJSON *find_resource(const cJSON *group, const char *kind)
-{
-    const cJSON *resource = NULL;
-    cJSON_ArrayForEach (resource, json_get(group, "resources")) {
-        const char *name = json_str(resource, "name");
-        if (name && *name && !strchr(name, '/') && str_equal(json_str(resource, "kind"), kind))
-            return resource;
-    }
-    return NULL;
 }
 
 /* --- definitions among the items ------------------------------------------------------------------------ */
@@ -81,24 +60,6 @@ static bool is_defined_here(const struct apply *apply, const char *version, cons
 }
 
 /* --- an item -------------------------------------------------------------------------------------------- */
-
-static int intern(struct apply_item *item, const char *version, const cJSON *resource, struct error **err)
-{
-    const char *slash = strchr(version, '/');
-    CLEANUP_FREE char *group = slash ? xstrndup(version, (size_t)(slash - version)) : xstrdup("");
-    struct kube_resource_info info = {.kind = json_str(resource, "kind"),
-                                      .group = group,
-                                      .version = slash ? slash + 1 : version,
-                                      .plural = json_str(resource, "name"),
-                                      .namespaced = json_bool_or(resource, "namespaced", false)};
-    if (kube_resource_intern(&info, &item->resource) < 0)
-        return error_set(err, ERROR_TOO_LARGE, "more than %d kinds: give them in several runs",
-                         KUBE_OTHERS_MAX);
-    item->is_known = true;
-    item->comes_first = item->resource == KUBE_DEFINITION ||
-                        (str_equal(info.kind, "Namespace") && !*group && !info.namespaced);
-    return 0;
-}
 
 /* The namespace is written into the object, so that what is sent says where it goes. */
 static int settle_namespace(const struct apply *apply, struct apply_item *item, struct error **err)
@@ -131,12 +92,15 @@ static int find_kind(struct apply *apply, struct apply_item *item, struct error 
     int r = find_group(apply, version, &group, err);
     if (r < 0)
         return r;
-    const cJSON *resource = find_resource(group, kind);
-    if (!resource && is_defined_here(apply, version, kind)) {
+    r = kube_discovery_find(group, version, kind, &item->resource);
+    if (r == -ERROR_TOO_LARGE)
+        return error_set(err, ERROR_TOO_LARGE, "more than %d kinds: apply them in several runs",
+                         KUBE_OTHERS_MAX);
+    if (r < 0 && is_defined_here(apply, version, kind)) {
         item->is_untried = true;
         return 0;
     }
-    if (!resource) {
+    if (r < 0) {
         CLEANUP_FREE char *text = manifest_text(item->manifest);
         return error_set(
             err, ERROR_INVALID,
@@ -144,8 +108,10 @@ static int find_kind(struct apply *apply, struct apply_item *item, struct error 
             "lists what there is), or the apiVersion of another Kubernetes?",
             text, kind, version, group ? "" : ", and nothing else of it");
     }
-    r = intern(item, version, resource, err);
-    return r < 0 ? r : settle_namespace(apply, item, err);
+    item->is_known = true;
+    item->comes_first =
+        item->resource == KUBE_DEFINITION || str_equal(kube_resource_id(item->resource), "Namespace");
+    return settle_namespace(apply, item, err);
 }
 
 int apply_find_kinds(struct apply *apply, struct error **err)

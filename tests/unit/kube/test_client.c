@@ -268,10 +268,12 @@ static void discovery_tells_a_missing_definition(void **state)
         enum kube_served served;
         const char *holds;
     } cases[] = {
-        {KUBE_NEOSET, 200, "{\"resources\":[{\"name\":\"neosets/status\"},{\"name\":\"neosets\"}]}",
+        {KUBE_NEOSET, 200,
+         "{\"resources\":[{\"name\":\"neosets/"
+         "status\",\"kind\":\"NeoSet\"},{\"name\":\"neosets\",\"kind\":\"NeoSet\"}]}",
          KUBE_SERVED, ""},
-        {KUBE_NEOSET, 200, "{\"resources\":[{\"name\":\"neosets/status\"}]}", KUBE_NOT_SERVED,
-         "deploy/crd.yaml"},
+        {KUBE_NEOSET, 200, "{\"resources\":[{\"name\":\"neosets/status\",\"kind\":\"NeoSet\"}]}",
+         KUBE_NOT_SERVED, "deploy/crd.yaml"},
         {KUBE_NEOSET, 404, "404 page not found", KUBE_NOT_SERVED, "deploy/crd.yaml"},
         {KUBE_LEASE, 404, "404 page not found", KUBE_NOT_SERVED, "leases (coordination.k8s.io/v1)"},
         {KUBE_NEOSET, 404, "<html>", KUBE_SERVED_UNKNOWN, "a web page"},
