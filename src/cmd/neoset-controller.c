@@ -23,7 +23,7 @@ struct program {
     struct env *env;
     struct kube_client *client;
     struct journal *journal;
-    struct controller *controller;
+    struct manager *manager;
     struct env_timer *give_back;
     char *identity;
     char *lease_namespace;
@@ -61,13 +61,13 @@ static void begin_to_stop(struct program *program, const char *reason)
 {
     program->stop_reason = reason;
     program->stopping = true;
-    controller_stop(program->controller, stopped, program);
+    manager_stop(program->manager, stopped, program);
 }
 
 static void on_signal(void *context)
 {
     struct program *program = context;
-    if (!program->controller) {
+    if (!program->manager) {
         say(program, LOG_INFO, "told to stop: nothing was begun");
         program->stopping = true;
         return;
@@ -105,7 +105,7 @@ static int answer_get(void *context, const char *path, struct buf *body, const c
         return lives ? 200 : 503;
     }
     if (strcmp(path, "/readyz") == 0) {
-        if (controller_is_ready(program->controller, &why)) {
+        if (manager_is_ready(program->manager, &why)) {
             buf_add_text(body, "ok\n");
             return 200;
         }
@@ -114,7 +114,7 @@ static int answer_get(void *context, const char *path, struct buf *body, const c
     }
     if (strcmp(path, "/metrics") == 0) {
         *ret_content_type = "text/plain; version=0.0.4; charset=utf-8";
-        controller_write_metrics(program->controller, body);
+        manager_write_metrics(program->manager, body);
         return 200;
     }
     buf_add_text(body, "there are /healthz, /readyz and /metrics\n");
@@ -225,23 +225,31 @@ static int listen_on(struct program *program, struct error **err)
     return error_wrap(err, result, "--listen %s (give another address, or none)", program->settings.listen);
 }
 
+static void add_reconcilers(struct program *program)
+{
+    struct manager *manager = program->manager;
+    neoset_controller_add(manager, abandoned_add(manager, program->settings.resize_abandoned_us));
+}
+
 static void start_controller(struct program *program)
 {
     const struct controller_settings *settings = &program->settings;
-    program->controller = controller_start(&(struct controller_options){
+    program->manager = manager_make(&(struct manager_options){
         .env = program->env,
         .client = program->client,
         .journal = program->journal,
         .namespace = settings->namespace,
+        .own_namespace = env_variable(program->env, "POD_NAMESPACE"),
         .lease_namespace = settings->no_lease ? NULL : program->lease_namespace,
         .lease_name = settings->lease_name,
         .identity = program->identity,
-        .resize_abandoned_us = settings->resize_abandoned_us,
         .once = settings->once,
         .report = report,
         .ended = ended,
         .context = program,
     });
+    add_reconcilers(program);
+    manager_start(program->manager);
 }
 
 static void give_back(void *context)
@@ -276,7 +284,7 @@ static int run(struct program *program, struct error **err)
 static void close_all(struct program *program)
 {
     env_timer_cancel(program->env, &program->give_back);
-    controller_free(program->controller);
+    manager_free(program->manager);
     if (program->journal)
         journal_close(program->journal, program->stop_reason);
     if (program->client)

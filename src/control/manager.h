@@ -19,6 +19,7 @@ struct manager_options {
     struct kube_client *client;
     struct journal *journal;
     const char *namespace;       /* the namespace to reconcile; NULL: all */
+    const char *own_namespace;   /* where this process runs; NULL: unknown */
     const char *lease_namespace; /* NULL: no leader election */
     const char *lease_name;
     const char *identity; /* pod or host name */
@@ -77,7 +78,8 @@ struct manager_services {
     struct gateway *gateway;
     struct exempt *exempt;
     struct event_recorder *recorder;
-    const char *namespace; /* the namespace to reconcile; NULL: all */
+    const char *namespace;     /* the namespace to reconcile; NULL: all */
+    const char *own_namespace; /* where this process runs; NULL: unknown */
 };
 /* Valid from manager_make() to manager_free(). */
 const struct manager_services *manager_services(const struct manager *manager);

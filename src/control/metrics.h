@@ -10,5 +10,5 @@
 void metrics_write(struct buf *text, const char *name, const char *type, const char *help, int64_t value);
 
 void metrics_write_gateway(struct buf *text, const struct gateway *gateway);
-void metrics_write_journal(struct buf *text, struct journal *journal);
+void metrics_write_journal(struct buf *text, const struct journal *journal);
 void metrics_write_exempt(struct buf *text, const struct exempt *exempt);

@@ -122,24 +122,26 @@ void program_start(struct program *program)
                      error_text(err));
     report_tell(world->report, "controller %d starts", program->index);
     judge_take_start(world->judge, program);
-    program->controller = controller_start(&(struct controller_options){
+    program->manager = manager_make(&(struct manager_options){
         .env = program->env,
         .client = program->client,
         .journal = program->journal,
         .lease_namespace = world->draw->with_lease ? "neo" : NULL,
         .lease_name = "neoset",
         .identity = identity,
-        .resize_abandoned_us = world->resize ? 120 * US_PER_S : 0,
         .report = report_line,
         .ended = program_ended,
         .context = program,
     });
+    neoset_controller_add(program->manager,
+                          abandoned_add(program->manager, world->resize ? 120 * US_PER_S : 0));
+    manager_start(program->manager);
 }
 
 static void drop(struct program *program, const char *stop_reason)
 {
     judge_take_end(program->world->judge, program);
-    controller_free(STEAL(program->controller));
+    manager_free(STEAL(program->manager));
     command_free(STEAL(program->command));
     kube_client_free(STEAL(program->client));
     journal_close(STEAL(program->journal), stop_reason);
@@ -170,7 +172,7 @@ void program_stop(struct program *program)
         return;
     report_tell(program->world->report, "controller %d is asked to stop", program->index);
     int64_t until_us = world_now_us(program->world) + 20 * US_PER_S;
-    controller_stop(program->controller, note_stopped, program);
+    manager_stop(program->manager, note_stopped, program);
     while (!program->stopped && world_now_us(program->world) < until_us)
         world_run_events(program->world, 1);
     drop(program, program->stopped ? "stopped as asked" : NULL);
@@ -371,9 +373,9 @@ static uint64_t turns_of(const struct world *world)
     uint64_t turns = 0;
     for (int i = 0; i < world->program_count; i++) {
         CLEANUP_BUF struct buf text = BUF_INIT(1 << 20);
-        if (!world->programs[i].controller)
+        if (!world->programs[i].manager)
             continue;
-        controller_write_metrics(world->programs[i].controller, &text);
+        manager_write_metrics(world->programs[i].manager, &text);
         const char *line = strstr(buf_text(&text), name);
         ENSURE(line);
         turns += strtoull(line + strlen(name), NULL, 10);

@@ -27,7 +27,7 @@ struct program {
     struct env *env; /* NULL: it does not run */
     struct kube_client *client;
     struct journal *journal;
-    struct controller *controller;
+    struct manager *manager;
     struct command *command;   /* instead */
     struct command_wish *wish; /* of the person's last one; NULL: it is a controller's */
     int user;                  /* the person */

@@ -48,7 +48,7 @@ struct story {
     struct env *process; /* NULL: it does not run */
     struct kube_client *client;
     struct journal *journal;
-    struct controller *controller;
+    struct manager *manager;
     bool stopped;
     bool ended;
     /* Its deaths: */
@@ -116,23 +116,25 @@ static void start_controller(struct story *story)
         exit(EXIT_FAILURE);
     }
     write_log(story, REPORT_INFO, NULL, "the controller starts");
-    story->controller = controller_start(&(struct controller_options){.env = story->process,
-                                                                      .client = story->client,
-                                                                      .journal = story->journal,
-                                                                      .namespace = "default",
-                                                                      .lease_namespace = "default",
-                                                                      .lease_name = "neoset",
-                                                                      .identity = "story",
-                                                                      .report = write_log,
-                                                                      .ended = note_ended,
-                                                                      .context = story});
+    story->manager = manager_make(&(struct manager_options){.env = story->process,
+                                                            .client = story->client,
+                                                            .journal = story->journal,
+                                                            .namespace = "default",
+                                                            .lease_namespace = "default",
+                                                            .lease_name = "neoset",
+                                                            .identity = "story",
+                                                            .report = write_log,
+                                                            .ended = note_ended,
+                                                            .context = story});
+    neoset_controller_add(story->manager, abandoned_add(story->manager, 0));
+    manager_start(story->manager);
 }
 
 static void end_controller(struct story *story, const char *stop_reason)
 {
     if (!story->process)
         return;
-    controller_free(STEAL(story->controller));
+    manager_free(STEAL(story->manager));
     kube_client_free(STEAL(story->client));
     journal_close(STEAL(story->journal), stop_reason);
     env_free(STEAL(story->process));
@@ -155,7 +157,7 @@ static const char *stop_controller(struct story *story)
     if (!story->process)
         return "killed";
     int64_t until_us = env_boot_us(story->env) + 20 * US_PER_S;
-    controller_stop(story->controller, note_stopped, story);
+    manager_stop(story->manager, note_stopped, story);
     while (!story->stopped && env_boot_us(story->env) < until_us && env_sim_step(story->env)) {
     }
     end_controller(story, story->stopped ? "stopped as asked" : NULL);

@@ -14,7 +14,7 @@ static void emit(struct controller *controller, const struct set_group *group, b
 {
     if (warning) {
         CLEANUP_FREE char *object = kube_object_ref_text(resource, group->namespace, name);
-        controller_report(controller, REPORT_WARNING, object, "%s: %s", reason, note);
+        manager_report(controller->manager, REPORT_WARNING, object, "%s: %s", reason, note);
     }
     event_record(controller->recorder,
                  &(struct event_subject){
@@ -52,7 +52,7 @@ void follow_events(struct controller *controller, struct set_group *group,
     free(turn->said);
     turn->said = said;
     turn->said_count = count;
-    if (controller->went_back && !turn->told_went_back) {
+    if (manager_journal_went_back(controller->manager) && !turn->told_went_back) {
         turn->told_went_back = true;
         emit(controller, group, true, "JournalWentBack",
              "the controller's journal went back or forked: its open steps were closed, the cluster alone is "

@@ -66,7 +66,7 @@ static void report_refusal(struct controller *controller, const struct set_group
 {
     CLEANUP_FREE char *object = xasprintf("NeoSet/%s", group->key);
     CLEANUP_FREE char *sentence = kube_answer_sentence(answer, what);
-    controller_report(controller, REPORT_WARNING, object, "%s", sentence);
+    manager_report(controller->manager, REPORT_WARNING, object, "%s", sentence);
 }
 
 /* --- status --------------------------------------------------------------------------------------------- */

@@ -1,12 +1,8 @@
-/* SPDX-License-Identifier: Apache-2.0
- *
- * Manifests of StatefulSets that somebody keeps in the cluster while he takes a set from its pods
- * (volume.md, "When the caller never comes back"): where the set has been away for --resize-abandoned, the
- * caller is taken for dead, and the set is made again from what he kept. Deletes no set, ever; does nothing
- * for one that was handed to a NeoSet. Needs no journal of an earlier run. */
-#include "neoset/controller/controller_parts.h"
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/abandoned.h"
 
 #include "base/plant.h"
+#include "base/time_text.h"
 #include "kube/object.h"
 #include "volume/drive.h"
 #include "volume/keep.h"
@@ -20,7 +16,7 @@
 enum presence { PRESENT, AWAY, MADE_AGAIN };
 
 struct kept_manifest {
-    struct controller *controller;
+    struct abandoned *abandoned;
     char *namespace, *revision; /* the ControllerRevision */
     char *name, *uid;           /* the set that it keeps */
     enum presence presence;
@@ -33,17 +29,24 @@ struct kept_manifest {
     struct kept_manifest *prev, *next;
 };
 
+struct abandoned {
+    struct manager *manager;
+    const struct manager_services *services;
+    int64_t after_us;
+    struct kept_manifest *kept;
+};
+
 static void check(void *context);
 
 /* --- life ----------------------------------------------------------------------------------------------- */
 
 static void kept_free(struct kept_manifest *kept)
 {
-    struct controller *controller = kept->controller;
-    DL_DELETE(controller->kept, kept);
-    env_timer_cancel(controller->env, &kept->timer);
+    struct abandoned *abandoned = kept->abandoned;
+    DL_DELETE(abandoned->kept, kept);
+    env_timer_cancel(abandoned->services->env, &kept->timer);
     if (kept->call)
-        kube_call_cancel(controller->client, &kept->call);
+        kube_call_cancel(abandoned->services->client, &kept->call);
     drive_free(kept->drive);
     char *const texts[] = {kept->namespace, kept->revision, kept->name, kept->uid};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
@@ -51,17 +54,11 @@ static void kept_free(struct kept_manifest *kept)
     free(kept);
 }
 
-void kept_free_all(struct controller *controller)
-{
-    while (controller->kept)
-        kept_free(controller->kept);
-}
-
-static struct kept_manifest *find(const struct controller *controller, const char *namespace,
+static struct kept_manifest *find(const struct abandoned *abandoned, const char *namespace,
                                   const char *revision)
 {
     struct kept_manifest *kept = NULL;
-    DL_FOREACH (controller->kept, kept) {
+    DL_FOREACH (abandoned->kept, kept) {
         if (str_equal(kept->namespace, namespace) && str_equal(kept->revision, revision))
             return kept;
     }
@@ -70,7 +67,7 @@ static struct kept_manifest *find(const struct controller *controller, const cha
 
 static void check_after(struct kept_manifest *kept, int64_t delay_us)
 {
-    struct env *env = kept->controller->env;
+    struct env *env = kept->abandoned->services->env;
     env_timer_cancel(env, &kept->timer);
     kept->timer = env_timer_start(env, delay_us, check, kept);
 }
@@ -82,13 +79,12 @@ static void forget(struct kept_manifest *kept)
         kept_free(kept);
 }
 
-void kept_seen(struct controller *controller, const cJSON *revision, uint32_t mark)
+void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t mark)
 {
     const cJSON *manifest = keep_manifest(revision);
-    bool is_ours = controller->options.resize_abandoned_us > 0 && manifest &&
+    bool is_ours = abandoned->after_us > 0 && manifest &&
                    !kube_object_annotation(revision, KEEP_ADOPTED_BY) && kube_object_namespace(revision);
-    struct kept_manifest *kept =
-        find(controller, kube_object_namespace(revision), kube_object_name(revision));
+    struct kept_manifest *kept = find(abandoned, kube_object_namespace(revision), kube_object_name(revision));
     if (kept && is_ours) {
         kept->mark = mark;
         kept->is_gone = false;
@@ -99,41 +95,29 @@ void kept_seen(struct controller *controller, const cJSON *revision, uint32_t ma
         return;
     kept = xcalloc(1, sizeof(*kept));
     kept->mark = mark;
-    kept->controller = controller;
+    kept->abandoned = abandoned;
     kept->namespace = xstrdup(kube_object_namespace(revision));
     kept->revision = xstrdup(kube_object_name(revision));
     kept->name = xstrdup(kube_object_name(manifest));
     kept->uid = xstrdup(kube_object_label(revision, KEEP_LABEL));
-    DL_APPEND(controller->kept, kept);
+    DL_APPEND(abandoned->kept, kept);
     /* Most are dropped by then: who keeps one is at work on it. */
     check_after(kept, CHECK_US);
 }
 
-void kept_gone(struct controller *controller, const cJSON *revision)
+void abandoned_gone(struct abandoned *abandoned, const cJSON *revision)
 {
-    struct kept_manifest *kept =
-        find(controller, kube_object_namespace(revision), kube_object_name(revision));
+    struct kept_manifest *kept = find(abandoned, kube_object_namespace(revision), kube_object_name(revision));
     if (kept)
         forget(kept);
 }
 
-void kept_sweep(struct controller *controller, uint32_t mark)
+void abandoned_sweep(struct abandoned *abandoned, uint32_t mark)
 {
     struct kept_manifest *kept = NULL, *next = NULL;
-    DL_FOREACH_SAFE (controller->kept, kept, next) {
+    DL_FOREACH_SAFE (abandoned->kept, kept, next) {
         if (kept->mark != mark)
             forget(kept);
-    }
-}
-
-void kept_wake(struct controller *controller, const char *namespace, const char *name)
-{
-    struct kept_manifest *kept = NULL;
-    DL_FOREACH (controller->kept, kept) {
-        if (kept->drive && str_equal(kept->namespace, namespace) && str_equal(kept->name, name)) {
-            drive_wake(kept->drive);
-            return;
-        }
     }
 }
 
@@ -150,15 +134,15 @@ static void note_presence(struct kept_manifest *kept, const cJSON *set)
 {
     enum presence presence = presence_of(kept, set);
     if (presence != kept->presence)
-        kept->since_boot_us = env_boot_us(kept->controller->env);
+        kept->since_boot_us = env_boot_us(kept->abandoned->services->env);
     kept->presence = presence;
 }
 
 static bool is_abandoned(const struct kept_manifest *kept)
 {
-    const struct controller *controller = kept->controller;
+    const struct abandoned *abandoned = kept->abandoned;
     return kept->presence != PRESENT && !PLANT("abandoned-stays-so") &&
-           env_boot_us(controller->env) - kept->since_boot_us >= controller->options.resize_abandoned_us;
+           env_boot_us(abandoned->services->env) - kept->since_boot_us >= abandoned->after_us;
 }
 
 /* --- making it again ------------------------------------------------------------------------------------ */
@@ -167,7 +151,7 @@ static bool may_go_on(void *context, const char *phrase)
 {
     const struct kept_manifest *kept = context;
     (void)phrase;
-    return kept->controller->leads && !kept->controller->stopping;
+    return manager_may_reconcile(kept->abandoned->manager);
 }
 
 static bool is_in_the_way(enum error_code code)
@@ -180,24 +164,25 @@ static bool is_in_the_way(enum error_code code)
 static void ended(void *context, enum error_code code, const char *sentence)
 {
     struct kept_manifest *kept = context;
-    struct controller *controller = kept->controller;
+    struct abandoned *abandoned = kept->abandoned;
     bool is_done = code == ERROR_NONE;
     bool is_let_go = code == ERROR_CANCELLED;
     const char *said =
         is_let_go ? "this controller does not lead any more, or stops: whoever leads goes on" : sentence;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
-    controller_report(controller, is_done || is_let_go ? REPORT_INFO : REPORT_ERROR, object, "%s", said);
-    gateway_end_operation(controller->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET, kept->namespace,
+    manager_report(abandoned->manager, is_done || is_let_go ? REPORT_INFO : REPORT_ERROR, object, "%s", said);
+    gateway_end_operation(abandoned->services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET, kept->namespace,
                           kept->name,
                           is_done     ? "completed"
                           : is_let_go ? "cancelled"
                                       : "failed",
                           is_done ? NULL : said);
-    gateway_settle_unwanted(controller->gateway, KUBE_STATEFULSET, kept->namespace, kept->name);
-    journal_commit(controller->journal);
+    gateway_settle_unwanted(abandoned->services->gateway, KUBE_STATEFULSET, kept->namespace, kept->name);
+    journal_commit(abandoned->services->journal);
     drive_free(STEAL(kept->drive));
     if (!is_in_the_way(code))
-        kept->since_boot_us = env_boot_us(controller->env);
+        kept->since_boot_us = env_boot_us(abandoned->services->env);
+    manager_check_once(abandoned->manager);
     if (is_done || kept->is_gone)
         kept_free(kept);
     else
@@ -206,22 +191,22 @@ static void ended(void *context, enum error_code code, const char *sentence)
 
 static void begin(struct kept_manifest *kept)
 {
-    struct controller *controller = kept->controller;
+    struct abandoned *abandoned = kept->abandoned;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
-    controller_report(
-        controller, REPORT_WARNING, object,
+    manager_report(
+        abandoned->manager, REPORT_WARNING, object,
         kept->presence == AWAY
             ? "nobody made it again, whose manifest is kept as ControllerRevision %s: it is made again"
             : "it was made again, and nobody looked after it: ControllerRevision %s is still kept",
         kept->revision);
     kept->drive = drive_start(&(struct drive_options){
-        .env = controller->env,
-        .client = controller->client,
+        .env = abandoned->services->env,
+        .client = abandoned->services->client,
         .writer = "neoset",
         .timeout_us = READ_US,
         .converge = {.namespace = kept->namespace, .name = kept->name, .never_deletes = true},
-        .gateway = controller->gateway,
-        .journal = controller->journal,
+        .gateway = abandoned->services->gateway,
+        .journal = abandoned->services->journal,
         .looks = may_go_on,
         .ended = ended,
         .context = kept});
@@ -241,7 +226,7 @@ static void set_read(void *context, const struct kube_answer *answer)
         CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
         CLEANUP_FREE char *sentence =
             kube_answer_sentence(answer, "cannot see to it that it is made again (its manifest is kept)");
-        controller_report(kept->controller, REPORT_WARNING, object, "%s", sentence);
+        manager_report(kept->abandoned->manager, REPORT_WARNING, object, "%s", sentence);
         check_after(kept, CHECK_US);
         return;
     }
@@ -254,12 +239,49 @@ static void set_read(void *context, const struct kube_answer *answer)
 static void check(void *context)
 {
     struct kept_manifest *kept = context;
-    struct controller *controller = kept->controller;
+    struct abandoned *abandoned = kept->abandoned;
     kept->timer = NULL;
-    if (controller->stopping || !controller->leads || !controller->recovered) {
+    if (!manager_may_reconcile(abandoned->manager)) {
         check_after(kept, CHECK_US);
         return;
     }
     CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, kept->namespace, kept->name, NULL);
-    kept->call = kube_get(controller->client, path, READ_US, set_read, kept);
+    kept->call = kube_get(abandoned->services->client, path, READ_US, set_read, kept);
+}
+
+/* --- manager callbacks ---------------------------------------------------------------------------------- */
+
+static void on_wake(void *context, const struct kube_ref *object)
+{
+    const struct abandoned *abandoned = context;
+    if (object->resource != KUBE_STATEFULSET)
+        return;
+    struct kept_manifest *kept = NULL;
+    DL_FOREACH (abandoned->kept, kept) {
+        if (kept->drive && str_equal(kept->namespace, object->namespace) &&
+            str_equal(kept->name, object->name)) {
+            drive_wake(kept->drive);
+            return;
+        }
+    }
+}
+
+static void abandoned_free(void *context)
+{
+    struct abandoned *abandoned = context;
+    struct kept_manifest *kept = NULL, *next = NULL;
+    DL_FOREACH_SAFE (abandoned->kept, kept, next) {
+        kept_free(kept);
+    }
+    free(abandoned);
+}
+
+struct abandoned *abandoned_add(struct manager *manager, int64_t after_us)
+{
+    static const struct reconciler_ops ops = {.wake = on_wake, .free = abandoned_free};
+    struct abandoned *abandoned = xcalloc(1, sizeof(*abandoned));
+    *abandoned =
+        (struct abandoned){.manager = manager, .services = manager_services(manager), .after_us = after_us};
+    manager_add(manager, &ops, abandoned);
+    return abandoned;
 }

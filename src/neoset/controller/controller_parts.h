@@ -15,7 +15,6 @@
 enum { WATCHED_SETS, WATCHED_PODS, WATCHED_CLAIMS, WATCHED_REVISIONS, WATCHED_COUNT };
 
 struct asked;
-struct kept_manifest;
 
 struct watched {
     struct controller *controller;
@@ -97,42 +96,25 @@ struct turn {
 };
 
 struct controller {
-    struct controller_options options;
+    struct manager *manager;
+    struct abandoned *abandoned;
     struct env *env;
     struct kube_client *client;
     struct journal *journal;
     struct exempt *exempt;
     struct event_recorder *recorder;
     struct gateway *gateway;
-    struct lease *lease; /* NULL: without */
     struct loop *loop;
     struct fact_store *store;
     struct watched watched[WATCHED_COUNT];
-    struct kept_manifest *kept; /* of StatefulSets that somebody took from their pods */
     struct refresh *refreshes;
-    uint64_t asks;       /* so far: their numbers */
-    struct asked *asked; /* exempt writes that are not answered */
-    bool leads;
-    bool recovering;
-    bool recovered;
-    bool went_back;
-    bool stopping;
-    bool ended;
+    uint64_t asks;         /* so far: their numbers */
+    struct asked *asked;   /* exempt writes that are not answered */
     int64_t first_boot_us; /* everything was listed: the first observation of this run; 0: not yet */
     int64_t turns;
-    struct env_timer *stuck_disk; /* the journal is slow since: let the lease go then */
-    struct env_timer *once_timer;
-    struct env_timer *once_patience; /* something cannot be watched, or the lease is not ours, since */
-    env_callback *stopped;
-    void *stopped_context;
-    char *why_not_ready;
-    char *reported;      /* the last sentence, not to say it over and over */
-    char *lease_trouble; /* why the lease is not ours; NULL: it is, or nobody knows yet */
 };
 
 /* controller.c */
-void controller_report(struct controller *controller, enum report_level level, const char *object,
-                       const char *format, ...) __attribute__((format(printf, 4, 5)));
 bool controller_may_plan(const struct controller *controller);
 void controller_wake_all(struct controller *controller);
 /* Reads an object whose answer did not bring it, then wakes the group. */
@@ -140,9 +122,6 @@ void controller_refresh(struct controller *controller, enum kube_resource resour
                         const char *name, struct set_group *group);
 /* Nobody waits for these answers any more: the group's turn is over. */
 void controller_forget_refreshes(struct controller *controller, const struct set_group *group);
-void controller_check_once(struct controller *controller);
-/* --once waits neither for a server nor for a lease for ever. */
-void controller_check_patience(struct controller *controller);
 struct turn *controller_turn_of(struct set_group *group);
 
 /* controller_watch.c */
@@ -155,17 +134,8 @@ const char *controller_watch_trouble(const struct controller *controller);
 /* An answer brought the newest state of an object. */
 void controller_take_answer(struct controller *controller, enum kube_resource resource, const cJSON *object);
 
-/* controller_kept.c */
-/* A ControllerRevision was seen, with the mark of the newest list, or is gone; what keeps no manifest is
- * passed over. */
-void kept_seen(struct controller *controller, const cJSON *revision, uint32_t mark);
-void kept_gone(struct controller *controller, const cJSON *revision);
-/* A list of ControllerRevisions ended: what it did not show is gone. */
-void kept_sweep(struct controller *controller, uint32_t mark);
-/* The gateway woke the operation of this StatefulSet. */
-void kept_wake(struct controller *controller, const char *namespace, const char *name);
-/* Before gateway_free(). */
-void kept_free_all(struct controller *controller);
+/* controller_metrics.c */
+void controller_write_metrics(void *context, struct buf *text);
 
 /* controller_turn.c */
 void controller_handle(void *context, const char *key);
@@ -183,7 +153,7 @@ void follow_reads(struct controller *controller, struct set_group *group,
                   const struct neoset_decision *decision);
 void follow_probe(struct controller *controller, struct set_group *group, const cJSON *pod,
                   const char *revision);
-/* After exempt_free(): no answer comes any more. */
+/* At shutdown, when no response can arrive any more. */
 void follow_forget_asked(struct controller *controller);
 
 /* controller_waits.c */

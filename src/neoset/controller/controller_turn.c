@@ -139,7 +139,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
         gateway_parked_text(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     snapshot.parked = parked;
     snapshot.same_selector = fact_store_find_same_selector(controller->store, group);
-    snapshot.journal_went_back = controller->went_back;
+    snapshot.journal_went_back = manager_journal_went_back(controller->manager);
     snapshot.journal_is_full = journal_health(controller->journal) == JOURNAL_FULL;
     snapshot.fresh = controller_is_fresh(controller, &why);
     snapshot.not_fresh = why;
@@ -203,7 +203,7 @@ static void submit_step(struct controller *controller, struct set_group *group,
     if (result < 0)
         return; /* asked again when something changed */
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_NEOSET, group->namespace, group->name);
-    controller_report(controller, REPORT_INFO, object, "%s", reason);
+    manager_report(controller->manager, REPORT_INFO, object, "%s", reason);
     keep_events(controller, group, decision, index, &kept);
 }
 
@@ -228,7 +228,7 @@ static void judge_quiet(struct controller *controller, struct set_group *group,
     turn->quiet = step_count == 0 && !decision->status_patch && !decision->probe_pod &&
                   decision->wait_count == 0 && decision->wake_boot_us == INT64_MAX &&
                   (as_wanted || is_settled_phase(phase));
-    controller_check_once(controller);
+    manager_check_once(controller->manager);
 }
 
 static void handle_set(struct controller *controller, struct set_group *group)
@@ -300,9 +300,9 @@ static void report_outcome(struct controller *controller, const struct step_outc
     else if (outcome->kind == JOURNAL_REJECTED || outcome->kind == JOURNAL_UNKNOWN)
         level = REPORT_WARNING;
     const char *how = outcome->kind == JOURNAL_UNKNOWN ? "in doubt" : journal_kind_text(outcome->kind);
-    controller_report(controller, level, object, "%s, step %lld: %s%s%s",
-                      step_kind_info(outcome->step_kind)->text, (long long)outcome->step, how,
-                      *outcome->summary ? ": " : "", outcome->summary);
+    manager_report(controller->manager, level, object, "%s, step %lld: %s%s%s",
+                   step_kind_info(outcome->step_kind)->text, (long long)outcome->step, how,
+                   *outcome->summary ? ": " : "", outcome->summary);
 }
 
 /* A delete that did not leave the object terminating has removed it, and shows what it was. */
@@ -341,7 +341,6 @@ void controller_step_done(void *context, const struct step_outcome *outcome)
     if (group && group->memory)
         neoset_note_outcome(group->memory, outcome, env_boot_us(controller->env));
     take_outcome_object(controller, group, outcome);
-    loop_go_on(controller->loop);
     group = of->name ? fact_store_find_group(controller->store, of->namespace, of->name) : NULL;
     if (!group)
         return;

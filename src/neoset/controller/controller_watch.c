@@ -59,11 +59,11 @@ static void check_listed(struct controller *controller)
         return;
     if (!controller->first_boot_us) {
         controller->first_boot_us = env_boot_us(controller->env);
-        controller_report(controller, REPORT_INFO, NULL, "listed %zu NeoSets and %zu pods",
-                          controller->store->set_count, controller->store->pod_count);
+        manager_report(controller->manager, REPORT_INFO, NULL, "listed %zu NeoSets and %zu pods",
+                       controller->store->set_count, controller->store->pod_count);
     }
     controller_wake_all(controller);
-    controller_check_once(controller);
+    manager_check_once(controller->manager);
 }
 
 static void list_begin(void *context)
@@ -78,7 +78,7 @@ static void list_end(void *context)
     fact_store_sweep(watched->controller->store, watched->resource, watched->mark,
                      kube_watch_version(watched->watch));
     if (watched->resource == KUBE_REVISION)
-        kept_sweep(watched->controller, watched->mark);
+        abandoned_sweep(watched->controller->abandoned, watched->mark);
     watched->listed = true;
     check_listed(watched->controller);
 }
@@ -90,10 +90,10 @@ static void watch_went_back(void *context)
     struct controller *controller = watched->controller;
     watched->listed = false;
     watched->went_back++;
-    controller_report(controller, REPORT_WARNING, NULL,
-                      "the resourceVersions of the %s went back (the server's storage was restored from a "
-                      "backup?): what was known of them is forgotten, and they are listed anew",
-                      kube_resource_info(watched->resource)->plural);
+    manager_report(controller->manager, REPORT_WARNING, NULL,
+                   "the resourceVersions of the %s went back (the server's storage was restored from a "
+                   "backup?): what was known of them is forgotten, and they are listed anew",
+                   kube_resource_info(watched->resource)->plural);
     fact_store_forget(controller->store, watched->resource);
 }
 
@@ -126,7 +126,7 @@ static void watch_object(void *context, const cJSON *object)
     fact_store_take(controller->store, watched->resource, object, watched->mark, env_wall_us(controller->env),
                     env_boot_us(controller->env));
     if (watched->resource == KUBE_REVISION)
-        kept_seen(controller, object, watched->mark);
+        abandoned_seen(controller->abandoned, object, watched->mark);
     observe_key(watched, object);
 }
 
@@ -135,7 +135,7 @@ static void watch_deleted(void *context, const cJSON *last_state)
     struct watched *watched = context;
     fact_store_drop(watched->controller->store, watched->resource, last_state);
     if (watched->resource == KUBE_REVISION)
-        kept_gone(watched->controller, last_state);
+        abandoned_gone(watched->controller->abandoned, last_state);
 }
 
 static void watch_state(void *context, enum kube_watch_state state, const char *reason)
@@ -144,13 +144,13 @@ static void watch_state(void *context, enum kube_watch_state state, const char *
     bool was_fresh = watched->fresh;
     watched->fresh = state == KUBE_WATCH_FRESH;
     if (reason && !str_equal(watched->trouble, reason))
-        controller_report(watched->controller, REPORT_WARNING, NULL, "%s", reason);
+        manager_report(watched->controller->manager, REPORT_WARNING, NULL, "%s", reason);
     if (watched->fresh && !reason && watched->trouble)
-        controller_report(watched->controller, REPORT_INFO, NULL, "watching %s again",
-                          kube_resource_info(watched->resource)->plural);
+        manager_report(watched->controller->manager, REPORT_INFO, NULL, "watching %s again",
+                       kube_resource_info(watched->resource)->plural);
     if (reason || watched->fresh)
         str_replace(&watched->trouble, reason);
-    controller_check_patience(watched->controller);
+    manager_check_once(watched->controller->manager);
     if (watched->fresh != was_fresh)
         controller_wake_all(watched->controller);
 }
@@ -171,10 +171,10 @@ void controller_start_watches(struct controller *controller)
         struct watched *watched = &controller->watched[i];
         watched->controller = controller;
         watched->resource = watched_resources[i];
-        watched->watch =
-            kube_watch_start(controller->client,
-                             &(struct kube_watch_spec){.resource = watched->resource,
-                                                       .namespace = controller->options.namespace},
-                             &callbacks, watched);
+        watched->watch = kube_watch_start(
+            controller->client,
+            &(struct kube_watch_spec){.resource = watched->resource,
+                                      .namespace = manager_services(controller->manager)->namespace},
+            &callbacks, watched);
     }
 }

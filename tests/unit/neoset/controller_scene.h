@@ -30,7 +30,7 @@ struct program {
     struct env *env;
     struct kube_client *client;
     struct journal *journal;
-    struct controller *controller;
+    struct manager *manager;
     int ended; /* times */
     int exit_code;
     bool stopped;
@@ -80,29 +80,30 @@ static inline void start_program(struct scene *scene, struct program *program, c
                      &(struct journal_options){.path = journal_path, .identity = identity, .version = "test"},
                      &program->journal, &err) < 0)
         fail_msg("%s", error_text(err));
-    program->controller = controller_start(&(struct controller_options){
+    program->manager = manager_make(&(struct manager_options){
         .env = program->env,
         .client = program->client,
         .journal = program->journal,
         .lease_namespace = scene->with_lease ? "neo" : NULL,
         .lease_name = "neoset",
         .identity = identity,
-        .resize_abandoned_us = 120 * US_PER_S,
         .once = scene->once,
         .report = report,
         .ended = ended,
         .context = program,
     });
+    neoset_controller_add(program->manager, abandoned_add(program->manager, 120 * US_PER_S));
+    manager_start(program->manager);
 }
 
 /* kill -9: nothing more is written; what left still arrives. */
 static inline void kill_program(struct program *program)
 {
-    controller_free(program->controller);
+    manager_free(program->manager);
     kube_client_free(program->client);
     journal_close(program->journal, NULL);
     env_free(program->env);
-    program->controller = NULL;
+    program->manager = NULL;
 }
 
 static inline void note_stopped(void *context)
@@ -114,14 +115,14 @@ static inline void note_stopped(void *context)
 /* SIGTERM. */
 static inline void stop_program(struct scene *scene, struct program *program)
 {
-    controller_stop(program->controller, note_stopped, program);
+    manager_stop(program->manager, note_stopped, program);
     env_sim_run_for(scene->world, 15 * US_PER_S);
     assert_true(program->stopped);
-    controller_free(program->controller);
+    manager_free(program->manager);
     kube_client_free(program->client);
     journal_close(program->journal, "stopped as asked");
     env_free(program->env);
-    program->controller = NULL;
+    program->manager = NULL;
 }
 
 /* --- the world ------------------------------------------------------------------------------------------ */
@@ -159,7 +160,7 @@ static inline int setup(void **state)
 static inline int teardown(void **state)
 {
     struct scene *scene = *state;
-    if (scene->program.controller)
+    if (scene->program.manager)
         kill_program(&scene->program);
     sim_server_free(scene->server);
     journal_fixture_teardown(&scene->files);

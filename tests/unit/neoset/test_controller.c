@@ -268,7 +268,7 @@ static void a_journal_that_went_back_is_not_believed(void **state)
     assert_string_equal(sql(scene, "SELECT reason FROM entry WHERE kind = 'note'"),
                         "the journal went back: the lease names a later entry");
     CLEANUP_BUF struct buf metrics = BUF_INIT(1 << 20);
-    controller_write_metrics(scene->program.controller, &metrics);
+    manager_write_metrics(scene->program.manager, &metrics);
     assert_non_null(strstr(buf_text(&metrics), "neoset_journal_went_back 1"));
     assert_true(set_condition_is(scene, "JournalWentBack", "True"));
     stop_program(scene, &scene->program);
@@ -431,12 +431,12 @@ static void without_the_definition_it_says_so_and_waits(void **state)
     pass(scene, 5 * US_PER_S);
     assert_non_null(strstr(scene->program.said, "CRD"));
     const char *why = NULL;
-    assert_false(controller_is_ready(scene->program.controller, &why));
+    assert_false(manager_is_ready(scene->program.manager, &why));
     assert_non_null(strstr(why, "CRD"));
     sim_server_apply_file(scene->server, "deploy/crd.yaml");
     create_set(scene, 1, 1, "mysql:8.0");
     wait_for(scene, "Idle", "mysql:8.0", 1, 120 * US_PER_S);
-    assert_true(controller_is_ready(scene->program.controller, &why));
+    assert_true(manager_is_ready(scene->program.manager, &why));
 }
 
 static int64_t stuck(void *context)
@@ -455,14 +455,14 @@ static void a_stuck_disk_lets_the_lease_go_and_comes_back(void **state)
     set_image(scene, "mysql:8.1");
     pass(scene, 7 * US_PER_S);
     const char *why = NULL;
-    assert_false(controller_is_ready(scene->program.controller, &why));
+    assert_false(manager_is_ready(scene->program.manager, &why));
     env_sim_on_work(scene->program.env, NULL, NULL);
     pass(scene, 13 * US_PER_S);
     CLEANUP_JSON cJSON *lease = sim_server_get(scene->server, LEASE_PATH);
     assert_string_equal(json_path_str(lease, "spec", "holderIdentity", NULL), "");
     wait_for(scene, "Completed", "mysql:8.1", 3, 180 * US_PER_S);
     assert_restarts(scene, 3, 1);
-    assert_true(controller_is_ready(scene->program.controller, &why));
+    assert_true(manager_is_ready(scene->program.manager, &why));
     pass(scene, US_PER_S);
     assert_history_agrees(scene);
 }

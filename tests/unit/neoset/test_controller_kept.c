@@ -5,8 +5,8 @@
  * his. kubesim runs the StatefulSet. */
 #include "controller_scene.h"
 
+#include "control/manager_parts.h"
 #include "kube/object.h"
-#include "neoset/controller/controller_parts.h"
 #include "volume/drive.h"
 #include "volume/keep.h"
 #include "volume/verify.h"
@@ -322,16 +322,16 @@ static void a_lost_lease_is_no_failure(void **state)
                      0);
     start(scene);
     pass(scene, 127 * US_PER_S);
-    struct controller *controller = scene->program.controller;
+    struct manager *manager = scene->program.manager;
     snprintf(scene->program.said, sizeof(scene->program.said), "nothing");
-    controller->leads = false;
+    manager->leads = false;
     pass(scene, 30 * US_PER_S);
     assert_string_equal(scene->program.said, "nothing"); /* that is a warning or worse */
     assert_string_equal(journal_fixture_sql(scene->files.path, "SELECT outcome FROM operation"), "cancelled");
     assert_non_null(
         strstr(journal_fixture_sql(scene->files.path, "SELECT reason FROM entry WHERE kind='end'"),
                "whoever leads goes on"));
-    controller->leads = true;
+    manager->leads = true;
     pass(scene, 150 * US_PER_S);
     assert_made_again(scene, pods);
 }
@@ -373,7 +373,7 @@ static void a_drive_that_is_woken_takes_its_turn_from_the_loop(void **state)
                                 .writer = "neoset",
                                 .timeout_us = 10 * US_PER_S,
                                 .converge = {.namespace = "default", .name = "mysql", .never_deletes = true},
-                                .gateway = program->controller->gateway,
+                                .gateway = manager_services(program->manager)->gateway,
                                 .journal = program->journal,
                                 .looks = looks,
                                 .ended = drive_ended,

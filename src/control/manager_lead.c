@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Leader election, journal recovery, and the reaction to an unhealthy journal. */
+#include "control/manager_parts.h"
+
+/* The journal reports a slow disk after a third of the renew deadline; the Lease is released this much later.
+ */
+#define LET_GO_AFTER_US (10 * US_PER_S)
+
+/* Logs a lasting problem once. */
+static void report_once(struct manager *manager, enum report_level level, const char *sentence)
+{
+    if (str_equal(manager->reported, sentence))
+        return;
+    str_replace(&manager->reported, sentence);
+    manager_report(manager, level, NULL, "%s", sentence);
+}
+
+static void wake_operation(void *context, const struct journal_open_operation *operation)
+{
+    struct kube_ref object = {.namespace = operation->namespace, .name = operation->name};
+    if (kube_resource_by_name(operation->object, &object.resource) == 0)
+        manager_wake(context, &object);
+}
+
+static void recovered(void *context)
+{
+    struct manager *manager = context;
+    manager->recovered = true;
+    manager_report(manager, REPORT_DEBUG, NULL, "every step of earlier runs was looked at");
+    journal_open_operations_each(manager->services.journal, wake_operation, manager);
+    manager_resume(manager);
+    manager_check_once(manager);
+}
+
+static void append_note(struct manager *manager, const char *reason)
+{
+    journal_append(manager->services.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE, .reason = reason});
+    journal_commit_soon(manager->services.journal);
+}
+
+/* What the Lease says of the journal's head decides how far this journal is believed (journal.md, "The
+ * journal went back, forked, or is gone"). */
+static void judge_head(struct manager *manager, enum journal_head_verdict head)
+{
+    switch (head) {
+    case JOURNAL_HEAD_GOES_ON:
+        return;
+    case JOURNAL_HEAD_WENT_BACK:
+    case JOURNAL_HEAD_FORKED:
+        manager->went_back = true;
+        append_note(manager, head == JOURNAL_HEAD_FORKED
+                                 ? "the journal forked: the lease names another history"
+                                 : "the journal went back: the lease names a later entry");
+        manager_report(manager, REPORT_ERROR, NULL,
+                       "the journal %s (a restored backup, or a second copy?): its open steps are closed "
+                       "overtaken, and only the cluster is believed",
+                       head == JOURNAL_HEAD_FORKED ? "forked" : "went back");
+        return;
+    case JOURNAL_HEAD_REPLACED:
+        append_note(manager, "the journal was replaced: the lease names another journal");
+        manager_report(manager, REPORT_WARNING, NULL,
+                       "the lease names another journal: all writes wait 15 s, until nothing of its time can "
+                       "be under way any more");
+        gateway_hold_horizon(manager->services.gateway);
+        return;
+    case JOURNAL_HEAD_UNREADABLE:
+        if (journal_health(manager->services.journal) == JOURNAL_DEAD)
+            return; /* it was our own row: the end of this run says so */
+        append_note(manager, "the journal head in the lease cannot be read");
+        manager_report(manager, REPORT_WARNING, NULL,
+                       "the annotation %s of the lease cannot be read; ignored", LEASE_HEAD_ANNOTATION);
+        return;
+    }
+    UNREACHABLE();
+}
+
+static void begin_to_lead(struct manager *manager, enum journal_head_verdict head)
+{
+    manager->leads = true;
+    judge_head(manager, head);
+    if (!manager->recovering) {
+        manager->recovering = true;
+        gateway_recover(manager->services.gateway, manager->went_back, recovered, manager);
+    }
+    manager_resume(manager);
+}
+
+static void lease_gained(void *context, enum journal_head_verdict head)
+{
+    struct manager *manager = context;
+    manager_report(manager, REPORT_INFO, NULL, "leading, epoch %lld",
+                   (long long)journal_epoch(manager->services.journal));
+    free(STEAL(manager->lease_trouble));
+    begin_to_lead(manager, head);
+    manager_check_once(manager);
+}
+
+static void lease_lost(void *context, const char *why)
+{
+    struct manager *manager = context;
+    manager->leads = false;
+    for (const struct reconciler *each = manager->reconcilers; each; each = each->next)
+        if (each->ops->lost_lead)
+            each->ops->lost_lead(each->context);
+    journal_commit_soon(manager->services.journal); /* no turn may come before the end of this run */
+    manager_report(manager, REPORT_WARNING, NULL, "not leading any more: %s", why);
+    str_replace(&manager->lease_trouble, why);
+    manager_check_once(manager);
+}
+
+static void lease_report(void *context, bool is_trouble, const char *sentence)
+{
+    struct manager *manager = context;
+    report_once(manager, is_trouble ? REPORT_WARNING : REPORT_INFO, sentence);
+    if (!manager->leads)
+        str_replace(&manager->lease_trouble, sentence);
+    manager_check_once(manager);
+}
+
+static void lead_without_lease(struct manager *manager)
+{
+    journal_set_epoch(manager->services.journal, journal_epoch(manager->services.journal) + 1);
+    journal_append(manager->services.journal,
+                   &(struct journal_entry){.kind = JOURNAL_EPOCH, .reason = manager->options.identity});
+    journal_commit(manager->services.journal);
+    begin_to_lead(manager, JOURNAL_HEAD_GOES_ON);
+}
+
+static void start_to_lead(struct manager *manager)
+{
+    const struct manager_options *options = &manager->options;
+    if (!options->lease_namespace) {
+        lead_without_lease(manager);
+        return;
+    }
+    manager->lease = lease_start(&(struct lease_options){
+        .env = options->env,
+        .client = options->client,
+        .exempt = manager->services.exempt,
+        .journal = options->journal,
+        .namespace = options->lease_namespace,
+        .name = options->lease_name,
+        .identity = options->identity,
+        .gained = lease_gained,
+        .lost = lease_lost,
+        .report = lease_report,
+        .context = manager,
+    });
+}
+
+/* --- the journal's health ------------------------------------------------------------------------------- */
+
+static void disk_is_stuck(void *context)
+{
+    struct manager *manager = context;
+    manager->stuck_disk = NULL;
+    if (manager->lease)
+        lease_let_go(manager->lease, "the journal's disk does not answer");
+}
+
+static void health_changed(void *context)
+{
+    struct manager *manager = context;
+    enum journal_health health = journal_health(manager->services.journal);
+    if (health == JOURNAL_DEAD) {
+        manager_end(manager, 1, journal_problem(manager->services.journal));
+        return;
+    }
+    if (health == JOURNAL_WELL) {
+        env_timer_cancel(manager->services.env, &manager->stuck_disk);
+        manager_report(manager, REPORT_INFO, NULL, "the journal is well again");
+        if (manager->lease && !manager->stopping)
+            lease_resume(manager->lease);
+        gateway_health_changed(manager->services.gateway);
+        return;
+    }
+    report_once(manager, REPORT_ERROR, journal_problem(manager->services.journal));
+    if (health == JOURNAL_FULL)
+        manager_resume(manager);
+    if (health == JOURNAL_SLOW && !manager->stuck_disk)
+        manager->stuck_disk = env_timer_start(manager->services.env, LET_GO_AFTER_US, disk_is_stuck, manager);
+}
+
+static void journal_warns(void *context, const char *sentence)
+{
+    manager_report(context, REPORT_WARNING, NULL, "%s", sentence);
+}
+
+void manager_start(struct manager *manager)
+{
+    journal_on_health(manager->services.journal, health_changed, manager);
+    journal_on_warning(manager->services.journal, journal_warns, manager);
+    start_to_lead(manager);
+}
