@@ -335,6 +335,7 @@ void kube_decode(const struct http_answer *http, enum kube_decode_mode mode, str
     ret->answer.http = http->status;
     ret->answer.retry_after_us = http->retry_after_us;
     ret->answer.audit_id = http->audit_id;
+    ret->answer.etag = http->etag;
     if (http->status >= 200 && http->status <= 299)
         decode_success(http, mode, ret);
     else

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Every kind that the API server serves, from aggregated discovery. A refresh makes two conditional requests.
- * To look up a single API version, use discovery.h. */
+ * Every kind that the API server serves, from aggregated discovery. A refresh makes two conditional requests
+ * and reads the server version. To look up a single API version, use discovery.h. */
 #pragma once
 
 #include "kube/client.h"
@@ -29,6 +29,11 @@ void kube_catalog_forget(struct kube_catalog *catalog, const void *context);
 /* Errors: NOT_FOUND when the kind is not served; TOO_LARGE as for kube_resource_intern(). */
 int kube_catalog_find(const struct kube_catalog *catalog, const char *api_version, const char *kind,
                       enum kube_resource *ret);
+/* The same at the preferred version. group is "" for the core group. */
+int kube_catalog_find_kind(const struct kube_catalog *catalog, const char *group, const char *kind,
+                           enum kube_resource *ret);
+/* "1.34.2", without a vendor's suffix; NULL before the first successful refresh. */
+const char *kube_catalog_server_version(const struct kube_catalog *catalog);
 /* The array is valid until the event loop runs again. */
 const struct kube_catalog_kind *kube_catalog_kinds(const struct kube_catalog *catalog, size_t *ret_count);
 /* An API version whose aggregated server does not respond, or NULL. It keeps its last known kinds. */
