@@ -234,12 +234,13 @@ static void add_reconcilers(struct program *program)
 static void start_controller(struct program *program)
 {
     const struct controller_settings *settings = &program->settings;
+    const struct kube_config *config = kube_client_config(program->client);
     program->manager = manager_make(&(struct manager_options){
         .env = program->env,
         .client = program->client,
         .journal = program->journal,
         .namespace = settings->namespace,
-        .own_namespace = env_variable(program->env, "POD_NAMESPACE"),
+        .own_namespace = config->in_cluster ? config->namespace : env_variable(program->env, "POD_NAMESPACE"),
         .lease_namespace = settings->no_lease ? NULL : program->lease_namespace,
         .lease_name = settings->lease_name,
         .identity = program->identity,

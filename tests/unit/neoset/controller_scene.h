@@ -67,8 +67,9 @@ static inline void ended(void *context, int exit_code, const char *sentence)
     snprintf(program->said, sizeof(program->said), "%s", sentence);
 }
 
-static inline void start_program(struct scene *scene, struct program *program, const char *journal_path,
-                                 const char *identity)
+/* The manager is not started yet, so a test can add reconcilers. */
+static inline void make_program(struct scene *scene, struct program *program, const char *journal_path,
+                                const char *identity)
 {
     *program = (struct program){.scene = scene, .env = env_sim_process(scene->world)};
     struct kube_config *config = xcalloc(1, sizeof(*config));
@@ -93,6 +94,12 @@ static inline void start_program(struct scene *scene, struct program *program, c
         .context = program,
     });
     neoset_controller_add(program->manager, abandoned_add(program->manager, 120 * US_PER_S));
+}
+
+static inline void start_program(struct scene *scene, struct program *program, const char *journal_path,
+                                 const char *identity)
+{
+    make_program(scene, program, journal_path, identity);
     manager_start(program->manager);
 }
 
