@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# One controller with its journal on a claim of its own. Apply crd.yaml and rbac.yaml first.
+# One controller with its journal on a dedicated PVC. Apply crd.yaml and rbac.yaml first.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: neoset-journal
   namespace: neoset-system
 spec:
-  # The journal has one writer. Not a network file system: the controller refuses those.
+  # The journal has one writer. The controller rejects network file systems.
   accessModes: [ReadWriteOncePod]
   resources:
     requests:
@@ -22,7 +22,7 @@ metadata:
     app.kubernetes.io/name: neoset-controller
 spec:
   replicas: 1
-  # The old pod lets the claim go before the new one takes it.
+  # The old pod must release the PVC before the new pod mounts it.
   strategy:
     type: Recreate
   selector:
@@ -34,7 +34,7 @@ spec:
         app.kubernetes.io/name: neoset-controller
     spec:
       serviceAccountName: neoset-controller
-      # SIGTERM: no new step, answers are waited for, outcomes are journaled, the lease is given back.
+      # On SIGTERM the controller waits for in-flight requests, journals their outcomes and releases the Lease.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -46,7 +46,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: neoset-controller:latest # yours: the image that holds the program
+          image: neoset-controller:latest # replace with the image you built
           imagePullPolicy: IfNotPresent
           command: [neoset-controller]
           args:
@@ -57,7 +57,7 @@ spec:
           ports:
             - name: http
               containerPort: 9780
-          # Alive: the loop turns. Ready: everything is listed, the journal takes entries, the lease is ours.
+          # Live: the event loop runs. Ready: caches are synced, the journal is writable and this pod holds the Lease.
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10

@@ -2,16 +2,16 @@
 #
 # NeoSet, apps.neo.io/v1alpha1: a StatefulSet-like workload whose pods are updated in place.
 #
-# What types, bounds, enums and patterns cannot say is said by these rules (x-kubernetes-validations), in this order:
+# CEL rules (x-kubernetes-validations), in order of appearance:
 #   1 spec                       selector.matchLabels are labels of the template
 #   2 spec                       selector.matchExpressions hold for the labels of the template
-#   3 spec.selector              it selects something
-#   4 spec.selector              it is immutable
-#   5 spec.template.spec         neither activeDeadlineSeconds nor ephemeralContainers (as StatefulSet has it)
-#   6 spec.volumeClaimTemplates  no two of one name
-#   7 spec.volumeClaimTemplates  immutable but for the storage request
-#   8 spec.volumeClaimTemplates  the storage request only grows
-#   9 spec.serviceName           it is immutable
+#   3 spec.selector              not empty
+#   4 spec.selector              immutable
+#   5 spec.template.spec         neither activeDeadlineSeconds nor ephemeralContainers (as in a StatefulSet)
+#   6 spec.volumeClaimTemplates  names are unique
+#   7 spec.volumeClaimTemplates  immutable except for the storage request
+#   8 spec.volumeClaimTemplates  the storage request cannot decrease
+#   9 spec.serviceName           immutable
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -47,7 +47,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A stateful workload whose pods are updated in place, a few at a time, behind a fence.
+          description: A stateful workload whose pods are updated in place, a few at a time, starting with a canary.
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -55,7 +55,7 @@ spec:
             metadata:
               type: object
               properties:
-                # Pods, their hosts and the revisions are named after it.
+                # Pod names, hostnames and revision names start with this name.
                 name:
                   type: string
                   maxLength: 52
@@ -68,23 +68,23 @@ spec:
                   message: "selector.matchLabels must be among the labels of the template"
                   fieldPath: .selector
                 - rule: "!has(self.selector.matchExpressions) || self.selector.matchExpressions.all(e, (e.operator in ['In', 'Exists']) == (has(self.template.metadata) && has(self.template.metadata.labels) && e.key in self.template.metadata.labels && (e.operator in ['Exists', 'DoesNotExist'] || (has(e.values) && self.template.metadata.labels[e.key] in e.values))))"
-                  message: "selector.matchExpressions must hold for the labels of the template"
+                  message: "selector.matchExpressions must match the labels of the template"
                   fieldPath: .selector
               properties:
                 replicas:
-                  description: How many pods there should be.
+                  description: Desired number of pods.
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 100000
                   default: 1
                 selector:
-                  description: Which pods are this set's; it must match the template's labels and never changes.
+                  description: Label query for the pods of this NeoSet. It must match the template's labels. Immutable.
                   type: object
                   x-kubernetes-map-type: atomic
                   x-kubernetes-validations:
                     - rule: "(has(self.matchLabels) && self.matchLabels.size() > 0) || (has(self.matchExpressions) && self.matchExpressions.size() > 0)"
-                      message: "the selector must select something"
+                      message: "the selector must not be empty"
                     - rule: "self == oldSelf"
                       message: "the selector is immutable"
                   properties:
@@ -110,7 +110,7 @@ spec:
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 63}
                 template:
-                  description: The pods. Changing an image, labels or annotations updates them in place; anything else makes them anew.
+                  description: Pod template. Changes to container images, labels and annotations are patched in place; other changes recreate the pods.
                   type: object
                   required: [spec]
                   properties:
@@ -128,7 +128,7 @@ spec:
                           type: object
                           additionalProperties: {type: string}
                     spec:
-                      description: A pod's spec. Fields that this definition does not know are kept as they are.
+                      description: Pod spec. Fields that this CRD does not list are preserved.
                       type: object
                       required: [containers]
                       x-kubernetes-preserve-unknown-fields: true
@@ -174,7 +174,7 @@ spec:
                           x-kubernetes-list-map-keys: [name]
                           items: *container
                 volumeClaimTemplates:
-                  description: Claims of each pod, named <template>-<set>-<ordinal>. Only a storage request may change, and only grow.
+                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Immutable, except that a storage request may increase.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -185,7 +185,7 @@ spec:
                     - rule: "self.size() == oldSelf.size() && self.all(t, oldSelf.exists(o, t.metadata == o.metadata && (t.spec == o.spec || (has(t.spec.accessModes) == has(o.spec.accessModes) && (!has(t.spec.accessModes) || t.spec.accessModes == o.spec.accessModes) && has(t.spec.selector) == has(o.spec.selector) && (!has(t.spec.selector) || t.spec.selector == o.spec.selector) && has(t.spec.volumeName) == has(o.spec.volumeName) && (!has(t.spec.volumeName) || t.spec.volumeName == o.spec.volumeName) && has(t.spec.storageClassName) == has(o.spec.storageClassName) && (!has(t.spec.storageClassName) || t.spec.storageClassName == o.spec.storageClassName) && has(t.spec.volumeMode) == has(o.spec.volumeMode) && (!has(t.spec.volumeMode) || t.spec.volumeMode == o.spec.volumeMode) && has(t.spec.dataSource) == has(o.spec.dataSource) && (!has(t.spec.dataSource) || t.spec.dataSource == o.spec.dataSource) && has(t.spec.dataSourceRef) == has(o.spec.dataSourceRef) && (!has(t.spec.dataSourceRef) || t.spec.dataSourceRef == o.spec.dataSourceRef) && has(t.spec.volumeAttributesClassName) == has(o.spec.volumeAttributesClassName) && (!has(t.spec.volumeAttributesClassName) || t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName) && has(t.spec.resources.limits) == has(o.spec.resources.limits) && (!has(t.spec.resources.limits) || t.spec.resources.limits == o.spec.resources.limits)))))"
                       message: "claim templates are immutable, except for a larger storage request"
                     - rule: "self.all(t, oldSelf.all(o, o.metadata.name != t.metadata.name || quantity(string(t.spec.resources.requests.storage)).compareTo(quantity(string(o.spec.resources.requests.storage))) >= 0))"
-                      message: "a storage request may only grow"
+                      message: "a storage request cannot be decreased"
                   items:
                     type: object
                     required: [metadata, spec]
@@ -280,7 +280,7 @@ spec:
                         maxProperties: 8
                         x-kubernetes-preserve-unknown-fields: true
                 serviceName:
-                  description: The headless Service that gives the pods their names in the DNS.
+                  description: The headless Service that gives the pods their DNS names. Immutable.
                   type: string
                   maxLength: 63
                   pattern: '^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$'
@@ -289,12 +289,12 @@ spec:
                     - rule: "self == oldSelf"
                       message: "serviceName is immutable"
                 podManagementPolicy:
-                  description: OrderedReady makes pods one after another, Parallel in doubling batches.
+                  description: OrderedReady creates pods one at a time. Parallel creates them in batches that double in size.
                   type: string
                   enum: [OrderedReady, Parallel]
                   default: OrderedReady
                 minReadySeconds:
-                  description: How long a pod must be ready without a break to count as available.
+                  description: How long a pod must be continuously ready to count as available.
                   type: integer
                   format: int32
                   minimum: 0
@@ -324,17 +324,17 @@ spec:
                   maximum: 2147483647
                   default: 10
                 updateStrategy:
-                  description: How a new template reaches the pods.
+                  description: How template changes are rolled out.
                   type: object
                   default: {}
                   properties:
                     type:
-                      description: InPlace patches images where that is possible; Recreate always makes pods anew, one after another.
+                      description: InPlace patches images and metadata where possible. Recreate always deletes and recreates pods, within maxUnavailable.
                       type: string
                       enum: [InPlace, Recreate]
                       default: InPlace
                     partition:
-                      description: "The fence: only pods whose index is at least this are updated. The controller never crosses it."
+                      description: Only pods whose index (ordinal minus ordinals.start) is at least this value are updated.
                       type: integer
                       format: int32
                       minimum: 0
@@ -348,7 +348,7 @@ spec:
                       pattern: '^(100|[1-9][0-9]?)%$'
                       default: 1
                     pause:
-                      description: While true, no update is begun. Those that run are finished.
+                      description: While true, no pod update starts. Pods that were already patched or deleted finish their update.
                       type: boolean
                       default: false
                     inPlaceUpdateStrategy:
@@ -368,7 +368,7 @@ spec:
                           maximum: 2147483647
                           default: 300
                         gracePeriodSeconds:
-                          description: How long to wait between taking a pod out of service and patching it.
+                          description: How long to wait between the readiness gate making a pod not Ready and patching the pod.
                           type: integer
                           format: int64
                           minimum: 0
@@ -376,8 +376,8 @@ spec:
                           default: 0
                         prefetch:
                           description: >-
-                            Whether a new image is fetched to its node before a pod is touched. IfPossible: where a pod
-                            for that cannot be made (a quota), the update goes on without. Required: it waits.
+                            Whether a new image is pulled to the node before a pod is patched. If the prefetch pod
+                            cannot run (because of a quota, for example), IfPossible updates without it and Required waits.
                           type: string
                           enum: [IfPossible, Never, Required]
                           default: IfPossible
@@ -389,61 +389,61 @@ spec:
                 readyReplicas: {type: integer, format: int32}
                 availableReplicas: {type: integer, format: int32}
                 updatedReplicas:
-                  description: Pods whose update to the target is proven.
+                  description: Number of pods verified to run the update revision.
                   type: integer
                   format: int32
                 updatedReadyReplicas: {type: integer, format: int32}
                 updatedAvailableReplicas: {type: integer, format: int32}
                 expectedUpdatedReplicas:
-                  description: How many pods the fence lets through.
+                  description: Number of pods at or above the partition.
                   type: integer
                   format: int32
                 effectiveMaxUnavailable: {type: integer, format: int32}
                 currentImage:
-                  description: The first container's image in the stable revision.
+                  description: The first container's image in the current revision.
                   type: string
                 targetImage:
-                  description: The first container's image in the target revision.
+                  description: The first container's image in the update revision.
                   type: string
                 currentRevisionName:
-                  description: The stable revision, which every pod ran when the last rollout completed.
+                  description: The current revision, which every pod ran when the last rollout completed.
                   type: string
                 currentRevisionProven:
-                  description: Whether the stable revision was complete once.
+                  description: Whether all pods have been available on the current revision at least once.
                   type: boolean
                 updateRevisionName:
-                  description: The target revision.
+                  description: The update revision, which pods are being updated to.
                   type: string
                 provenRevisionNames:
-                  description: Those of the kept revisions that were the stable one and complete, now or earlier. An undo goes back to one of them.
+                  description: Revisions in the history that completed a rollout. neosetctl undo chooses among them.
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: string}
                 currentRevision:
-                  description: The number of the target revision.
+                  description: The number of the update revision.
                   type: integer
                   format: int64
                 phase:
                   type: string
                   enum: [Idle, Canary, RollingOut, Paused, Completed, Failed]
                 message:
-                  description: Why it stands where it stands, and what unblocks it.
+                  description: What the NeoSet is doing or waiting for, and how to unblock it.
                   type: string
                 currentPartition:
-                  description: "The stage: how far the controller has opened the rollout. What counts is the larger one of this and the fence."
+                  description: The lowest index that the rollout has reached. The larger of this and spec.updateStrategy.partition applies.
                   type: integer
                   format: int32
                 currentUpdatePod:
-                  description: The pod that is waited for longest.
+                  description: The pod that the rollout has waited for longest.
                   type: string
                 lastUpdateTime: {type: string, format: date-time}
                 doneOrdinals:
-                  description: Ordinals that are done on the target.
+                  description: Ordinals whose pods became available on the update revision.
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
                 leftStableOrdinals:
-                  description: Ordinals that were moved off the stable revision since it was complete.
+                  description: Ordinals selected for update since the last completed rollout.
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}

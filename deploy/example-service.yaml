@@ -7,7 +7,7 @@ metadata:
   name: mysql-headless
 spec:
   clusterIP: None
-  # While a pod is updated it is out of service, and its name in the DNS stays: replicas find each other.
+  # A pod is not Ready during its update. Keep its DNS name so that replicas can still find each other.
   publishNotReadyAddresses: true
   selector:
     app: mysql

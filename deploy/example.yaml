@@ -38,5 +38,5 @@ spec:
     inPlaceUpdateStrategy:
       readiness: Probe
       readinessTimeoutSeconds: 300
-    pause: false                  # <- not paused: go on
+    pause: false                  # <- true pauses the rollout
   revisionHistoryLimit: 10

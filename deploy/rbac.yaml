@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The least that neoset-controller needs. Each verb is there for a watch or for a kind of step; nothing else is.
+# The minimum RBAC permissions of neoset-controller. Comments name the journal steps that need each rule.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -19,22 +19,22 @@ kind: ClusterRole
 metadata:
   name: neoset-controller
 rules:
-  # list, watch: the view of the cluster. get: to see whether a write that got no answer was done.
+  # list, watch: the informer cache. get: to check whether a write without a response was applied.
   - apiGroups: [apps.neo.io]
     resources: [neosets]
-    # patch: to make a status write that got no answer impossible, by moving the resourceVersion (step `block`).
+    # patch: step `block` changes the resourceVersion, so that a delayed status write can no longer apply.
     verbs: [get, list, watch, patch]
   - apiGroups: [apps.neo.io]
     resources: [neosets/status]
-    # Steps `advance`, and what people read.
+    # Step `advance`, and unjournaled updates of counts, phase and conditions.
     verbs: [patch]
   - apiGroups: [apps.neo.io]
     resources: [neosets/finalizers]
-    # Owner references of pods and revisions set blockOwnerDeletion; admission asks for this.
+    # Owner references of pods and revisions set blockOwnerDeletion; admission requires this permission.
     verbs: [update]
   - apiGroups: [""]
     resources: [pods]
-    # Steps `create-pod`, `update-in-place`, `block`, `delete`. A dry-run create tries a new template first.
+    # Steps `create-pod`, `update-in-place`, `block`, `delete`. A dry-run create validates a new template first.
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [pods/status]
@@ -42,7 +42,7 @@ rules:
     verbs: [patch]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    # Steps `create-claim`, `grow-claim` (a larger storage request), `block`. Claims are never deleted.
+    # Steps `create-claim`, `grow-claim` (a larger storage request), `block`. PVCs are never deleted.
     verbs: [get, list, watch, create, patch]
   - apiGroups: [apps]
     resources: [controllerrevisions]
@@ -50,12 +50,12 @@ rules:
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [apps]
     resources: [statefulsets]
-    # A StatefulSet that was taken from its pods to grow its volumes, and that nobody made again (--resize-abandoned):
+    # To recreate a StatefulSet that an abandoned resize deleted with cascade=orphan (--resize-abandoned):
     # steps `create-statefulset`, `restore-template`, `restore-managers`, `block`. None is ever deleted.
     verbs: [get, list, create, patch]
   - apiGroups: [""]
     resources: [events]
-    # One Event, counted when it repeats.
+    # patch: to increase the count of a repeated Event.
     verbs: [create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -71,7 +71,7 @@ subjects:
     name: neoset-controller
     namespace: neoset-system
 ---
-# The lease says who is in charge, and how far the journal had come. Only in the controller's own namespace.
+# The Lease elects the leader and records the journal's head. Only in the controller's own namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -70,19 +70,20 @@ static void refuse_metadata(const cJSON *statefulset, struct migration_list *ret
     const cJSON *metadata = json_get(statefulset, "metadata");
     const char *name = kube_object_name(statefulset);
     if (strchr(name, '.'))
-        add(ret, "metadata.name: %s has a dot, which the name of a NeoSet must not have", name);
+        add(ret, "metadata.name: %s has a dot, which is not allowed in a NeoSet name", name);
     if (strlen(name) > NAME_BYTES_MAX)
-        add(ret, "metadata.name: %s is longer than the %d characters of a NeoSet's name", name,
+        add(ret, "metadata.name: %s is longer than the %d characters allowed in a NeoSet name", name,
             NAME_BYTES_MAX);
     const cJSON *owner = NULL;
     cJSON_ArrayForEach (owner, json_get(metadata, "ownerReferences"))
-        add(ret, "metadata.ownerReferences: it belongs to %s %s, which would make it again",
+        add(ret, "metadata.ownerReferences: the StatefulSet is owned by %s %s, which would recreate it",
             json_str(owner, "kind") ? json_str(owner, "kind") : "?",
             json_str(owner, "name") ? json_str(owner, "name") : "?");
     const cJSON *finalizer = NULL;
     cJSON_ArrayForEach (finalizer, json_get(metadata, "finalizers"))
         if (cJSON_IsString(finalizer))
-            add(ret, "metadata.finalizers: %s would hold it when it is to go", finalizer->valuestring);
+            add(ret, "metadata.finalizers: %s would block deletion of the StatefulSet",
+                finalizer->valuestring);
 }
 
 static void refuse_strategy(const cJSON *strategy, struct migration_list *ret)
@@ -92,8 +93,8 @@ static void refuse_strategy(const cJSON *strategy, struct migration_list *ret)
     const char *type = json_str(strategy, "type");
     if (type && strcmp(type, "RollingUpdate") != 0)
         add(ret,
-            "spec.updateStrategy.type: %s is not known to a NeoSet (spec.updateStrategy.pause holds updates "
-            "back): set RollingUpdate first",
+            "spec.updateStrategy.type: %s is not supported; set RollingUpdate first (a NeoSet holds updates "
+            "back with spec.updateStrategy.pause)",
             type);
     refuse_unknown(strategy, "spec.updateStrategy", members, ret);
     refuse_unknown(json_get(strategy, "rollingUpdate"), "spec.updateStrategy.rollingUpdate", rolling, ret);
@@ -133,7 +134,7 @@ static void refuse_template(const cJSON *template, struct migration_list *ret)
     refuse_unknown(template, "spec.template", members, ret);
     for (size_t i = 0; i < ARRAY_SIZE(lost); i++)
         if (!is_absent(json_path(template, "metadata", lost[i], NULL)))
-            add(ret, "spec.template.metadata.%s: the pods of a NeoSet get none", lost[i]);
+            add(ret, "spec.template.metadata.%s: a NeoSet does not copy this field to its pods", lost[i]);
 }
 
 void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
@@ -151,7 +152,7 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
     refuse_metadata(statefulset, ret);
     refuse_unknown(spec, "spec", members, ret);
     if (json_int64_or(spec, "replicas", 1) > NEOSET_REPLICAS_MAX)
-        add(ret, "spec.replicas: a NeoSet has at most %d", NEOSET_REPLICAS_MAX);
+        add(ret, "spec.replicas: a NeoSet has at most %d replicas", NEOSET_REPLICAS_MAX);
     refuse_template(json_get(spec, "template"), ret);
     int index = 0;
     const cJSON *claim = NULL;
@@ -181,15 +182,16 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
     const char *manager = kube_object_label(statefulset, "app.kubernetes.io/managed-by");
     const char *name = kube_object_name(statefulset);
     if (manager)
-        add(ret, "%s manages it: what is deployed next must hold the NeoSet, not the StatefulSet", manager);
+        add(ret, "%s manages the StatefulSet: replace it with the NeoSet there before you deploy again",
+            manager);
     else
         add(ret,
-            "what deploys it (a chart, a repository) must hold the NeoSet from now on, not the StatefulSet");
-    add(ret, "an autoscaler that names StatefulSet %s must name NeoSet %s", name, name);
+            "replace the StatefulSet with the NeoSet in your chart or repository before you deploy again");
+    add(ret, "point any autoscaler of StatefulSet %s at NeoSet %s", name, name);
     const cJSON *label = NULL;
     cJSON_ArrayForEach (label, json_path(statefulset, "metadata", "labels", NULL))
         if (is_tracking(label->string))
-            add(ret, "the label %s is not carried over: who tracks by it might take the NeoSet away",
+            add(ret, "the label %s is not copied: a GitOps tool that tracks it might prune the NeoSet",
                 label->string);
 }
 
@@ -298,8 +300,7 @@ static void add_not_kept(const cJSON *sent, const cJSON *kept, const char *path,
             add_not_kept(item, there, below, ret);
         }
     } else if (!kept || !json_equal(sent, kept)) {
-        add(ret, "%s: the server does not keep it: is the definition (deploy/crd.yaml) of this version?",
-            path);
+        add(ret, "%s: the API server drops this field; apply deploy/crd.yaml of this version", path);
     }
 }
 
@@ -457,14 +458,13 @@ void migration_refuse_return(const cJSON *neoset, const cJSON *manifest, struct 
     const char *name = kube_object_name(neoset);
     if (strcmp(ours, theirs) != 0)
         add(ret,
-            "the pod template is not the StatefulSet's any more: a rollout has begun (`neosetctl undo %s` "
-            "goes "
-            "back to it, if it is still in the history)",
+            "the pod template has changed since the adoption (`neosetctl undo %s` restores it, if its "
+            "revision is still in the history)",
             name);
     int64_t start = json_int64_or(json_path(neoset, "spec", "ordinals", NULL), "start", 0);
     int64_t was = json_int64_or(json_path(manifest, "spec", "ordinals", NULL), "start", 0);
     if (start != was)
-        add(ret, "spec.ordinals.start was %" PRId64 " and is %" PRId64 ": its pods have other names", was,
+        add(ret, "spec.ordinals.start changed from %" PRId64 " to %" PRId64 ", so the pod names differ", was,
             start);
     if (kube_object_is_deleting(neoset))
         add(ret, "NeoSet %s is being deleted", name);

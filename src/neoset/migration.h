@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * From a StatefulSet to a NeoSet that owns the same pods, and back: what cannot be carried over, what the
- * objects look like, and what goes back (neoset.md, Identity). What is kept, and when pods are
+ * objects look like, and what goes back (deploy/docs/migrating.md). What is kept, and when pods are
  * quiet enough, is in volume/keep.h and volume/quiet.h.
  * Pure: objects as the API server has them in, objects and sentences out; who writes them, and when, is not
  * known here. */

@@ -30,10 +30,10 @@ char *set_view_away(const struct set_view *set, const struct journals_view *jour
     if (journals->live)
         return NULL;
     if (set->away)
-        return xasprintf("no neoset-controller is at work: %s", set->away);
+        return xasprintf("no neoset-controller is active: %s", set->away);
     /* One that is at work elsewhere has another journal: this one is a copy. */
     if (journals->dead && !set->is_led)
-        return xasprintf("no neoset-controller is at work on %s (unless that is a copy)", journals->dead);
+        return xasprintf("no neoset-controller is active on %s (unless that is a copy)", journals->dead);
     return NULL;
 }
 
@@ -47,7 +47,7 @@ char *pod_view_logs(const struct set_view *set, const struct pod_view *pod)
 static char *next_of_trouble(const struct set_view *set, const struct pod_view *pod)
 {
     CLEANUP_FREE char *logs = pod_view_logs(set, pod);
-    return logs ? xasprintf("%s   (what it said before it ended)", logs)
+    return logs ? xasprintf("%s   (log of the crashed container)", logs)
                 : xasprintf("kubectl describe pod %s -n %s", pod->name, set->namespace);
 }
 
@@ -55,18 +55,19 @@ static char *next_of_away(const struct set_view *set, const struct journals_view
 {
     if (set->away_next)
         return xstrdup(set->away_next);
-    return xasprintf("neoset-audit runs --journal %s   (how did the controller end? start it again)",
+    return xasprintf("neoset-audit runs --journal %s   (see why the controller stopped, then start it again)",
                      journals->dead);
 }
 
 static char *next_of_unseen(const struct set_view *set, const struct journals_view *journals)
 {
     if (journals && journals->live)
-        return xasprintf("neosetctl status %s -n %s -w   (it is seen in a moment, if the controller may see "
-                         "namespace %s)",
-                         set->name, set->namespace, set->namespace);
-    return xasprintf("kubectl get lease -A   (is a neoset-controller running, and may it see namespace %s?)",
-                     set->namespace);
+        return xasprintf(
+            "neosetctl status %s -n %s -w   (status follows shortly if the controller watches namespace %s)",
+            set->name, set->namespace, set->namespace);
+    return xasprintf(
+        "kubectl get lease -A   (is a neoset-controller running, and does it watch namespace %s?)",
+        set->namespace);
 }
 
 char *set_view_next(const struct set_view *set, const struct pod_views *pods,
@@ -77,10 +78,9 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     bool is_held = is_rolling && set->fence > 0 && set->updated >= set->wanted - set->fence &&
                    !is_moving(set, pods, set->fence);
     if (set->is_deleting && set->is_adopting)
-        return xasprintf("neosetctl continue -n %s   (it is on its way back to a StatefulSet)",
-                         set->namespace);
+        return xasprintf("neosetctl continue -n %s   (the adoption is being undone)", set->namespace);
     if (set->is_deleting)
-        return xasprintf("kubectl get neo/%s -n %s -o yaml   (who holds a finalizer?)", set->name,
+        return xasprintf("kubectl get neo/%s -n %s -o yaml   (check metadata.finalizers)", set->name,
                          set->namespace);
     CLEANUP_FREE char *away = set_view_away(set, journals);
     if (away)
@@ -88,35 +88,36 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (!set_view_is_observed(set))
         return next_of_unseen(set, journals);
     if (set->lacks_room)
-        return xstrdup(
-            "kubectl get pods,pvc -n neoset-system   (or where the controller runs: its journal needs room)");
+        return xstrdup("kubectl get pods,pvc -n neoset-system   (or the controller's namespace: its journal "
+                       "needs disk space)");
     if (set->is_adopting)
-        return xasprintf("neosetctl continue -n %s   (its adoption is not finished: how to go on, or back)",
+        return xasprintf("neosetctl continue -n %s   (shows how to resume or undo the unfinished adoption)",
                          set->namespace);
     if (set->template_waits && set->is_stalled && set->available > 0)
-        return xasprintf("kubectl edit neo/%s -n %s   (or mend what the message names, or neosetctl undo)",
+        return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo)",
                          set->name, set->namespace);
     if (set->is_paused)
         return xasprintf("neosetctl resume %s -n %s", set->name, set->namespace);
     if (str_equal(set->phase, "Failed") && is_rolling && !set->is_way_back)
-        return xasprintf("neosetctl undo %s -n %s   (back to the stable revision; or apply a good template)",
-                         set->name, set->namespace);
+        return xasprintf("neosetctl undo %s -n %s   (rolls back; or apply a corrected template)", set->name,
+                         set->namespace);
     if (trouble)
         return next_of_trouble(set, trouble);
     if (str_equal(set->phase, "Failed"))
-        return xasprintf("kubectl edit neo/%s -n %s   (what the message names is to be mended in the spec)",
-                         set->name, set->namespace);
+        return xasprintf("kubectl edit neo/%s -n %s   (fix the field named in the message)", set->name,
+                         set->namespace);
     if (is_held)
         return xasprintf("kubectl patch neo/%s -n %s --type merge -p "
-                         "'{\"spec\":{\"updateStrategy\":{\"partition\":0}}}'   (lets the other pods follow)",
+                         "'{\"spec\":{\"updateStrategy\":{\"partition\":0}}}'   (updates the remaining pods)",
                          set->name, set->namespace);
     if (set->is_stalled && is_rolling && !set->is_way_back && set->updated == 0)
-        return xasprintf(
-            "neosetctl undo %s -n %s   (if the template is a mistake; else mend what the message names)",
-            set->name, set->namespace);
-    if (set->is_stalled)
-        return xasprintf("kubectl describe neo/%s -n %s   (it goes on when what the message names is mended)",
+        return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake; otherwise fix the cause "
+                         "in the message)",
                          set->name, set->namespace);
+    if (set->is_stalled)
+        return xasprintf(
+            "kubectl describe neo/%s -n %s   (the NeoSet resumes once the cause in the message is fixed)",
+            set->name, set->namespace);
     if (is_rolling || set->template_waits || is_moving(set, pods, 0))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
     if (set->volumes_grow)

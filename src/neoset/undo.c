@@ -84,7 +84,7 @@ static int find_number(const struct choice *choice, int64_t number, const struct
         return error_set(err, ERROR_REFUSED, "revision %" PRId64 " (%s) of NeoSet %s holds no pod template",
                          number, (*ret)->name, set->name);
     if (choice->count == 0)
-        return error_set(err, ERROR_REFUSED, "NeoSet %s has no revision %" PRId64 ", nor any other",
+        return error_set(err, ERROR_REFUSED, "NeoSet %s has no revision %" PRId64 ": its history is empty",
                          set->name, number);
     CLEANUP_FREE char *numbers = numbers_of(choice);
     return error_set(err, ERROR_REFUSED,
@@ -147,13 +147,12 @@ static int refuse_unproven(const struct choice *choice, const struct revision_fa
                            struct error **err)
 {
     const struct neoset_fact *set = choice->set;
-    const char *why = choice->proven ? "none of the others was seen stable, with all pods on it and "
-                                       "available, as far as its status knows"
-                                     : "its status does not tell which of the others were stable";
+    const char *why = choice->proven ? "according to its status, no other revision completed a rollout"
+                                     : "its status does not record which revisions completed a rollout";
     return error_set(err, ERROR_REFUSED,
-                     "NeoSet %s has no earlier revision that is safe to go back to: %s "
-                     "(`neosetctl history %s -n %s`). If revision %" PRId64
-                     " (%s) is meant: neosetctl undo %s -n %s --to-revision %" PRId64,
+                     "NeoSet %s has no earlier revision that is safe to roll back to: %s (`neosetctl history "
+                     "%s -n %s`). To use revision %" PRId64
+                     " (%s) anyway: neosetctl undo %s -n %s --to-revision %" PRId64,
                      set->name, why, set->name, set->namespace, newest->number, newest->name, set->name,
                      set->namespace, newest->number);
 }
@@ -184,8 +183,8 @@ static int refuse_further(const struct choice *choice, const struct revision_fac
     if (!left)
         return 0;
     return error_set(err, ERROR_REFUSED,
-                     "NeoSet %s went back to revision %" PRId64 " (%s) already, from revision %" PRId64
-                     " (%s); nothing was written. Where else to is yours to say: neosetctl undo %s -n %s "
+                     "NeoSet %s was already rolled back to revision %" PRId64 " (%s) from revision %" PRId64
+                     " (%s); nothing was written. To choose another revision: neosetctl undo %s -n %s "
                      "--to-revision %" PRId64 " (`neosetctl history %s -n %s` shows all)",
                      set->name, now->number, now->name, left->number, left->name, set->name, set->namespace,
                      to->number, set->name, set->namespace);
@@ -196,7 +195,7 @@ static int find_earlier(const struct choice *choice, const char *phase, const st
 {
     const struct revision_fact *newest = NULL;
     *ret = find_way_back(choice);
-    *ret_why = *ret ? "one that was stable" : "the stable revision";
+    *ret_why = *ret ? "a previously completed revision" : "the last completed revision";
     if (!*ret)
         *ret = find_stable(choice, phase);
     if (*ret)
@@ -209,14 +208,14 @@ static int find_earlier(const struct choice *choice, const char *phase, const st
         if (!is_proven(choice, revision))
             continue;
         *ret = revision;
-        *ret_why = revision == newest ? "the one before" : "the newest other one that was stable";
+        *ret_why = revision == newest ? "the previous revision" : "the newest other completed revision";
     }
     if (*ret)
         return refuse_further(choice, *ret, err);
     if (newest)
         return refuse_unproven(choice, newest, err);
     return error_set(err, ERROR_REFUSED,
-                     "NeoSet %s has no earlier revision to go back to (`neosetctl history %s -n %s`)",
+                     "NeoSet %s has no earlier revision to roll back to (`neosetctl history %s -n %s`)",
                      choice->set->name, choice->set->name, choice->set->namespace);
 }
 
@@ -248,13 +247,13 @@ static void describe(const struct choice *choice, const struct revision_fact *to
 int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, struct ctl_undo *ret,
                     struct error **err)
 {
-    *ret = (struct ctl_undo){.choice = "as asked"};
+    *ret = (struct ctl_undo){.choice = "as requested"};
     struct choice choice;
     choice_make(set, revisions, &choice);
     const struct revision_fact *to = NULL;
     int r;
     if (!choice.set || !choice.set->template_text)
-        r = error_set(err, ERROR_INVALID, "the NeoSet has no pod template that can be read");
+        r = error_set(err, ERROR_INVALID, "the NeoSet has no valid pod template");
     else if (choice.set->deleting)
         r = error_set(err, ERROR_REFUSED, "NeoSet %s is being deleted", choice.set->name);
     else if (number > 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `undo`: which revision a set goes back to, and the patch that writes its pod template back. Pure: what it
- * decides is written by neosetctl_write.h. The data of a revision is the pod template only (neoset.md,
+ * decides is written by cmd/neosetctl/write.h. The data of a revision is the pod template only (README.md,
  * "Revisions"), so nothing else of the spec changes. */
 #pragma once
 

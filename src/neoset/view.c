@@ -160,7 +160,7 @@ static bool container_phrase(const cJSON *status, struct buf *text, bool *ret_tr
         return true;
     }
     if (terminated) {
-        buf_addf(text, "container %s ended with exit code %" PRId64 ": ", name,
+        buf_addf(text, "container %s terminated with exit code %" PRId64 ": ", name,
                  json_int64_or(terminated, "exitCode", -1));
         add_reason(text, terminated);
         *ret_trouble = true;
@@ -168,7 +168,7 @@ static bool container_phrase(const cJSON *status, struct buf *text, bool *ret_tr
     }
     if (!json_bool_or(status, "ready", false)) {
         bool is_started = json_bool_or(status, "started", true);
-        buf_addf(text, "container %s runs and is not %s yet", name, is_started ? "ready" : "started");
+        buf_addf(text, "container %s is running but not %s yet", name, is_started ? "ready" : "started");
         return true;
     }
     return false;
@@ -203,7 +203,7 @@ static void phrase_of_pod(const cJSON *pod, int64_t now_us, struct buf *text, bo
         *ret_trouble = true;
         return;
     }
-    if (condition_phrase(pod, "PodScheduled", "no node for it", text)) {
+    if (condition_phrase(pod, "PodScheduled", "not scheduled", text)) {
         *ret_trouble = true;
         return;
     }
@@ -219,7 +219,7 @@ static void phrase_of_pod(const cJSON *pod, int64_t now_us, struct buf *text, bo
                 return;
         }
     }
-    if (condition_phrase(pod, NEOSET_GATE, "its gate is closed", text))
+    if (condition_phrase(pod, NEOSET_GATE, "readiness gate is False", text))
         return;
     if (!kube_object_condition_is_true(pod, "Ready") && !condition_phrase(pod, "Ready", "not ready", text))
         buf_add_text(text, "not ready yet");
@@ -234,9 +234,9 @@ static void phrase_of_old(const struct set_view *set, const struct pod_view *pod
     if (index < set->fence)
         buf_addf(text, "held back by partition %" PRId64, set->fence);
     else if (set->is_paused)
-        buf_add_text(text, "to be updated; the set is paused");
+        buf_add_text(text, "to be updated; the NeoSet is paused");
     else if (index < set->stage)
-        buf_addf(text, "its turn comes when stage %" PRId64 " is done", set->stage);
+        buf_addf(text, "queued behind currentPartition %" PRId64, set->stage);
     else
         buf_add_text(text, "to be updated next");
 }
@@ -258,7 +258,7 @@ static bool is_done(const struct set_view *set, int64_t pod_ordinal)
 static void phrase_of_new(const struct set_view *set, const struct pod_view *pod, struct buf *text)
 {
     if (!is_done(set, pod->ordinal))
-        buf_add_text(text, "ready; it must stay so for some seconds to count as done");
+        buf_add_text(text, "ready, but not yet for long enough to count as available");
 }
 
 /* --- at one glance ---------------------------------------------------------------------------------- */
@@ -299,7 +299,7 @@ static int64_t changed_us(const cJSON *object, const char *condition)
     return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
 }
 
-/* As the controller counts (neoset.md, "When it does not become ready"): from the patch, with the time that
+/* As the controller counts (README.md, "Deadlines"): from the patch, with the time that
  * the old containers may take to stop; of a pod that was made anew from when it had a node. */
 static void time_of_update(const struct set_view *set, const cJSON *object, struct pod_view *pod)
 {
@@ -382,7 +382,7 @@ static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t
     if (!ret->is_ready || ret->is_terminating)
         phrase_of_pod(object, now_us, &text, &ret->is_trouble);
     else if (ordinal - set->first_ordinal >= set->wanted)
-        buf_addf(&text, "not one of the %" PRId64 " wanted: to be deleted", set->wanted);
+        buf_addf(&text, "beyond the %" PRId64 " desired replicas: to be deleted", set->wanted);
     else if (ret->version != POD_ON_TARGET)
         phrase_of_old(set, ret, &text);
     else
@@ -412,8 +412,8 @@ static void view_of_foreign(const struct set_view *set, const cJSON *object, con
     if (ret->is_trouble || ret->is_terminating)
         return;
     free(ret->waits_for);
-    ret->waits_for = old_owner ? xasprintf("StatefulSet %s still has it", set->name)
-                               : xstrdup("it belongs to nobody: to be taken over");
+    ret->waits_for = old_owner ? xasprintf("still owned by StatefulSet %s", set->name)
+                               : xstrdup("orphaned: to be adopted");
     ret->state = POD_FOREIGN;
 }
 

@@ -38,7 +38,7 @@ struct set_view {
     bool is_way_back;
     /* It is refused, or not the target yet: what the pods run is no answer to it. */
     bool template_waits;
-    /* From elsewhere, where it is known: of the controller, as neosetctl_leader.h says; and why pods are
+    /* From elsewhere, where it is known: of the controller, as cmd/neosetctl/leader.h says; and why pods are
      * re-created instead of patched, with the first field that forces it. */
     bool is_led;
     const char *away, *away_next; /* NULL */
@@ -129,7 +129,7 @@ struct journals_view {
     const char *live; /* a controller writes it, and what the Lease says of one that is away is of another */
 };
 
-/* "No neoset-controller is at work: ...", without a full stop, in words that stay the same as long as it is
+/* "No neoset-controller is active: ...", without a full stop, in words that stay the same as long as it is
  * so; the caller's. NULL: one is, or nothing is known. journals NULL: none was named. */
 char *set_view_away(const struct set_view *set, const struct journals_view *journals);
 /* The command that shows why the first container in a crash loop ended; the caller's. NULL: there is none. */

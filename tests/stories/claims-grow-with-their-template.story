@@ -25,7 +25,7 @@ wait_until condition_is db VolumesConverged False
 check request_is data-db-1 1Gi
 check request_is data-db-2 1Gi
 # (In virtual time the Lease looks long expired to neosetctl.)
-[ "$SERVER" = sim ] || check matches "because .*data-db-0.*Next: kubectl wait neo/db" "$(neosetctl why db)"
+[ "$SERVER" = sim ] || check matches "is waiting: .*data-db-0.*Next: kubectl wait neo/db" "$(neosetctl why db)"
 When that one has grown
 volume data-db-0 2Gi
 Then the others follow, the one that was scaled away too

@@ -8,7 +8,7 @@ first=$(uids db)
 # No deadline is held to be over within a minute of the first sight of a pod.
 Then it is Failed, and says which pod and why
 wait_until 120 phase_is db Failed
-check message_says db 'db-0 does not become ready'
+check message_says db 'db-0 did not become ready'
 check condition_is db Stalled True
 check neosetctl_ends_with 3 status db -w
 And its pod is left alone

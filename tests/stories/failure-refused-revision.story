@@ -11,7 +11,7 @@ When the template gets a label that no object may have
 edit db image=app:v2 "label.bad key=x"
 Then the set is Failed, in the words of the server
 wait_until phase_is db Failed
-check message_says db "refuses.*metadata.labels"
+check message_says db "rejected.*metadata.labels"
 When a pod is lost
 delete pod db-0 now
 Then it comes back as it was

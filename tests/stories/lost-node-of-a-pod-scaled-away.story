@@ -8,7 +8,7 @@ behave db-2 node-lost
 When one is wanted
 scale db 1
 Then the message names the command
-wait_until 75 message_says db "db-2 should be gone by now.*kubectl delete pod db-2 .*--force"
+wait_until 75 message_says db "db-2 is stuck terminating.*kubectl delete pod db-2 .*--force"
 check pods_are db "0 1 2"
 When a person forces it
 delete pod db-2 now

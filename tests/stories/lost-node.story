@@ -14,7 +14,7 @@ Then it stays, there is no second one, and the message names it
 stays 5 pod_is db-1 .metadata.uid "$old"
 wait_until message_says db db-1
 And after a minute in which nothing happens it says how
-wait_until 75 message_says db "db-1 should be gone by now.*kubectl delete pod db-1 .*--force"
+wait_until 75 message_says db "db-1 is stuck terminating.*kubectl delete pod db-1 .*--force"
 When a person forces it
 delete pod db-1 now
 Then it comes back

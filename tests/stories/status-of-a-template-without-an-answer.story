@@ -8,7 +8,7 @@ neoset db
 wait_until settled db 3
 When a canary is asked for
 edit db image=app:v2 updateStrategy.partition=2
-wait_until message_says db 'does not say whether it takes a pod'
+wait_until message_says db 'dry run of the new template did not complete'
 Then status -w waits until its time is over, and shows no way back
 check neosetctl_ends_with 1 status db -w --timeout 2s
 check is 0 "$(neosetctl status db | grep -c 'back to')"

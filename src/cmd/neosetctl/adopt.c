@@ -20,14 +20,12 @@ static int refuse_taken(const struct adoption *adoption, const struct sight *sig
     if (!adopts)
         return error_set(
             err, ERROR_REFUSED,
-            "there is a NeoSet %s beside StatefulSet %s, and it is not from an adoption: delete one of "
-            "them, or go on with the NeoSet alone",
+            "NeoSet %s already exists and was not created by adopting StatefulSet %s: delete one of them",
             name, name);
-    return error_set(
-        err, ERROR_REFUSED,
-        "NeoSet %s was made for another StatefulSet of this name (uid %s), somebody made it anew since "
-        "(uid %s): `neosetctl adopt --undo %s` takes the NeoSet away",
-        name, adopts, kube_object_uid(sight->set), name);
+    return error_set(err, ERROR_REFUSED,
+                     "NeoSet %s was created for another StatefulSet of this name (uid %s), which has since "
+                     "been recreated (uid %s): `neosetctl adopt --undo %s` removes the NeoSet",
+                     name, adopts, kube_object_uid(sight->set), name);
 }
 
 /* Everything that can be said from the objects alone. */
@@ -58,12 +56,11 @@ static int check_revision(const struct adoption *adoption, const struct sight *s
     const cJSON *object = sight_revision(sight, revision);
     if (object && migration_means(object, neoset))
         return 0;
-    return error_set(
-        err, ERROR_REFUSED,
-        "StatefulSet %s: the revision %s that its pods are to run %s, so that it is not known whether "
-        "they would have to be restarted: is kube-controller-manager running?",
-        adoption->wanted->name, revision ? revision : "(none)",
-        object ? "holds another template than the set" : "is not there");
+    return error_set(err, ERROR_REFUSED,
+                     "StatefulSet %s: its update revision %s %s, so adoption might restart pods: is "
+                     "kube-controller-manager running?",
+                     adoption->wanted->name, revision ? revision : "(none)",
+                     object ? "does not match the pod template" : "does not exist");
 }
 
 /* The NeoSet that would be created, as the server takes it. */
@@ -113,7 +110,7 @@ static int drop_kept(struct adoption *adoption, const cJSON *kept, struct error 
     return adoption_send(
         adoption,
         adoption_step(adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(kept), kept, "drop-kept",
-                      xasprintf("manifest %s dropped: a newer one is kept", kube_object_name(kept))),
+                      xasprintf("outdated manifest backup %s deleted", kube_object_name(kept))),
         &again, err);
 }
 
@@ -121,9 +118,10 @@ static int keep_statefulset(struct adoption *adoption, const cJSON *proof, const
                             bool *ret_again, struct error **err)
 {
     CLEANUP_FREE char *name = keep_name(proof);
-    struct step_request *request = adoption_step(
-        adoption, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, "keep",
-        xasprintf("manifest of StatefulSet %s kept as ControllerRevision %s", adoption->wanted->name, name));
+    struct step_request *request =
+        adoption_step(adoption, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, "keep",
+                      xasprintf("manifest of StatefulSet %s backed up as ControllerRevision %s",
+                                adoption->wanted->name, name));
     request->body = migration_kept(proof, neoset);
     return adoption_send(adoption, request, ret_again, err);
 }
@@ -134,7 +132,7 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, c
     const char *name = adoption->wanted->name;
     struct step_request *request =
         adoption_step(adoption, STEP_ORPHAN_DELETE, KUBE_STATEFULSET, name, proof, "orphan-delete",
-                      xasprintf("StatefulSet %s deleted, its pods left behind", name));
+                      xasprintf("StatefulSet %s deleted, its pods orphaned", name));
     bool again = false;
     adoption_remember(adoption, sight->pods);
     int r = adoption_send(adoption, request, &again, err);
@@ -142,7 +140,7 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, c
         return r;
     if (++adoption->conflicts >= CONFLICTS_MAX)
         return error_set(err, ERROR_CONFLICT,
-                         "StatefulSet %s keeps changing: it was looked at anew %d times; who writes to it?",
+                         "StatefulSet %s keeps changing: gave up after %d attempts; check for another writer",
                          name, CONFLICTS_MAX);
     return 0;
 }
@@ -175,7 +173,7 @@ static int patch_neoset(struct adoption *adoption, const struct sight *sight, cJ
     const char *name = adoption->wanted->name;
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_NEOSET, name, sight->neo, "follow",
-                      xasprintf("NeoSet %s follows a change of StatefulSet %s", name, name));
+                      xasprintf("NeoSet %s updated to match a change of StatefulSet %s", name, name));
     request->body = body;
     bool again = false;
     return adoption_send(adoption, request, &again, err);
@@ -223,14 +221,13 @@ static int leaving(struct adoption *adoption, const struct sight *sight, enum tu
     int owned = quiet_count_owned(sight->pods, kube_object_uid(sight->set));
     CLEANUP_FREE char *finalizers = kube_object_finalizers_text(sight->set);
     if (!kube_object_has_finalizer(sight->set, "orphan") && owned > 0)
-        return error_set(
-            err, ERROR_FAILED,
-            "ALARM: StatefulSet %s is being deleted together with its pods, not by this command: %d of "
-            "them still name it and may die. %s%s",
-            name, owned, sight->kept ? "Its manifest is kept as ControllerRevision " : "",
-            sight->kept ? kube_object_name(sight->kept) : "");
+        return error_set(err, ERROR_FAILED,
+                         "ALARM: StatefulSet %s is being deleted together with its pods by another client: "
+                         "%d pods are still owned by it and may be deleted. %s%s",
+                         name, owned, sight->kept ? "Its manifest is backed up as ControllerRevision " : "",
+                         sight->kept ? kube_object_name(sight->kept) : "");
     *ret = adoption_wait(adoption,
-                         xasprintf("StatefulSet %s is on its way out (finalizers: %s)", name, finalizers));
+                         xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
     return 0;
 }
 
@@ -240,7 +237,7 @@ static int finish(struct adoption *adoption, const struct sight *sight, struct e
     CLEANUP_FREE char *same = verify_compare(adoption->seen, sight->pods);
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_NEOSET, name, sight->neo, "finish",
-                      xasprintf("NeoSet %s owns them: %s; let go", name, same));
+                      xasprintf("NeoSet %s owns the pods: %s; unpaused", name, same));
     request->body = json_new_object();
     cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
     json_add_item(annotations, NEOSET_ADOPTS_ANNOTATION, cJSON_CreateNull());
@@ -258,7 +255,7 @@ static int note_gone(struct adoption *adoption, const struct sight *sight, const
     CLEANUP_FREE char *value = migration_adopts_gone(uid);
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_NEOSET, name, sight->neo, "gone",
-                      xasprintf("StatefulSet %s is gone; NeoSet %s may take its pods", name, name));
+                      xasprintf("StatefulSet %s is gone; NeoSet %s can adopt its pods", name, name));
     request->body = json_new_object();
     cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
     json_add_str(annotations, NEOSET_ADOPTS_ANNOTATION, value);
@@ -279,13 +276,13 @@ static int arriving(struct adoption *adoption, const struct sight *sight, enum t
         return note_gone(adoption, sight, adopts, err);
     const char *target = json_path_str(sight->neo, "status", "updateRevisionName", NULL);
     char *phrase = target ? adoption_not_quiet(adoption, sight->neo, sight, target)
-                          : xstrdup("the set has no revision yet");
+                          : xstrdup("the NeoSet has no revision yet");
     if (!phrase)
         return finish(adoption, sight, err);
     const cJSON *stalled = kube_object_condition(sight->neo, "Stalled");
     const char *words = str_equal(json_str(stalled, "status"), "True") ? json_str(stalled, "message") : NULL;
-    *ret = adoption_wait(adoption, xasprintf("neoset-controller takes the pods over: %s%s%s", phrase,
-                                             words ? "; it says: " : "", words ? words : ""));
+    *ret = adoption_wait(adoption, xasprintf("neoset-controller is adopting the pods: %s%s%s", phrase,
+                                             words ? "; NeoSet status: " : "", words ? words : ""));
     free(phrase);
     return 0;
 }
@@ -296,29 +293,27 @@ static int nothing_there(const struct adoption *adoption, const struct sight *si
     const char *namespace = adoption->wanted->server->namespace;
     /* Its volumes grow, and nobody has made it again yet. */
     if (!sight->neo && keep_find_growing(sight->revisions, NULL, name, NULL))
-        return error_set(
-            err, ERROR_REFUSED,
-            "StatefulSet %s in namespace %s is deleted with its pods left behind, because its "
-            "volumes grow, and is to be made again: first `neosetctl continue -n %s`, then adopt it",
-            name, namespace, namespace);
+        return error_set(err, ERROR_REFUSED,
+                         "StatefulSet %s in namespace %s was deleted (cascade=orphan) by an unfinished "
+                         "resize: run `neosetctl continue -n %s`, then adopt it",
+                         name, namespace, namespace);
     if (sight->neo)
         return error_set(err, ERROR_NOT_FOUND, "no StatefulSet %s in namespace %s; there is a NeoSet %s",
                          name, namespace, name);
     return error_set(
         err, ERROR_NOT_FOUND,
-        "no StatefulSet %s in namespace %s: `kubectl get statefulsets -A` lists all that you may see", name,
-        namespace);
+        "no StatefulSet %s in namespace %s: `kubectl get statefulsets -A` lists those in all namespaces",
+        name, namespace);
 }
 
 static void say_adopted(const struct adoption *adoption)
 {
     const char *name = adoption->wanted->name;
-    adoption_say(
-        adoption,
-        adoption->has_written
-            ? "neoset/%s adopted; until its first rollout the way back is: neosetctl adopt --undo %s -n %s"
-            : "neoset/%s has been adopted already; the way back is: neosetctl adopt --undo %s -n %s",
-        name, name, adoption->wanted->server->namespace);
+    adoption_say(adoption,
+                 adoption->has_written
+                     ? "neoset/%s adopted; to undo before its first rollout: neosetctl adopt --undo %s -n %s"
+                     : "neoset/%s has been adopted already; to undo: neosetctl adopt --undo %s -n %s",
+                 name, name, adoption->wanted->server->namespace);
 }
 
 /* Nothing is left to do: it is the NeoSet's, and says so. */
@@ -350,9 +345,10 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
     } else if (!sight.kept && !(sight.neo && adoption->has_written)) {
         r = nothing_there(adoption, &sight, err);
     } else if (kube_object_is_deleting(sight.neo)) {
-        r = error_set(err, ERROR_REFUSED,
-                      "NeoSet %s is being deleted: `neosetctl adopt --undo %s` goes on with that", name,
-                      name);
+        r = error_set(
+            err, ERROR_REFUSED,
+            "NeoSet %s is being deleted: run `neosetctl adopt --undo %s` to restore the StatefulSet", name,
+            name);
     } else {
         say_adopted(adoption);
         *ret = TURN_DONE;
@@ -376,14 +372,14 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
                                   json_int64_or(json_get(set, "spec"), "replicas", 1),
                                   json_path_str(set, "status", "updateRevision", NULL))},
         {"proven",
-         xstrdup("the server takes the NeoSet; the pods run what it says; the delete leaves them behind")},
+         xstrdup("dry runs passed: the NeoSet is valid, its template matches, the delete orphans the pods")},
         {"quiet", phrase ? xasprintf("not yet: %s", phrase) : xstrdup("yes")},
-        {"1", sight->neo ? xasprintf("NeoSet %s is there, paused", name)
+        {"1", sight->neo ? xasprintf("NeoSet %s exists, paused", name)
                          : xasprintf("create NeoSet %s, paused", name)},
-        {"2", xasprintf("keep its manifest as ControllerRevision %s", kept)},
-        {"3", xasprintf("delete StatefulSet %s, its pods left behind", name)},
-        {"4", xstrdup("neoset-controller adopts pods, claims and revisions")},
-        {"5", xasprintf("let NeoSet %s go", name)},
+        {"2", xasprintf("back up the StatefulSet as ControllerRevision %s", kept)},
+        {"3", xasprintf("delete StatefulSet %s, orphaning its pods", name)},
+        {"4", xstrdup("neoset-controller adopts pods, PVCs and revisions")},
+        {"5", xasprintf("unpause NeoSet %s", name)},
         {"way back", xasprintf("neosetctl adopt --undo %s -n %s", name, adoption->wanted->server->namespace)},
     };
     size_t count = 9;
@@ -428,18 +424,17 @@ static void say_begun(const struct adoption *adoption, const struct sight *sight
     const char *name = adoption->wanted->name;
     const char *namespace = adoption->wanted->server->namespace;
     CLEANUP_FREE char *stands =
-        sight->set ? xstrdup(keep_leaving_phrase(sight->set, sight->kept))
-        : sight->neo
-            ? xasprintf("the StatefulSet is gone, NeoSet %s takes its pods over", name)
-            : xasprintf("the StatefulSet is gone, its pods are nobody's and run on, and NeoSet %s is not "
-                        "there: it is made from the kept manifest",
-                        name);
-    adoption_say(adoption, "the adoption of StatefulSet %s has begun: it is gone on with", name);
+        sight->set   ? xstrdup(keep_leaving_phrase(sight->set, sight->kept))
+        : sight->neo ? xasprintf("the StatefulSet is gone, NeoSet %s is adopting its pods", name)
+                     : xasprintf("the StatefulSet is gone and its orphaned pods keep running; NeoSet %s will "
+                                 "be created from the manifest backup",
+                                 name);
+    adoption_say(adoption, "the adoption of StatefulSet %s is unfinished and can be resumed", name);
     adoption_say(adoption, "  %s", stands);
     if (adoption->wanted->is_dry)
-        adoption_say(adoption, "  go on: neosetctl adopt statefulset/%s -n %s", name, namespace);
+        adoption_say(adoption, "  resume: neosetctl adopt statefulset/%s -n %s", name, namespace);
     if (sight->kept)
-        adoption_say(adoption, "  go back: neosetctl adopt --undo %s -n %s", name, namespace);
+        adoption_say(adoption, "  undo: neosetctl adopt --undo %s -n %s", name, namespace);
 }
 
 int adoption_plan_there(struct adoption *adoption, struct error **err)
@@ -479,17 +474,16 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
 static int out_of_time(const struct adoption *adoption, struct error **err)
 {
     const struct ctl_adopt *wanted = adoption->wanted;
-    const char *why = adoption->session.is_interrupted ? "interrupted" : "out of time";
-    const char *what = adoption->waits_for ? adoption->waits_for : "nothing is known to be in the way";
+    const char *why = adoption->session.is_interrupted ? "interrupted" : "timed out";
+    const char *what = adoption->waits_for ? adoption->waits_for : "no blocking cause is known";
     if (!adoption->has_written)
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
     /* Whether there is a way back depends on what others did meanwhile: `continue` looks. */
-    return error_set(
-        err, ERROR_TIMED_OUT,
-        "%s: %s; nothing is lost: `neosetctl adopt %s%s -n %s` goes on, `neosetctl continue -n %s` "
-        "shows where it stands and the way back",
-        why, what, wanted->goes_back ? "--undo " : "statefulset/", wanted->name, wanted->server->namespace,
-        wanted->server->namespace);
+    return error_set(err, ERROR_TIMED_OUT,
+                     "%s: %s; nothing is lost: `neosetctl adopt %s%s -n %s` resumes, `neosetctl continue -n "
+                     "%s` shows the progress and how to undo",
+                     why, what, wanted->goes_back ? "--undo " : "statefulset/", wanted->name,
+                     wanted->server->namespace, wanted->server->namespace);
 }
 
 static int run_turns(struct adoption *adoption, struct error **err)
@@ -545,8 +539,7 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
         wanted->goes_back ? xasprintf("Give the pods of NeoSet %s back to a StatefulSet?", wanted->name)
                           : xasprintf("Turn StatefulSet %s into a NeoSet?", wanted->name);
     if (!adoption.is_over && !wanted->confirm(wanted->context, question))
-        return error_set(err, ERROR_REFUSED,
-                         "nothing was written: it was not agreed to (--yes agrees beforehand)");
+        return error_set(err, ERROR_REFUSED, "nothing was written: not confirmed (--yes skips the prompt)");
     r = ctl_session_open(&adoption.session, wanted->server, &object,
                          (struct ctl_limit){wanted->limit_us, "--timeout"}, err);
     if (r == 0)

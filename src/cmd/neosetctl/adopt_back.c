@@ -21,13 +21,12 @@ static int nothing_kept(const struct adoption *adoption, const struct sight *sig
     const char *namespace = adoption->wanted->server->namespace;
     if (!sight->neo)
         return error_set(err, ERROR_NOT_FOUND,
-                         "no NeoSet %s in namespace %s, nor a manifest of a StatefulSet that became one",
+                         "no NeoSet %s in namespace %s, and no manifest backup of an adopted StatefulSet",
                          name, namespace);
-    return error_set(
-        err, ERROR_REFUSED,
-        "NeoSet %s in namespace %s: there is no manifest of a StatefulSet %s to go back to: it was not "
-        "adopted, or somebody deleted the ControllerRevision that kept it",
-        name, namespace, name);
+    return error_set(err, ERROR_REFUSED,
+                     "NeoSet %s in namespace %s: there is no manifest backup of StatefulSet %s. Either it "
+                     "was not adopted, or the ControllerRevision with the backup was deleted",
+                     name, namespace, name);
 }
 
 /* --- the NeoSet goes ------------------------------------------------------------------------------------ */
@@ -39,11 +38,10 @@ static int drop_neoset(struct adoption *adoption, const struct sight *sight, str
     const char *name = adoption->wanted->name;
     int owned = quiet_count_owned(sight->pods, kube_object_uid(sight->neo));
     if (owned > 0)
-        return error_set(
-            err, ERROR_REFUSED,
-            "StatefulSet %s and NeoSet %s both have pods (the NeoSet %d): which of them is to stay is a "
-            "person's decision; nothing was written",
-            name, name, owned);
+        return error_set(err, ERROR_REFUSED,
+                         "StatefulSet %s and NeoSet %s both own pods (the NeoSet owns %d): decide which one "
+                         "to keep; nothing was written",
+                         name, name, owned);
     struct step_request *request =
         adoption_step(adoption, STEP_DELETE, KUBE_NEOSET, name, sight->neo, "drop-neoset",
                       xasprintf("NeoSet %s deleted: it had no pods yet", name));
@@ -64,8 +62,8 @@ static int check(const struct adoption *adoption, const struct sight *sight, str
     migration_list_done(&refusals);
     if (count == 0)
         return 0;
-    return error_set(err, ERROR_REFUSED, "NeoSet %s has no way back to a StatefulSet: %s",
-                     adoption->wanted->name, text);
+    return error_set(err, ERROR_REFUSED, "cannot undo the adoption of NeoSet %s: %s", adoption->wanted->name,
+                     text);
 }
 
 /* NULL: quiet. An adoption that was not finished has pods that are nobody's yet. */
@@ -115,7 +113,7 @@ static int note_return(struct adoption *adoption, const struct sight *sight, con
 {
     struct step_request *request = adoption_step(
         adoption, STEP_PATCH, KUBE_REVISION, kube_object_name(sight->kept), sight->kept, "return",
-        xasprintf("what changed since is kept with the manifest: %s", *text ? text : "nothing"));
+        xasprintf("changes since the adoption saved in the manifest backup: %s", *text ? text : "nothing"));
     request->body = json_new_object();
     cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
     json_add_item(annotations, KEEP_RETURN, *text ? json_new_str(text) : cJSON_CreateNull());
@@ -128,7 +126,7 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, s
     const char *name = adoption->wanted->name;
     struct step_request *request =
         adoption_step(adoption, STEP_ORPHAN_DELETE, KUBE_NEOSET, name, sight->neo, "orphan-delete",
-                      xasprintf("NeoSet %s deleted, its pods left behind", name));
+                      xasprintf("NeoSet %s deleted, its pods orphaned", name));
     bool again = false;
     adoption_remember(adoption, sight->pods);
     return adoption_send(adoption, request, &again, err);
@@ -170,12 +168,11 @@ static int leaving(struct adoption *adoption, const cJSON *owner, const struct s
     int owned = quiet_count_owned(sight->pods, kube_object_uid(owner));
     CLEANUP_FREE char *finalizers = kube_object_finalizers_text(owner);
     if (!kube_object_has_finalizer(owner, "orphan") && owned > 0)
-        return error_set(
-            err, ERROR_FAILED,
-            "ALARM: %s %s is being deleted together with its pods, not by this command: %d of them still "
-            "name it and may die",
-            kind, adoption->wanted->name, owned);
-    *ret = adoption_wait(adoption, xasprintf("%s %s is on its way out (finalizers: %s)", kind,
+        return error_set(err, ERROR_FAILED,
+                         "ALARM: %s %s is being deleted together with its pods by another client: %d pods "
+                         "are still owned by it and may be deleted",
+                         kind, adoption->wanted->name, owned);
+    *ret = adoption_wait(adoption, xasprintf("%s %s is terminating (finalizers: %s)", kind,
                                              adoption->wanted->name, finalizers));
     return 0;
 }
@@ -197,7 +194,7 @@ static int drop_left_overs(struct adoption *adoption, const struct sight *sight,
         int r =
             adoption_send(adoption,
                           adoption_step(adoption, STEP_DELETE, KUBE_REVISION, name, revision, "drop-revision",
-                                        xasprintf("revision %s deleted: it was the NeoSet's", name)),
+                                        xasprintf("revision %s of the NeoSet deleted", name)),
                           &again, err);
         if (r < 0 || again)
             return r;
@@ -241,7 +238,7 @@ static int create_again(struct adoption *adoption, const struct sight *sight, st
         return r;
     struct step_request *request =
         adoption_step(adoption, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, name, NULL, "create-statefulset",
-                      xasprintf("StatefulSet %s created again", name));
+                      xasprintf("StatefulSet %s recreated", name));
     request->body = statefulset_of(sight);
     bool again = false;
     return adoption_send(adoption, request, &again, err);
@@ -265,7 +262,7 @@ static int restore_managers(struct adoption *adoption, const struct sight *sight
     const char *name = adoption->wanted->name;
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "managers",
-                      xasprintf("StatefulSet %s: its fields belong to whom they belonged before", name));
+                      xasprintf("StatefulSet %s: field managers restored", name));
     request->body = json_new_object();
     json_add_item(json_add_object(request->body, "metadata"), "managedFields",
                   json_copy(json_path(keep_manifest(sight->kept), "metadata", "managedFields", NULL)));
@@ -287,8 +284,8 @@ static int settle_down(struct adoption *adoption, const struct sight *sight, enu
                      update, old_revision(sight));
     char *phrase = adoption_not_quiet(adoption, sight->set, sight, update);
     if (phrase) {
-        *ret = adoption_wait(adoption,
-                             xasprintf("the StatefulSet's controller takes the pods over: %s", phrase));
+        *ret =
+            adoption_wait(adoption, xasprintf("the StatefulSet controller is adopting the pods: %s", phrase));
         free(phrase);
         return 0;
     }
@@ -298,7 +295,7 @@ static int settle_down(struct adoption *adoption, const struct sight *sight, enu
         adoption,
         adoption_step(
             adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(sight->kept), sight->kept, "drop-kept",
-            xasprintf("StatefulSet %s has them again: %s; the kept manifest is deleted", name, same)),
+            xasprintf("StatefulSet %s owns the pods again: %s; manifest backup deleted", name, same)),
         &again, err);
 }
 
@@ -306,10 +303,10 @@ static void say_back(const struct adoption *adoption)
 {
     const char *name = adoption->wanted->name;
     if (adoption->has_written)
-        adoption_say(adoption, "statefulset/%s has its pods again", name);
+        adoption_say(adoption, "statefulset/%s owns its pods again", name);
     else
-        adoption_say(adoption, "statefulset/%s has its pods: there is no NeoSet %s to be taken back", name,
-                     name);
+        adoption_say(adoption, "statefulset/%s owns its pods and there is no NeoSet %s: nothing to undo",
+                     name, name);
 }
 
 static int there_again(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
@@ -321,7 +318,7 @@ static int there_again(struct adoption *adoption, const struct sight *sight, enu
         return adoption_send(adoption,
                              adoption_step(adoption, STEP_DELETE, KUBE_REVISION,
                                            kube_object_name(sight->kept), sight->kept, "drop-kept",
-                                           xstrdup("the kept manifest is deleted")),
+                                           xstrdup("manifest backup deleted")),
                              &again, err);
     }
     if (sight->kept)
@@ -370,13 +367,13 @@ static void show_back(const struct adoption *adoption, const struct sight *sight
                              json_int64_or(json_get(sight->neo, "spec"), "replicas", 1))},
         {"kept", xasprintf("ControllerRevision %s", kube_object_name(sight->kept))},
         {"changed since", *since ? xstrdup(since) : NULL},
-        {"proven", xstrdup("the server takes the StatefulSet; the delete leaves the pods behind")},
+        {"proven", xstrdup("dry runs passed: the StatefulSet is valid, the delete orphans the pods")},
         {"quiet", phrase ? xasprintf("not yet: %s", phrase) : xstrdup("yes")},
-        {"1", xasprintf("delete NeoSet %s, its pods left behind", name)},
+        {"1", xasprintf("delete NeoSet %s, orphaning its pods", name)},
         {"2", xasprintf("delete its revisions, and label the pods with %s again",
                         old_revision(sight) ? old_revision(sight) : "(unknown)")},
-        {"3", xasprintf("create StatefulSet %s from the kept manifest", name)},
-        {"4", xstrdup("its controller takes the pods over; the kept manifest is deleted")},
+        {"3", xasprintf("create StatefulSet %s from the manifest backup", name)},
+        {"4", xstrdup("the StatefulSet controller adopts the pods; the manifest backup is deleted")},
     };
     adoption_show(adoption, rows, ARRAY_SIZE(rows));
     free(phrase);
@@ -404,7 +401,7 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
     } else if (r == 0 && whole) {
         show_back(adoption, &sight);
     } else if (r == 0) {
-        adoption_say(adoption, "the adoption of StatefulSet %s is half done: it is taken back",
+        adoption_say(adoption, "the adoption of StatefulSet %s is unfinished and will be undone",
                      adoption->wanted->name);
     }
     sight_done(&sight);

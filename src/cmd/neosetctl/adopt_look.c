@@ -185,7 +185,7 @@ int adoption_release(struct adoption *adoption, const struct sight *sight, const
         return 0;
     struct step_request *request = adoption_step(
         adoption, STEP_RELEASE, KUBE_POD, kube_object_name(pod), pod, "release",
-        xasprintf("%s still named the %s that is gone: it names it no more", kube_object_name(pod), kind));
+        xasprintf("%s: removed the owner reference to the deleted %s", kube_object_name(pod), kind));
     request->body = verify_release_patch(gone);
     bool again = false;
     return adoption_send(adoption, request, &again, err);
@@ -231,7 +231,7 @@ int adoption_try_delete(struct adoption *adoption, enum kube_resource resource, 
                                      .timeout_us = server->timeout_us};
     int r = ctl_session_dry_run(&adoption->session, &request, ret, err);
     if (r < 0)
-        return error_wrap(err, r, "a dry run of deleting %s %s with its pods left behind", kind,
+        return error_wrap(err, r, "a dry run of deleting %s %s with cascade=orphan", kind,
                           adoption->wanted->name);
     if (kube_object_has_finalizer(*ret, "orphan") &&
         str_equal(kube_object_uid(*ret), kube_object_uid(object)))
@@ -239,6 +239,6 @@ int adoption_try_delete(struct adoption *adoption, enum kube_resource resource, 
     json_delete(STEAL(*ret));
     return error_set(
         err, ERROR_REFUSED,
-        "a dry run of deleting %s %s shows that its pods would not be left behind: nothing is written", kind,
+        "a dry run of deleting %s %s shows that its pods would not be orphaned: nothing is written", kind,
         adoption->wanted->name);
 }

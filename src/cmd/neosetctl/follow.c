@@ -282,7 +282,7 @@ static int unattended_text(const struct ctl_follow *what, const struct ctl_pictu
         CLEANUP_FREE char *unseen =
             xasprintf("no neoset-controller has seen the newest spec of NeoSet %s for %d s", set->name,
                       (int)(UNATTENDED_US / US_PER_S));
-        *ret = xasprintf("%s; still watching. Look: %s", away ? away : unseen, next);
+        *ret = xasprintf("%s; still watching. Check: %s", away ? away : unseen, next);
     }
     findings_done(findings);
     return r;
@@ -344,7 +344,7 @@ int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error 
     while (r == 0 && *ret == CTL_NOT_OVER && !follower.is_stopped && out_is_read(follow->out)) {
         if (follow->limit_us > 0 && env_boot_us(follow->server->env) - begun_us >= follow->limit_us) {
             r = error_set(err, ERROR_TIMED_OUT,
-                          "NeoSet %s is not done within --timeout; what it waits for: neosetctl why %s -n %s",
+                          "NeoSet %s is not done within --timeout; for the cause: neosetctl why %s -n %s",
                           follow->name, follow->name, follow->server->namespace);
             break;
         }
@@ -356,6 +356,6 @@ int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error 
     free(follower.line);
     /* Also when whoever read it went away: a script must not take that for the end of the rollout. */
     if (r == 0 && *ret == CTL_NOT_OVER)
-        return error_set(err, ERROR_CANCELLED, "no longer watched; what goes on in the cluster goes on");
+        return error_set(err, ERROR_CANCELLED, "stopped watching; the rollout is not affected");
     return r;
 }

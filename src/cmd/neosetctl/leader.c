@@ -78,7 +78,8 @@ void ctl_leader_make(const cJSON *leases, int64_t now_us, struct ctl_leader *ret
                         : xasprintf("it was stopped, and was last seen at %s (Lease %s/%s)", at, namespace,
                                     lease_name);
     ret->next = xasprintf(
-        "kubectl get lease,pods -n %s   (start neoset-controller again: it goes on where it was)", namespace);
+        "kubectl get lease,pods -n %s   (start neoset-controller again: it resumes where it stopped)",
+        namespace);
 }
 
 void ctl_leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *leader)
@@ -93,7 +94,7 @@ void ctl_leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *le
     time_format_seconds(since_us, at);
     leader->is_here = false;
     leader->seen_us = since_us;
-    leader->away = xasprintf("its pod %s in namespace %s is not ready, and was last at %s", leader->pod,
+    leader->away = xasprintf("its pod %s in namespace %s has not been ready since %s", leader->pod,
                              leader->namespace, at);
     leader->next =
         xasprintf("kubectl logs %s -n %s --tail 20   (why is it not ready? The disk of its journal may "
@@ -120,7 +121,7 @@ void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret)
         return;
     CLEANUP_JSON cJSON *pod = NULL;
     CLEANUP_FREE char *path = kube_path(KUBE_POD, ret->namespace, ret->pod, NULL);
-    if (ctl_get(server, path, "its pod", &pod, NULL) == 0)
+    if (ctl_get(server, path, "the controller's pod", &pod, NULL) == 0)
         ctl_leader_take_pod(pod, env_wall_us(server->env), ret);
 }
 

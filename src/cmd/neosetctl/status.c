@@ -128,15 +128,17 @@ static char *mark_below(const struct set_view *set, int64_t index, bool is_short
     bool is_stage = set->is_rolling && set->stage > 0 && index == set->stage;
     int64_t start = set->first_ordinal;
     if (is_fence && is_stage)
-        return xasprintf(is_short ? "stage and partition %" PRId64
-                                  : "stage and partition %" PRId64 ": the pods below are held back",
+        return xasprintf(is_short ? "currentPartition and partition %" PRId64
+                                  : "currentPartition and partition %" PRId64
+                                    ": the pods below are held back",
                          start + set->fence);
     if (is_fence)
         return xasprintf(is_short ? "partition %" PRId64
                                   : "partition %" PRId64 ": the pods below are held back",
                          start + set->fence);
     if (is_stage)
-        return xasprintf(is_short ? "stage %" PRId64 : "stage %" PRId64 ": opened down to here",
+        return xasprintf(is_short ? "currentPartition %" PRId64
+                                  : "currentPartition %" PRId64 ": the pods below are queued",
                          start + set->stage);
     return NULL;
 }
@@ -335,12 +337,11 @@ static char *fence_text(const struct set_view *set)
 {
     int64_t held = MIN(set->fence, set->wanted);
     if (set->fence <= 0)
-        return xstrdup("none (partition 0): no pod is held back");
+        return xstrdup("0: no pod is held back");
     if (held == 1)
-        return xasprintf("partition %" PRId64 ": pod %" PRId64 " is held back", set->fence,
-                         set->first_ordinal);
-    return xasprintf("partition %" PRId64 ": the %" PRId64 " pods below ordinal %" PRId64 " are held back",
-                     set->fence, held, set->first_ordinal + set->fence);
+        return xasprintf("%" PRId64 ": pod %" PRId64 " is held back", set->fence, set->first_ordinal);
+    return xasprintf("%" PRId64 ": the %" PRId64 " pods below ordinal %" PRId64 " are held back", set->fence,
+                     held, set->first_ordinal + set->fence);
 }
 
 /* " (5m00s ago)" or " (25m left)" behind the time. */
@@ -360,9 +361,9 @@ char *ctl_times_text(const struct set_view *set, const struct pod_view *pod, int
     if (pod->since_us > 0)
         add_moment(&text, "since", pod->since_us, now_us);
     if (pod->until_us > 0 && set->is_paused && pod->state != POD_TERMINATING)
-        buf_addf(&text, "%sits clock stands still while paused", text.length > 0 ? ", " : "");
+        buf_addf(&text, "%stimeout suspended while paused", text.length > 0 ? ", " : "");
     else if (pod->until_us > 0)
-        add_moment(&text, pod->until_us > now_us ? "until" : "its time was over at", pod->until_us, now_us);
+        add_moment(&text, pod->until_us > now_us ? "until" : "timed out at", pod->until_us, now_us);
     return buf_take(&text);
 }
 
@@ -379,7 +380,7 @@ static void add_waited_for(struct buf *text, const struct sheet_look *look, cons
         ctl_add_field(text, look, "", times);
     CLEANUP_FREE char *logs = pod_view_logs(set, pod);
     if (logs)
-        ctl_add_command(text, "its log", logs);
+        ctl_add_command(text, "logs", logs);
 }
 
 static void add_summary(struct buf *text, const struct sheet_look *look, const struct set_view *set,
@@ -391,13 +392,13 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
                                       ? xasprintf("back to %s", set->stable_revision)
                                       : from_to(differs, set->stable_revision, set->target_revision);
     CLEANUP_FREE char *recreated =
-        differs && set->recreates ? xasprintf("pods are re-created: %s", set->recreates) : NULL;
+        differs && set->recreates ? xasprintf("pods are recreated: %s", set->recreates) : NULL;
     CLEANUP_FREE char *fence = fence_text(set);
-    CLEANUP_FREE char *stage = set->stage > 0 ? xasprintf("%" PRId64 ": opened down to this ordinal",
+    CLEANUP_FREE char *stage = set->stage > 0 ? xasprintf("ordinals %" PRId64 " and above may be updated",
                                                           set->first_ordinal + set->stage)
-                                              : xstrdup("0: open for every pod");
+                                              : xstrdup("every pod may be updated");
     CLEANUP_FREE char *budget =
-        xasprintf("%" PRId64 " may be unavailable; %" PRId64 " of %" PRId64 " are available", set->budget,
+        xasprintf("maxUnavailable %" PRId64 "; %" PRId64 " of %" PRId64 " are available", set->budget,
                   set->available, set->wanted);
     CLEANUP_FREE char *outdated = ctl_outdated_text(set);
     if (outdated)
@@ -408,10 +409,10 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     ctl_add_field(text, look, "revision", revision);
     if (recreated)
         ctl_add_field(text, look, "", recreated);
-    ctl_add_field(text, look, "fence", fence);
+    ctl_add_field(text, look, "partition", fence);
     if (set->is_rolling && set->wanted > 0)
-        ctl_add_field(text, look, "stage", stage);
-    ctl_add_field(text, look, "budget", budget);
+        ctl_add_field(text, look, "rollout", stage);
+    ctl_add_field(text, look, "replicas", budget);
     if (set->is_paused)
         ctl_add_field(text, look, "paused", "yes: no update is started");
     add_waited_for(text, look, set, pods, now_us);
@@ -455,7 +456,7 @@ static void status_text(struct out *out, const struct sheet_look *look, const st
     buf_add_char(&out->text, '\n');
     if (pods->count == 0)
         buf_add_text(&out->text,
-                     set->wanted == 0 ? "no pods: none are asked for (replicas is 0)\n" : "no pods\n");
+                     set->wanted == 0 ? "no pods: scaled to zero (replicas is 0)\n" : "no pods\n");
     else if (pods->count > LINES_MAX && look->format == SHEET_TABLE)
         add_bar(out, look, set, pods);
     else
@@ -497,7 +498,7 @@ char *ctl_status_line(const struct set_view *set, const struct journals_view *jo
     if (!set_view_is_observed(set))
         return buf_take(&text);
     if (set->is_rolling)
-        buf_addf(&text, ", stage %" PRId64, set->first_ordinal + set->stage);
+        buf_addf(&text, ", currentPartition %" PRId64, set->first_ordinal + set->stage);
     if (*set->message) {
         buf_add_text(&text, ": ");
         escape_plain(&text, set->message);

@@ -52,13 +52,14 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
     if (set->away && !findings->journals.live)
         find(findings, "controller", "%s", set->away);
     if (set->is_deleting)
-        find(findings, "set", "the set is being deleted");
+        find(findings, "set", "the NeoSet is being deleted");
     const char *question = findings->journals.live ? "" : ": is neoset-controller running?";
     if (!set->has_status)
-        find(findings, "set", "no controller has looked at the set yet%s", question);
+        find(findings, "set", "no controller has reconciled the NeoSet yet%s", question);
     else if (set->observed_generation < set->generation)
         find(findings, "set",
-             "the controller has not seen generation %" PRId64 " of the set yet (it saw %" PRId64 ")%s",
+             "the controller has not seen generation %" PRId64
+             " of the NeoSet yet (observedGeneration is %" PRId64 ")%s",
              set->generation, set->observed_generation, question);
     CLEANUP_FREE char *outdated = ctl_outdated_text(set);
     if (outdated)
@@ -67,12 +68,12 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
         find(findings, "status", "%s", set->message);
     if (set->is_adopting)
         find(findings, "set",
-             "its adoption is not finished: `neosetctl continue -n %s` shows how to go on, or back",
+             "its adoption is not finished: `neosetctl continue -n %s` shows how to resume or undo it",
              set->namespace);
     if (set->recreates && set->is_rolling && !set->is_way_back)
-        find(findings, "revision", "pods are re-created: %s", set->recreates);
+        find(findings, "revision", "pods are recreated: %s", set->recreates);
     if (set->is_paused && !*set->message)
-        find(findings, "set", "the set is paused: no update is started");
+        find(findings, "set", "the NeoSet is paused: no update is started");
     const cJSON *condition = NULL;
     cJSON_ArrayForEach (condition, set->conditions) {
         const char *type = json_str(condition, "type");
@@ -125,7 +126,7 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
                 find(findings, "its log", "%s", logs);
         }
     }
-    find_line(set, pods, POD_WAITING, "wait for their turn", findings);
+    find_line(set, pods, POD_WAITING, "are queued for update", findings);
     CLEANUP_FREE char *held = xasprintf("are held back by partition %" PRId64, set->fence);
     find_line(set, pods, POD_HELD, held, findings);
 }
@@ -162,7 +163,7 @@ static bool note_open_operation(void *context, const struct journal_operation_re
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - operation->begun_us, 0), age);
     CLEANUP_FREE char *change = audit_change_text(operation);
-    find(search->findings, "journal", "operation %" PRId64 ", %s%s%s, is open for %s", operation->id,
+    find(search->findings, "journal", "operation %" PRId64 ", %s%s%s, has been open for %s", operation->id,
          operation->kind, *change ? " " : "", change, age);
     return true;
 }
@@ -173,13 +174,13 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
     static const char tally[] = "retried-";
     if (str_starts_with(wait->begin.action, tally)) {
         /* No wait, but how often it was tried: it stays open as a count. */
-        find(search->findings, "journal", "%s/%s was made anew %s time(s), because it did not come up",
+        find(search->findings, "journal", "%s/%s was recreated %s time(s), because it did not become ready",
              wait->begin.object, wait->begin.name, wait->begin.action + strlen(tally));
         return true;
     }
     if (str_equal(wait->begin.action, JOURNAL_WAIT_FAILED)) {
         find(search->findings, "journal", "%s/%s has failed: %s", wait->begin.object, wait->begin.name,
-             wait->begin.reason ? wait->begin.reason : "it did not come up");
+             wait->begin.reason ? wait->begin.reason : "it did not become ready");
         return true;
     }
     char spent[TIME_TEXT_SIZE];
@@ -187,7 +188,7 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
     duration_format(audit_wait_spent_us(search->audit, search->journal, wait), spent);
     duration_format(MAX(wait->budget_us, 0), budget);
     /* Of one that is gone only what it wrote down is known. */
-    const char *as_of = search->journal->meta->lives ? "" : " at the newest entry";
+    const char *as_of = search->journal->meta->lives ? "" : " as of the newest entry";
     find(search->findings, "journal", "waits for %s of %s/%s: %s of %s spent%s%s%s%s", wait->begin.action,
          wait->begin.object, wait->begin.name, spent, budget, as_of, wait->held ? ", on hold" : "",
          wait->begin.reason ? ": " : "", wait->begin.reason ? wait->begin.reason : "");
@@ -213,15 +214,14 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
     search->doubt_reason = NULL;
     /* The sentence is worth having without the reason too. */
     (void)journal_read_entries(search->journal->reader, &filter, note_unknown, search, NULL);
-    const char *reason = search->doubt_reason ? search->doubt_reason : "no answer was seen";
-    find(search->findings, "journal", "step %s (%s of %s/%s) is in doubt for %s, sent %d time%s: %s",
+    const char *reason = search->doubt_reason ? search->doubt_reason : "no response was received";
+    find(search->findings, "journal", "step %s (%s of %s/%s) has been in doubt for %s, sent %d time%s: %s",
          step->key, step->intent.action, step->intent.object, step->intent.name, age, step->attempts,
          step->attempts == 1 ? "" : "s", reason);
     if (!search->findings->doubt)
-        search->findings->doubt = xasprintf(
-            "nobody knows yet whether %s of %s/%s was done, for %s; until that is settled nothing else "
-            "is written to it",
-            step->intent.action, step->intent.object, step->intent.name, age);
+        search->findings->doubt = xasprintf("the outcome of %s of %s/%s has been unknown for %s; other "
+                                            "writes to that object wait until it is resolved",
+                                            step->intent.action, step->intent.object, step->intent.name, age);
     free(search->doubt_reason);
 }
 
@@ -236,7 +236,7 @@ static bool note_step(void *context, const struct journal_step_record *step)
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - step->intent.at_us, 0), age);
     if (step->in_flight)
-        find(search->findings, "journal", "step %s (%s of %s/%s) is under way for %s", step->key,
+        find(search->findings, "journal", "step %s (%s of %s/%s) has been in flight for %s", step->key,
              step->intent.action, step->intent.object, step->intent.name, age);
     else
         tell_doubt(search, step, age);
@@ -260,7 +260,7 @@ static bool tell_refusal(void *context, const struct journal_entry *intent)
     struct journal_search *search = context;
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - search->refusal->at_us, 0), age);
-    find(search->findings, "journal", "the server refused %s of %s/%s %s ago: %s", intent->action,
+    find(search->findings, "journal", "the API server rejected %s of %s/%s %s ago: %s", intent->action,
          intent->object, intent->name, age, search->refusal->reason);
     return true;
 }
@@ -361,16 +361,14 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
              host, path, run->pid, since);
     else if (holder == HOLDER_WAITS)
         find(search->findings, "controller",
-             "%s runs on %s (pid %" PRId64
-             ", since %s) and waits for its Lease, and does nothing until it has it: it cannot reach the API "
-             "server, or may not write the Lease",
+             "%s runs on %s (pid %" PRId64 ", since %s) and is idle until it acquires its Lease: it cannot "
+                                           "reach the API server, or lacks permission to write the Lease",
              host, path, run->pid, since);
     else
         find(search->findings, "controller",
-             "at work is %s (pid %" PRId64 ", since %s): it holds the lock of %s, and that is believed. The "
-             "Lease is of %s: %s",
-             host, run->pid, since, path, lease_is_of_journal(search) ? "an earlier run" : "another",
-             set->away);
+             "%s is active (pid %" PRId64 ", since %s): it holds the lock of %s. The Lease belongs to %s: %s",
+             host, run->pid, since, path,
+             lease_is_of_journal(search) ? "an earlier run" : "another controller", set->away);
 }
 
 static bool judge_run(void *context, const struct journal_run_record *run)
@@ -403,7 +401,7 @@ static void tell_dead(const struct audit *audit, const struct journal_meta *meta
     time_format_seconds(meta->head_at_us, at);
     duration_format(MAX(audit->now_us - meta->head_at_us, 0), age);
     find(findings, "journal",
-         "no controller is running on %s (unless that is a copy); its newest entry is of %s (%s ago)",
+         "no controller is running on %s (unless that is a copy); its newest entry is from %s (%s ago)",
          meta->path, at, age);
 }
 
@@ -435,17 +433,16 @@ static int64_t held_back(const struct set_view *set, const struct pod_views *pod
 static char *cause_in_set(const struct set_view *set, const struct journals_view *journals)
 {
     if (set->is_deleting)
-        return xstrdup(set->is_adopting ? "it is on its way back to a StatefulSet, and that is not finished"
-                                        : "it is being deleted");
+        return xstrdup(set->is_adopting ? "its adoption is being undone" : "it is being deleted");
     if (set->away && !journals->live)
         return set_view_away(set, journals);
     if (!set->has_status)
-        return xstrdup("no controller has looked at it yet");
+        return xstrdup("no controller has reconciled it yet");
     if (set->observed_generation < set->generation)
         return xasprintf("no controller has seen its newest spec (generation %" PRId64 ") yet",
                          set->generation);
     if (set->is_adopting)
-        return xstrdup("its adoption is not finished: a StatefulSet has its pods, or nobody has them yet");
+        return xstrdup("its adoption is not finished: the pods are orphaned or still owned by a StatefulSet");
     return NULL;
 }
 
@@ -465,7 +462,7 @@ static char *cause_that_stays(const struct set_view *set, const struct pod_views
     if (str_equal(set->phase, "Failed") && *set->message)
         return without_stop(set->message);
     if (pod && pod->is_trouble)
-        return xasprintf("%s does not come up: %s", pod->name, pod->waits_for);
+        return xasprintf("%s is failing: %s", pod->name, pod->waits_for);
     return NULL;
 }
 
@@ -476,13 +473,13 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     if (pod && *set->message && !set->is_paused)
         return without_stop(set->message);
     if (pod)
-        return xasprintf("%s is waited for: %s", pod->name,
-                         *pod->waits_for ? pod->waits_for : "it is updated");
+        return xasprintf("%s is not available yet: %s", pod->name,
+                         *pod->waits_for ? pod->waits_for : "it is being updated");
     /* Before the first of the others is touched (its image is fetched, say) nothing is done yet. */
     if (held > 0 && set->updated + held < set->wanted && *set->message && !set->is_paused)
         return without_stop(set->message);
     if (held > 0)
-        return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are done",
+        return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are updated",
                          set->fence, held, held == 1 ? "" : "s");
     bool is_under_way = set->is_rolling || set->template_waits || set->is_stalled || set->volumes_grow;
     return is_under_way && *set->message ? without_stop(set->message) : NULL;
@@ -504,8 +501,8 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
     if (!cause)
         cause = cause_that_passes(set, pods);
     if (cause)
-        return xasprintf("%s in %s stands where it stands because %s.", set->name, set->namespace, cause);
-    return xasprintf("%s in %s does not stand still: nothing is waited for%s.", set->name, set->namespace,
+        return xasprintf("%s in %s is waiting: %s.", set->name, set->namespace, cause);
+    return xasprintf("%s in %s is not waiting for anything%s.", set->name, set->namespace,
                      set->is_paused ? " (but it is paused: no update would be started)" : "");
 }
 

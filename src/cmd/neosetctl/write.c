@@ -155,8 +155,8 @@ static int fill_undo(void *context, const cJSON *set, struct step_request *reque
     const struct ctl_undo *undo = context;
     if (!ctl_undo_is_done(undo, set) && !ctl_undo_is_as_seen(undo, set))
         return error_set(err, ERROR_REFUSED,
-                         "somebody gave NeoSet %s another template meanwhile; look at it, "
-                         "and say again what you want",
+                         "another writer changed the template of NeoSet %s during the undo; review the "
+                         "change, then run the command again",
                          request->name);
     request->body = ctl_undo_patch(undo, set);
     request->fingerprint = xasprintf("template=%s", undo->digest);

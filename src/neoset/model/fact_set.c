@@ -182,17 +182,15 @@ static void read_selector(struct neoset_fact *fact, const cJSON *spec)
     const cJSON *labels = json_path(spec, "template", "metadata", "labels", NULL);
     CLEANUP_FREE char *common = labels_print(cJSON_IsObject(labels) ? labels : NULL);
     if (!fact->selector_text)
-        complain(fact,
-                 "spec.selector cannot be read: each expression needs a key and one of In, NotIn, Exists, "
-                 "DoesNotExist.");
+        complain(fact, "spec.selector is invalid: each expression needs a key and one of In, NotIn, Exists, "
+                       "DoesNotExist.");
     else if (!*fact->selector_text)
         complain(fact, "spec.selector is empty: it must select the pods of the template.");
     else if (!selector_matches(selector, labels))
         complain(fact, "spec.selector does not match the labels of spec.template.");
     else if (!selector_matches_text(fact->selector, common))
-        complain(fact,
-                 "spec.selector goes by a label that the controller gives each pod (its revision, index or "
-                 "name): make the set anew with a selector of your own labels.");
+        complain(fact, "spec.selector uses a label that the controller sets on each pod (its revision, index "
+                       "or name): recreate the NeoSet with a selector of your own labels.");
     const cJSON *match = json_get(selector, "matchLabels");
     fact->match_labels = cJSON_IsObject(match) ? json_print(match) : NULL;
 }
@@ -409,7 +407,7 @@ struct neoset_fact *neoset_fact_make(struct intern *pool, const cJSON *object)
     const cJSON *service_node = json_get(spec, "serviceName");
     const char *service = json_str(spec, "serviceName");
     if (service_node && !cJSON_IsNull(service_node) && !service)
-        complain(fact, "spec.serviceName must be a text.");
+        complain(fact, "spec.serviceName must be a string.");
     fact->service_name = xstrdup(service ? service : "");
     read_spec(fact, spec);
     read_template(fact, spec);

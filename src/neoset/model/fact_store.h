@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The facts of all NeoSets, their pods, claims and revisions, grouped as plans want them. The newest version
- * of an object wins, whoever brings it: a watch, a list, or the answer to a write ("Freshness" in the
- * design). What a full list does not show is gone. No I/O, nothing is decided here. */
+ * of an object wins, whoever brings it: a watch, a list, or the answer to a write ("Freshness" in
+ * ../README.md). What a full list does not show is gone. No I/O, nothing is decided here. */
 #pragma once
 
 #include "neoset/model/fact.h"

@@ -183,7 +183,7 @@ static void note_not_kept(struct refusals *refusals, const struct step_outcome *
     struct refusal *refusal = note_refusal(refusals, outcome, boot_us);
     refusal->http = 0;
     str_replace(&refusal->reason, REFUSAL_NOT_KEPT);
-    str_replace(&refusal->words, "it takes the write and does not keep it");
+    str_replace(&refusal->words, "the API server accepted the write but did not store it");
 }
 
 /* --- too many ------------------------------------------------------------------------------------------- */

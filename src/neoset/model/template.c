@@ -138,7 +138,7 @@ static void diff_metadata(struct template_diff *diff, const cJSON *from, const c
     } lists[] = {{"labels", diff->labels}, {"annotations", diff->annotations}};
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
         if (!diff->recreate && downward_takes(json_get(to, "spec"), lists[i].list, lists[i].changed))
-            diff->recreate = xasprintf("metadata.%s (taken by the downward API)", lists[i].list);
+            diff->recreate = xasprintf("metadata.%s (used by the downward API)", lists[i].list);
 }
 
 /* --- images

@@ -70,7 +70,7 @@ static struct wanted_condition progressing(const struct plan *plan)
         wanted.reason = "Complete";
     }
     size_t done = plan_template_is_new(plan) ? 0 : plan_count_in_range(plan, &plan->next.done);
-    wanted.message = xasprintf("%zu of %d pods are done", done, plan->spec->replicas);
+    wanted.message = xasprintf("%zu of %d pods are updated", done, plan->spec->replicas);
     return wanted;
 }
 
@@ -135,15 +135,16 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
     const struct neoset_snapshot *at = plan->at;
     char *went_back =
         at->journal_went_back
-            ? xstrdup("the controller's journal is older than the cluster, or a copy: its open steps were "
-                      "closed, and only the cluster is believed")
+            ? xstrdup("the controller's journal is older than the cluster state, or is a copy. Its open "
+                      "steps were closed; the controller continues from the cluster state")
             : NULL;
     add_exception(plan, list, old_list, "JournalWentBack", "JournalWentBack", went_back);
-    char *shared = at->same_selector
-                       ? xasprintf("NeoSet %s has the same selector: what goes by it cannot tell their pods "
-                                   "apart. Each keeps to the pods of its name; give each a label of its own",
-                                   at->same_selector)
-                       : NULL;
+    char *shared =
+        at->same_selector
+            ? xasprintf("NeoSet %s has the same selector, so Services and autoscalers cannot tell their pods "
+                        "apart. Each NeoSet manages only the pods named after it; give each a distinct label",
+                        at->same_selector)
+            : NULL;
     add_exception(plan, list, old_list, "SelectorShared", "SelectorShared", shared);
 }
 

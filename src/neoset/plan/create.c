@@ -35,7 +35,7 @@ static bool ensure_claims(struct plan *plan, const struct slot *slot, const char
         CLEANUP_FREE char *name = body_claim_name(plan->set, template, slot->ordinal);
         const struct claim_fact *claim = plan->at->claim(plan->at->context, name);
         if (claim && claim->deleting) {
-            plan_say(plan, SAY_BLOCKED, "%s waits until the old claim %s is gone: it is being deleted.", pod,
+            plan_say(plan, SAY_BLOCKED, "%s cannot be created until the terminating PVC %s is gone.", pod,
                      name);
             whole = false;
         }
@@ -46,7 +46,7 @@ static bool ensure_claims(struct plan *plan, const struct slot *slot, const char
             plan_request(plan, STEP_CREATE_CLAIM, KUBE_CLAIM, name, NULL, NULL, operation);
         request->body = body_claim(plan->set, template, slot->ordinal);
         request->fingerprint = xstrdup("create");
-        request->reason = xasprintf("claim %s for %s", name, pod);
+        request->reason = xasprintf("create PVC %s for %s", name, pod);
         plan_emit(plan, request);
     }
     return whole;
@@ -132,11 +132,11 @@ static void judge_first_pod(struct plan *plan, const struct slot *slot)
         plan_repeat_refusal(plan);
     else if (is_refused && revision != plan->target)
         plan_say(plan, SAY_REFUSED,
-                 "partition %d keeps %s on the first template, which the API server refuses (%s): set "
-                 "spec.updateStrategy.partition to 0 until its pods are up.",
+                 "partition %d keeps %s on the first template, which the API server rejected (%s): set "
+                 "spec.updateStrategy.partition to 0 until the pods are Ready.",
                  plan_fence(plan), name, refusal->words);
     else if (is_invalid)
-        plan_say(plan, SAY_REFUSED, "the API server refuses %s: %s. Apply another template.", name,
+        plan_say(plan, SAY_REFUSED, "the API server rejected %s: %s. Apply a corrected template.", name,
                  refusal->words);
 }
 
@@ -175,7 +175,7 @@ static bool is_its_turn(struct plan *plan, const struct slot *slot)
         if (taken_down && (below->broken || below->waits_its_turn))
             continue;
         CLEANUP_FREE char *name = slot_name(plan, slot), *waited = slot_name(plan, below);
-        plan_say(plan, SAY_CREATING, "%s is created once %s is available.", name, waited);
+        plan_say(plan, SAY_CREATING, "%s will be created once %s is available.", name, waited);
         return false;
     }
     return true;
@@ -226,7 +226,7 @@ static void replace_failed(struct plan *plan, struct slot *slot)
 {
     const struct pod_fact *pod = slot->pod;
     int64_t after_us = neoset_memory_repair_after(plan->at->memory, slot->ordinal);
-    plan_say(plan, SAY_CREATING, "%s ended (%s) and is made anew.", pod->name,
+    plan_say(plan, SAY_CREATING, "%s terminated (%s) and will be recreated.", pod->name,
              pod->reason                ? pod->reason
              : pod->phase == POD_FAILED ? "Failed"
                                         : "Succeeded");
@@ -236,7 +236,7 @@ static void replace_failed(struct plan *plan, struct slot *slot)
     }
     char *claim = NULL;
     if (plan_claim_is_going(plan, slot->ordinal, &claim)) {
-        plan_say(plan, SAY_BLOCKED, "%s ended, and is not deleted while its claim %s is being deleted.",
+        plan_say(plan, SAY_BLOCKED, "%s terminated, but is not recreated while its PVC %s is being deleted.",
                  pod->name, claim);
         free(claim);
         return;
@@ -244,32 +244,33 @@ static void replace_failed(struct plan *plan, struct slot *slot)
     struct step_request *request =
         plan_request(plan, STEP_DELETE, KUBE_POD, pod->name, pod->uid, pod->version, "repair");
     request->fingerprint = xstrdup("repair");
-    request->reason =
-        xasprintf("%s ended (%s): make it anew", pod->name, pod->reason ? pod->reason : "no reason given");
+    request->reason = xasprintf("%s terminated (%s): recreate it", pod->name,
+                                pod->reason ? pod->reason : "no reason given");
     int step = plan_emit(plan, request);
     if (step >= 0)
-        plan_event(plan, step, true, "PodEnded", slot, "%s ended (%s) and is made anew.", pod->name,
+        plan_event(plan, step, true, "PodEnded", slot, "%s terminated (%s) and will be recreated.", pod->name,
                    pod->reason ? pod->reason : "no reason given");
 }
 
 static void tell_foreign(struct plan *plan, const struct slot *slot)
 {
     if (slot->pod->owner_uid && plan->set->waits_for_pods) {
-        plan_say(plan, SAY_BLOCKED,
-                 "%s belongs to %s, which is being adopted: `neosetctl adopt` goes on with it.",
-                 slot->pod->name, slot->pod->owner);
+        plan_say(
+            plan, SAY_BLOCKED,
+            "%s belongs to %s, which is being adopted. If `neosetctl adopt` was interrupted, run it again.",
+            slot->pod->name, slot->pod->owner);
         return;
     }
     if (slot->pod->owner_uid)
-        plan_say(plan, SAY_BLOCKED,
-                 "the pod %s belongs to %s: delete it there, or choose another name for the set.",
-                 slot->pod->name, slot->pod->owner);
-    else if (!selector_matches_text(plan->set->selector, slot->pod->labels))
         plan_say(
             plan, SAY_BLOCKED,
-            "the pod %s belongs to nobody, and its labels do not match the selector: give it the labels, so "
-            "that it is adopted, or delete it, so that it is made anew.",
-            slot->pod->name);
+            "the pod %s belongs to %s: remove it from that owner, or choose another name for the NeoSet.",
+            slot->pod->name, slot->pod->owner);
+    else if (!selector_matches_text(plan->set->selector, slot->pod->labels))
+        plan_say(plan, SAY_BLOCKED,
+                 "the pod %s has no owner, and its labels do not match the selector. Add the labels to have "
+                 "it adopted, or delete it to have it recreated.",
+                 slot->pod->name);
 }
 
 /* A pod of a lost node terminates for ever: its name is taken until a person says that it is really gone. */
@@ -280,12 +281,12 @@ static void tell_terminating(struct plan *plan, const struct slot *slot)
     /* Nothing else tells us: its kubelet is silent. */
     plan_wake(plan, plan->at->boot_us + left_us);
     if (pod->deletion_us > 0 && left_us <= 0)
-        plan_say(
-            plan, SAY_BLOCKED,
-            "%s should be gone by now; if its node %s is lost for good: kubectl delete pod %s -n %s --force.",
-            pod->name, pod->node ? pod->node : "", pod->name, plan->set->namespace);
+        plan_say(plan, SAY_BLOCKED,
+                 "%s is stuck terminating; if its node %s is permanently lost: kubectl delete pod %s -n %s "
+                 "--force.",
+                 pod->name, pod->node ? pod->node : "", pod->name, plan->set->namespace);
     else if (slot->in_range)
-        plan_say(plan, SAY_CREATING, "%s is terminating; it comes back when it is gone.", pod->name);
+        plan_say(plan, SAY_CREATING, "%s is terminating and will be recreated.", pod->name);
 }
 
 void plan_create(struct plan *plan)

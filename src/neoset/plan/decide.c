@@ -62,7 +62,7 @@ static void settle_stable(struct plan *plan)
         return;
     if (lost) {
         plan_event(plan, -1, true, "StableRevisionLost", NULL,
-                   "The stable revision %s was deleted: %s takes its place.", next->stable, stable->name);
+                   "The current revision %s was deleted; using %s instead.", next->stable, stable->name);
     } else {
         next->stable_proven = plan_has_pods(plan);
         leave_unfinished(plan);
@@ -356,16 +356,16 @@ static char *describe(const struct plan *plan)
     CLEANUP_FREE char *from = plan_version_text(plan, plan->stable, plan->target);
     CLEANUP_FREE char *to = plan_version_text(plan, plan->target, plan->stable);
     if (!str_equal(now->target, next->target) && now->present)
-        return xasprintf("roll %s from %s to %s: the stage starts at %d", plan->set->name, from, to,
+        return xasprintf("roll %s from %s to %s: currentPartition starts at %d", plan->set->name, from, to,
                          next->stage);
     if (!now->present)
-        return xasprintf("begin with %s", to);
+        return xasprintf("initial revision: %s", to);
     if (!str_equal(now->stable, next->stable) || now->stable_proven != next->stable_proven)
-        return xasprintf("every pod runs %s: it is stable now", to);
+        return xasprintf("every pod runs %s: it becomes the current revision", to);
     if (now->stage != next->stage)
-        return xasprintf("stage %d -> %d", now->stage, next->stage);
+        return xasprintf("currentPartition %d -> %d", now->stage, next->stage);
     if (!ordinals_equal(&now->done, &next->done))
-        return xasprintf("%zu of %d pods are done", plan_count_in_range(plan, &next->done),
+        return xasprintf("%zu of %d pods are updated", plan_count_in_range(plan, &next->done),
                          plan->spec->replicas);
     int leaving = -1;
     size_t others = 0;
@@ -375,11 +375,12 @@ static char *describe(const struct plan *plan)
             leaving = MAX(leaving, next->left.items[i]);
         }
     if (others > 0)
-        return xasprintf("%s-%d and %zu more may leave %s", plan->set->name, leaving, others, from);
+        return xasprintf("select %s-%d and %zu more for update from %s", plan->set->name, leaving, others,
+                         from);
     if (leaving >= 0)
-        return xasprintf("%s-%d may leave %s", plan->set->name, leaving, from);
+        return xasprintf("select %s-%d for update from %s", plan->set->name, leaving, from);
     if (!ordinals_equal(&now->left, &next->left))
-        return xasprintf("%zu pods have left %s", next->left.count, from);
+        return xasprintf("%zu pods remain selected for update from %s", next->left.count, from);
     return xasprintf("collision count %d -> %d", now->collision_count, next->collision_count);
 }
 
@@ -394,11 +395,11 @@ static bool is_canary_done(const struct plan *plan)
 static void tell_canary(struct plan *plan, int step, const char *version)
 {
     if (plan->next.stage > plan_fence(plan) || plan->next.stage < plan->now.stage)
-        plan_event(plan, step, false, "CanaryPassed", NULL, "The first pod runs %s well: the others follow.",
-                   version);
+        plan_event(plan, step, false, "CanaryPassed", NULL,
+                   "The canary pod is available on %s; updating the remaining pods.", version);
     else
         plan_event(plan, step, false, "CanaryPassed", NULL,
-                   "The first pod runs %s well: partition %d holds the others back.", version,
+                   "The canary pod is available on %s; partition %d holds the others back.", version,
                    plan_fence(plan));
 }
 
@@ -456,11 +457,11 @@ static void tell_not_kept(struct plan *plan, const struct step_request *request)
         return;
     const char *field = first_difference(&plan->now, &plan->next);
     plan_say(plan, SAY_REFUSED,
-             "the API server takes the status of this set and does not keep status.%s: its definition of "
-             "NeoSet is older than this controller. Apply deploy/crd.yaml of this version.",
+             "the API server drops status.%s: the NeoSet CRD is older than this controller. Apply "
+             "deploy/crd.yaml of this version.",
              field);
     plan_event(plan, -1, true, "StatusNotKept", NULL,
-               "The API server does not keep status.%s: apply deploy/crd.yaml of this version.", field);
+               "The API server drops status.%s: apply deploy/crd.yaml of this version.", field);
 }
 
 void plan_advance(struct plan *plan)

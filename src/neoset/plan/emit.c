@@ -64,8 +64,8 @@ static bool is_refused_for_now(struct plan *plan, const struct step_request *req
         return false;
     bool not_kept = str_equal(refusal->reason, REFUSAL_NOT_KEPT);
     plan_say(plan, SAY_REFUSED,
-             not_kept ? "the API server was asked to %s %s %s: %s (a webhook may take it back)."
-                      : "the API server refuses to %s %s %s: %s.",
+             not_kept ? "step %s on %s %s had no effect: %s (check for a mutating webhook)."
+                      : "the API server rejected step %s on %s %s: %s.",
              step_kind_info(request->kind)->text, kube_resource_info(request->resource)->kind, request->name,
              *refusal->words ? refusal->words : "no reason given");
     if (refusal->again_boot_us <= plan->at->boot_us)
@@ -82,9 +82,8 @@ static bool is_flooded(struct plan *plan, const struct step_request *request)
                                   &until_us))
         return false;
     plan_say(plan, SAY_REFUSED,
-             "too many writes to %s %s came to nothing within a minute; the next one (%s) waits. Somebody "
-             "changes it "
-             "back, or the API server answers otherwise than it does: kubectl describe it.",
+             "too many writes to %s %s had no effect within a minute; the next one (%s) is delayed. Check "
+             "for another writer or a mutating webhook with kubectl describe.",
              kube_resource_info(request->resource)->kind, request->name, step_kind_info(request->kind)->text);
     plan_wake(plan, until_us);
     return true;
@@ -104,10 +103,9 @@ static bool is_written_already(const struct plan *plan, const struct step_reques
 bool plan_lacks_room(struct plan *plan)
 {
     if (plan->at->journal_is_full)
-        plan_say(
-            plan, SAY_FULL,
-            "the disk of the controller's journal is full: no update, repair or scaling begins. Make room "
-            "there, and it goes on by itself.");
+        plan_say(plan, SAY_FULL,
+                 "the disk of the controller's journal is full: no update, repair or scaling starts. Free "
+                 "some space; the controller then resumes automatically.");
     return plan->at->journal_is_full;
 }
 

@@ -55,8 +55,8 @@ static void open_gate(struct plan *plan, const struct slot *slot, const char *up
     request->body = body_open_gate(pod, update, noted ? noted : now, plan->at->wall_us);
     request->fingerprint = xasprintf("open/%s", update ? update : "");
     request->reason =
-        update ? xasprintf("%s: the kubelet has seen the update; let it back into service", pod->name)
-               : xasprintf("%s: let it into service", pod->name);
+        update ? xasprintf("%s: the kubelet has seen the update; set readiness gate True", pod->name)
+               : xasprintf("%s: set readiness gate True", pod->name);
     request->restores_service = true;
     plan_emit(plan, request);
 }

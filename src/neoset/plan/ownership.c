@@ -86,7 +86,7 @@ static bool adopt_revisions(struct plan *plan, struct match *last)
         plan->out->read_set = !plan->at->set_was_read;
         if (plan->at->set_was_read)
             emit_owner(plan, STEP_ADOPT, KUBE_REVISION, orphan->name, orphan->uid, orphan->version,
-                       xasprintf("%s matches the selector and belongs to nobody", orphan->name));
+                       xasprintf("%s matches the selector and has no owner", orphan->name));
     }
     return none;
 }
@@ -108,7 +108,8 @@ static bool is_revision_known(struct plan *plan, const struct slot *slot)
     case LOOKUP_FOREIGN:
         if (at->boot_us >= since_us + FOREIGN_PATIENCE_US)
             return true;
-        plan_say(plan, SAY_CREATING, "%s is adopted once its revision %s is free.", slot->pod->name, name);
+        plan_say(plan, SAY_CREATING, "%s will be adopted once its revision %s is orphaned.", slot->pod->name,
+                 name);
         plan_wake(plan, asked_us + FOREIGN_AGAIN_US);
         if (at->boot_us < asked_us + FOREIGN_AGAIN_US)
             return false;
@@ -131,7 +132,7 @@ static void adopt_pod(struct plan *plan, const struct slot *slot)
     }
     const struct pod_fact *pod = slot->pod;
     emit_owner(plan, STEP_ADOPT, KUBE_POD, pod->name, pod->uid, pod->version,
-               xasprintf("%s matches the selector and belongs to nobody", pod->name));
+               xasprintf("%s matches the selector and has no owner", pod->name));
     plan_say(plan, SAY_CREATING, "%s is being adopted.", pod->name);
 }
 
@@ -139,9 +140,9 @@ static void release_pod(struct plan *plan, const struct slot *slot)
 {
     const struct pod_fact *pod = slot->pod;
     emit_owner(plan, STEP_RELEASE, KUBE_POD, pod->name, pod->uid, pod->version,
-               xasprintf("%s does not match the selector any more", pod->name));
+               xasprintf("%s no longer matches the selector", pod->name));
     plan_event(plan, (int)plan->out->step_count - 1, true, "PodReleased", slot,
-               "%s does not match the selector any more and is left to itself.", pod->name);
+               "%s no longer matches the selector and was released.", pod->name);
 }
 
 static void relabel_pod(struct plan *plan, const struct slot *slot)
@@ -153,7 +154,8 @@ static void relabel_pod(struct plan *plan, const struct slot *slot)
     cJSON *labels = json_add_object(json_add_object(request->body, "metadata"), "labels");
     json_add_str(labels, NEOSET_REVISION_LABEL, slot->carries);
     request->fingerprint = xasprintf("relabel/%s", slot->carries);
-    request->reason = xasprintf("%s runs what %s means: label it so", pod->name, slot->carries);
+    request->reason =
+        xasprintf("%s has the same template as %s: update its revision label", pod->name, slot->carries);
     plan_emit(plan, request);
 }
 

@@ -10,7 +10,7 @@
  *   neoset_plan() → submit decision.steps in their order (a conflict or refusal by the gateway is no error:
  * ask again when something changed) → gateway_settle_unwanted() → write decision.status_patch as an exempt
  * write when it is not NULL → journal waits, ends of operations, events → a timer for wake_boot_us. Rules:
- * "One turn, in this order" of the design; what is decided is in status before the writes that it allows: a
+ * "Reconcile order" in ../README.md; what is decided is in status before the writes that it allows: a
  * turn that changes a deciding field makes an `advance` step and leaves the writes that need it to the turn
  * that sees it. */
 #pragma once

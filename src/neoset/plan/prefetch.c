@@ -152,19 +152,19 @@ static char *hindrance(struct plan *plan, const struct need *need)
         bool taken = refusal && refusal->http == 409 && refusal->count < TAKEN_MAX;
         if (!refusal || taken || plan->at->boot_us >= refusal->again_boot_us + REFUSED_FOR_US)
             return NULL;
-        return xasprintf("the API server refuses the pod that fetches it: %s",
+        return xasprintf("the API server rejected the prefetch pod: %s",
                          *refusal->words ? refusal->words : "no reason given");
     }
     if (!is_ours(plan, pod))
-        return xasprintf("the pod %s belongs to someone else", pod->name);
+        return xasprintf("the pod %s has another owner", pod->name);
     enum prefetch_state state = prefetch_judge(pod);
     if (state == PREFETCH_ENDED)
-        return xasprintf("the pod that fetches it ended: %s", pod->reason ? pod->reason : "no reason given");
+        return xasprintf("the prefetch pod terminated: %s", pod->reason ? pod->reason : "no reason given");
     if (state != PREFETCH_UNSEEN || pod->deleting)
         return NULL;
     int64_t left_us = pod->created_us + UNSEEN_US - plan->at->wall_us;
     if (left_us <= 0)
-        return xstrdup("the node does not take up the pod that fetches it");
+        return xstrdup("the kubelet has not started the prefetch pod");
     plan_wake(plan, plan->at->boot_us + left_us);
     return NULL;
 }
@@ -201,7 +201,7 @@ static void wait_for(struct plan *plan, const struct need *need, bool stands)
 static void tell_failed(struct plan *plan, const struct slot *slot, const struct need *need, const char *why)
 {
     CLEANUP_FREE char *images = images_text(need);
-    const char *words = why ? why : need->words ? need->words : "its pull did not end";
+    const char *words = why ? why : need->words ? need->words : "the pull did not finish";
     /* It may have failed under another leader, or before it was given more time. */
     struct neoset_wait_view view;
     CLEANUP_FREE char *within =
@@ -212,10 +212,10 @@ static void tell_failed(struct plan *plan, const struct slot *slot, const struct
     plan->gave_up = true;
     plan_want_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, words);
     plan_say(plan, why ? SAY_REFUSED : SAY_FAILED,
-             "%s was not touched: %s could not be fetched to node %s %s: %.*s. Push the image, or "
-             "apply another template.",
+             "%s was not changed: %s could not be pulled to node %s %s: %.*s. Push the image, or apply a "
+             "corrected template.",
              slot->pod->name, images, need->node, within, WORDS_MAX, words);
-    plan_event(plan, -1, true, "PrefetchFailed", slot, "%s could not be fetched to node %s: %.*s.", images,
+    plan_event(plan, -1, true, "PrefetchFailed", slot, "%s could not be pulled to node %s: %.*s.", images,
                need->node, WORDS_MAX, words);
 }
 
@@ -224,13 +224,13 @@ static void tell_waiting(struct plan *plan, const struct slot *slot, const struc
     CLEANUP_FREE char *images = images_text(need);
     if (why)
         plan_say(plan, SAY_REFUSED,
-                 "%s is not updated: %s cannot be fetched to node %s, and prefetch is Required: %.*s.",
+                 "%s is not updated: %s cannot be pulled to node %s, and prefetch is Required: %.*s.",
                  slot->pod->name, images, need->node, WORDS_MAX, why);
     else if (need->words)
-        plan_say(plan, SAY_BLOCKED, "%s is updated once %s is on node %s; so far: %.*s.", slot->pod->name,
-                 images, need->node, WORDS_MAX, need->words);
+        plan_say(plan, SAY_BLOCKED, "%s will be updated once %s is on node %s; last error: %.*s.",
+                 slot->pod->name, images, need->node, WORDS_MAX, need->words);
     else
-        plan_say(plan, SAY_UPDATING, "%s is updated once %s is on node %s.", slot->pod->name, images,
+        plan_say(plan, SAY_UPDATING, "%s will be updated once %s is on node %s.", slot->pod->name, images,
                  need->node);
 }
 
@@ -242,7 +242,7 @@ static void create(struct plan *plan, const struct slot *slot, const struct need
     request->body = body_prefetch(plan->set, plan->target->template_text, need->name, need->node,
                                   need->images, need->diff.image_count);
     request->fingerprint = xstrdup("prefetch/fetch");
-    request->reason = xasprintf("%s: fetch %s to node %s first", slot->pod->name, images, need->node);
+    request->reason = xasprintf("%s: prefetch %s to node %s", slot->pod->name, images, need->node);
     plan_emit(plan, request);
 }
 
@@ -355,9 +355,9 @@ void plan_prefetch(struct plan *plan)
         if (state == PREFETCH_FOUND)
             drop(plan, pod, "its images are on the node");
         else if (!kept[i])
-            drop(plan, pod, "its images are not asked for any more");
+            drop(plan, pod, "its images are no longer needed");
         else if (retries && again_us <= at->boot_us)
-            drop(plan, pod, "it ended without an answer; try again");
+            drop(plan, pod, "it terminated without a pull result; retry");
         else if (retries)
             plan_wake(plan, again_us);
     }
@@ -404,9 +404,8 @@ bool plan_fetch(struct plan *plan, const struct slot *slot, bool begin)
     if (why && plan->spec->prefetch == NEOSET_PREFETCH_IF_POSSIBLE) {
         CLEANUP_FREE char *images = images_text(&need);
         if (begin)
-            plan_event(plan, -1, true, "PrefetchSkipped", slot,
-                       "%s is not fetched to node %s before the update: %.*s.", images, need.node, WORDS_MAX,
-                       why);
+            plan_event(plan, -1, true, "PrefetchSkipped", slot, "Skipping prefetch of %s to node %s: %.*s.",
+                       images, need.node, WORDS_MAX, why);
         ready = true;
     }
     if (!ready && begin)

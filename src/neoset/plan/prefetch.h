@@ -2,9 +2,9 @@
  *
  * Pods that fetch images: a kubelet stops a container before it pulls the next image, so a missing tag takes
  * a database down, and a slow registry keeps it down. A throw-away pod on the node, whose command does not
- * exist, tells whether the image can be had there before anything is touched ("Prefetch" of the design). Here
- * is what such a pod is called; never decides about an update, that is prefetch.c's
- * part of the plan (plan_model.h). Pure. */
+ * exist, tells whether the image can be had there before anything is touched ("Prefetch" in ../README.md).
+ * Here is what such a pod is called; never decides about an update, that is prefetch.c's part of the plan
+ * (plan_model.h). Pure. */
 #pragma once
 
 #include "neoset/model/body.h"

@@ -33,25 +33,27 @@ static char *waiting_text(struct plan *plan, const struct slot *slot, bool is_la
     const char *name = slot->pod->name;
     CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
     if (*trouble)
-        return xasprintf("%s is updated, and does not come up: %s", name, trouble);
+        return xasprintf("%s is failing after its update: %s", name, trouble);
     int64_t patient_us = moved_at(slot) + UNTOLD_US;
     if (!is_late && plan->at->wall_us < patient_us) {
         plan_wake(plan, plan->at->boot_us + patient_us - plan->at->wall_us);
-        return xasprintf(slot->pod->has_gate
-                             ? "%s is being updated"
-                             : "%s is being updated in service: it has not the readiness gate " NEOSET_GATE,
-                         name);
+        return xasprintf(
+            slot->pod->has_gate
+                ? "%s is being updated"
+                : "%s is being updated while receiving traffic: it lacks the readiness gate " NEOSET_GATE,
+            name);
     }
     if (!slot->proven && slot->completion.waiting == COMPLETION_KUBELET)
         return xasprintf("%s is patched; its kubelet has not seen it yet", name);
     if (!slot->proven && slot->completion.waiting == COMPLETION_CONTAINER)
-        return xasprintf("%s is patched; its container %s is not up yet", name, slot->completion.container);
+        return xasprintf("%s is patched; its container %s is not ready on the new image yet", name,
+                         slot->completion.container);
     if (!slot->proven)
-        return xasprintf("%s is patched; the proof that its container %s is the last one is missing", name,
+        return xasprintf("%s is patched; its container %s is not yet verified to run the new image", name,
                          slot->completion.container);
     if (!slot->ready)
-        return xasprintf("%s is updated, and not ready", name);
-    return xasprintf("%s is ready; it counts as available when it stays so for its window", name);
+        return xasprintf("%s is updated but not ready", name);
+    return xasprintf("%s is ready, but not yet for long enough to count as available", name);
 }
 
 void plan_add_wait(struct neoset_wait **list, size_t *count, struct neoset_wait wait)
@@ -188,7 +190,7 @@ static bool look_at_deadline(struct plan *plan, const struct slot *slot, struct 
 
 static void tell_expired(struct plan *plan, const struct slot *slot, const char *text)
 {
-    plan_event(plan, -1, true, "RolloutFailed", NULL, "%s, for %lld s.", text,
+    plan_event(plan, -1, true, "RolloutFailed", NULL, "%s (timed out after %lld s).", text,
                (long long)(budget_us(plan, slot) / US_PER_S));
 }
 
@@ -210,8 +212,8 @@ static void wait_for(struct plan *plan, struct slot *slot)
         return;
     plan->failed = true;
     if (!late.expired) {
-        plan_say(plan, SAY_FAILED, "%s%s no other pod is updated until it comes up.", text,
-                 retried ? "; it was made anew, and" : ";");
+        plan_say(plan, SAY_FAILED, "%s%s no other pod is updated until it is available.", text,
+                 retried ? "; it was recreated, and" : ";");
         return;
     }
     plan_retry(plan, slot, text);
@@ -230,13 +232,13 @@ static void follow_first(struct plan *plan, struct slot *slot)
         return;
     }
     CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
-    CLEANUP_FREE char *text = *trouble ? xasprintf("%s does not come up: %s", slot->pod->name, trouble)
-                                       : xasprintf("%s does not become ready", slot->pod->name);
+    CLEANUP_FREE char *text = *trouble ? xasprintf("%s is failing: %s", slot->pod->name, trouble)
+                                       : xasprintf("%s did not become ready", slot->pod->name);
     plan->failed = true;
     plan->waited_for = plan->waited_for ? plan->waited_for : slot;
     note_failure(plan, slot, text);
-    plan_say(plan, SAY_FAILED, "%s. It is left as it is: another template replaces it%s.", text,
-             slot->index < plan_fence(plan) ? ", with a lower spec.updateStrategy.partition" : "");
+    plan_say(plan, SAY_FAILED, "%s. The pod is not retried; apply a corrected template to replace it%s.",
+             text, slot->index < plan_fence(plan) ? ", and lower spec.updateStrategy.partition" : "");
     if (late.expired)
         tell_expired(plan, slot, text);
 }
@@ -322,9 +324,11 @@ static bool has_extra_pods(const struct plan *plan)
 static void end_rollout(struct plan *plan)
 {
     if (has_wait_on(plan, JOURNAL_WAIT_FAILED, KUBE_NEOSET, plan->set->name))
-        end_operation(plan, "rollout", "failed", false, "the API server refused it, and it was taken back");
+        end_operation(plan, "rollout", "failed", false,
+                      "the API server rejected the template, and it was reverted");
     else
-        end_operation(plan, "rollout", "completed", false, "every pod runs the target and is available");
+        end_operation(plan, "rollout", "completed", false,
+                      "every pod runs the update revision and is available");
 }
 
 void plan_ends(struct plan *plan)
@@ -333,7 +337,7 @@ void plan_ends(struct plan *plan)
     if (now->present && !str_equal(now->target, next->target)) {
         /* The first step of the next ends a rollout that did not complete. */
         if (str_equal(next->stable, now->target) && !str_equal(now->stable, now->target))
-            end_operation(plan, "rollout", "completed", true, "every pod runs the target");
+            end_operation(plan, "rollout", "completed", true, "every pod runs the update revision");
         return;
     }
     if (!neoset_deciding_equal(now, next) || plan->pod_write_open || plan->at->journal_is_full)
@@ -345,14 +349,15 @@ void plan_ends(struct plan *plan)
         end_rollout(plan);
     /* If it comes up after all, what follows is a rollout of its own in history. */
     if (plan->gave_up && plan->wanted == plan->target)
-        end_operation(plan, "rollout", "failed", false, plan->message ? plan->message : "it did not come up");
+        end_operation(plan, "rollout", "failed", false,
+                      plan->message ? plan->message : "a pod did not become ready");
     if (whole) {
-        end_operation(plan, "scale", "completed", false, "as many pods as asked for are available");
+        end_operation(plan, "scale", "completed", false, "all desired replicas are available");
         end_operation(plan, "repair", "completed", false, "every pod is available");
     }
     end_operation(plan, "cleanup", "completed", false, "nothing is left to clean up");
-    end_operation(plan, "adopt", "completed", false, "every pod and revision that matches is the set's");
+    end_operation(plan, "adopt", "completed", false, "all matching pods and revisions are adopted");
     if (str_equal(plan->volumes, VOLUMES_CONVERGED))
-        end_operation(plan, "resize", "completed", false, "every claim is as large as its template says");
-    end_operation(plan, "settings", "completed", false, "the claims belong to whom they should");
+        end_operation(plan, "resize", "completed", false, "every PVC has the requested size");
+    end_operation(plan, "settings", "completed", false, "PVC owner references match the retention policy");
 }

@@ -39,10 +39,10 @@ static void patch_owners(struct plan *plan, const struct slot *slot, const struc
                                                 claim->name, claim->uid, claim->version, "settings");
     request->body = body_owners(adopt, release);
     request->fingerprint = xasprintf("owners/%d%d/%s", wanted.set, wanted.pod, slot->pod->uid);
-    request->reason = xasprintf("%s %s, as persistentVolumeClaimRetentionPolicy says", claim->name,
-                                wanted.set   ? "goes with the set"
-                                : wanted.pod ? "goes with its pod"
-                                             : "stays");
+    request->reason = xasprintf("%s %s (persistentVolumeClaimRetentionPolicy)", claim->name,
+                                wanted.set   ? "will be deleted with the NeoSet"
+                                : wanted.pod ? "will be deleted with its pod"
+                                             : "is retained");
     plan_emit(plan, request);
 }
 

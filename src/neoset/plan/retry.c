@@ -51,9 +51,9 @@ bool plan_keep_retries(struct plan *plan, const struct slot *slot)
     }
     if (is_going)
         plan_want_wait(plan, wait_retry, pod, backoff_us(MIN(used, RETRIES_MAX - 1)),
-                       "before it is made anew");
+                       "back-off before recreating the pod");
     if (used > 0)
-        plan_want_wait(plan, wait_retried[used - 1], pod, 0, "so often was it made anew");
+        plan_want_wait(plan, wait_retried[used - 1], pod, 0, "counts recreations of the pod");
     return used > 0;
 }
 
@@ -63,7 +63,7 @@ static void delete_pod(struct plan *plan, const struct slot *slot, int number, c
     char *claim = NULL;
     if (plan_claim_is_going(plan, slot->ordinal, &claim)) {
         plan_say(plan, SAY_FAILED,
-                 "%s is not made anew: its claim %s is being deleted, and the data would go.", pod->name,
+                 "%s is not recreated: its PVC %s is being deleted, and the data would be lost.", pod->name,
                  claim);
         free(claim);
         return;
@@ -72,11 +72,11 @@ static void delete_pod(struct plan *plan, const struct slot *slot, int number, c
         plan_request(plan, STEP_DELETE, KUBE_POD, pod->name, pod->uid, pod->version, "rollout");
     request->fingerprint = xasprintf("retry/%s/%d", plan->next.target, number);
     request->reason =
-        xasprintf("%s: make it anew, try %d of %d (%s)", pod->name, number, RETRIES_MAX, failed_text);
+        xasprintf("%s: recreate it, attempt %d of %d (%s)", pod->name, number, RETRIES_MAX, failed_text);
     request->lowers_availability = true;
     int step = plan_emit(plan, request);
     if (step >= 0)
-        plan_event(plan, step, true, "Retrying", slot, "%s is made anew, try %d of %d: %s.", pod->name,
+        plan_event(plan, step, true, "Retrying", slot, "Recreating %s, attempt %d of %d: %s.", pod->name,
                    number, RETRIES_MAX, failed_text);
 }
 
@@ -87,25 +87,25 @@ void plan_retry(struct plan *plan, const struct slot *slot, const char *failed_t
     /* One that was patched and proven, or that people fenced off, is theirs. */
     if ((slot->pod->state && slot->proven) || slot->index < plan_fence(plan)) {
         plan_say(plan, SAY_FAILED,
-                 "%s. No other pod is updated until it comes up, or another template is applied.",
+                 "%s. No other pod is updated until it is available, or another template is applied.",
                  failed_text);
         return;
     }
     if (used == RETRIES_MAX) {
         plan->gave_up = true;
         plan_say(plan, SAY_FAILED,
-                 "%s. It was made anew %d times in vain. Apply another template or undo (neosetctl undo %s "
-                 "-n %s); "
-                 "to try the same again, set spec.updateStrategy.pause to true and back.",
+                 "%s. The pod is not Ready after %d recreations. Apply a corrected template or roll back "
+                 "(neosetctl undo %s -n %s). To retry, set spec.updateStrategy.pause to true, then false.",
                  failed_text, RETRIES_MAX, plan->set->name, plan->set->namespace);
         return;
     }
-    plan_say(plan, SAY_FAILED,
-             "%s. It is made anew after %lld s (try %d of %d); no other pod is updated meanwhile.",
-             failed_text, (long long)(backoff_us(used) / US_PER_S), used + 1, RETRIES_MAX);
+    plan_say(
+        plan, SAY_FAILED,
+        "%s. The pod will be recreated after %lld s (attempt %d of %d); no other pod is updated meanwhile.",
+        failed_text, (long long)(backoff_us(used) / US_PER_S), used + 1, RETRIES_MAX);
     struct neoset_wait_view view;
     if (!find_wait(plan, wait_retry, name, backoff_us(used), &view)) {
-        plan_want_wait(plan, wait_retry, name, backoff_us(used), "before it is made anew");
+        plan_want_wait(plan, wait_retry, name, backoff_us(used), "back-off before recreating the pod");
         plan_wake(plan, plan->at->boot_us + backoff_us(used));
         return;
     }

@@ -73,7 +73,7 @@ static bool is_put_off(struct plan *plan, const struct slot *slot)
         if (!of || !str_equal(of + 1, plan->target->name))
             continue;
         plan_wake(plan, refusal->again_boot_us);
-        plan_say(plan, SAY_REFUSED, "the API server refuses to %s Pod %s: %s.",
+        plan_say(plan, SAY_REFUSED, "the API server rejected step %s on Pod %s: %s.",
                  step_kind_info(refusal->kind)->text, refusal->name,
                  *refusal->words ? refusal->words : "no reason given");
         return true;
@@ -225,7 +225,7 @@ static void begin_next(struct plan *plan)
         begin(plan, slot, &ahead);
     }
     if (slot)
-        plan_say(plan, SAY_UPDATING, "%s is updated next.", slot->pod->name);
+        plan_say(plan, SAY_UPDATING, "%s will be updated next.", slot->pod->name);
 }
 
 /* --- for people
@@ -249,7 +249,7 @@ static char *odd_below_fence(const struct plan *plan)
         return xstrdup("");
     CLEANUP_FREE char *version = plan_version_text(plan, first->revision, plan->stable);
     CLEANUP_FREE char *more =
-        others > 0 ? xasprintf(", and %d more are not on the stable revision", others) : xstrdup("");
+        others > 0 ? xasprintf(", and %d more are not on the current revision", others) : xstrdup("");
     return xasprintf(" (%s runs %s%s)", first->pod->name, *version ? version : "an unknown revision", more);
 }
 
@@ -263,8 +263,8 @@ static void tell_held(struct plan *plan)
     CLEANUP_FREE char *odd = odd_below_fence(plan);
     if (held > 0)
         plan_say(plan, SAY_HELD,
-                 "%d pod%s held back by partition %d%s: lower spec.updateStrategy.partition to go on.", held,
-                 held == 1 ? " is" : "s are", plan_fence(plan), odd);
+                 "%d pod%s held back by partition %d%s: lower spec.updateStrategy.partition to continue.",
+                 held, held == 1 ? " is" : "s are", plan_fence(plan), odd);
 }
 
 static void tell_waiting(struct plan *plan)
@@ -275,19 +275,19 @@ static void tell_waiting(struct plan *plan)
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
         if (slot->unprovable && !slot->past_proof && !*trouble) {
-            plan_say(plan, SAY_BLOCKED,
-                     "nothing can prove the last update of %s any more, and more pods are unavailable than "
-                     "maxUnavailable lets be: raise it, or kubectl delete pod %s -n %s makes it anew.",
-                     slot->pod->name, slot->pod->name, plan->set->namespace);
+            plan_say(
+                plan, SAY_BLOCKED,
+                "the last update of %s cannot be verified, and more pods are unavailable than maxUnavailable "
+                "allows. Raise maxUnavailable, or recreate the pod: kubectl delete pod %s -n %s.",
+                slot->pod->name, slot->pod->name, plan->set->namespace);
             continue;
         }
         if (slot->broken && slot->index < plan_fence(plan))
-            plan_say(
-                plan, SAY_BLOCKED,
-                "%s is not ready%s%s. Partition %d keeps the new template from it: if that mends it, lower "
-                "spec.updateStrategy.partition.",
-                slot->pod->name, *trouble ? ": " : "", trouble, plan_fence(plan));
-        const char *why = *trouble ? trouble : slot->proven ? "" : "its last update is not proven yet";
+            plan_say(plan, SAY_BLOCKED,
+                     "%s is not ready%s%s. Partition %d excludes the pod from the update; if the new "
+                     "template fixes it, lower spec.updateStrategy.partition.",
+                     slot->pod->name, *trouble ? ": " : "", trouble, plan_fence(plan));
+        const char *why = *trouble ? trouble : slot->proven ? "" : "its last update is not verified yet";
         plan_say(plan, SAY_UPDATING, "waiting for %s to be available%s%s.", slot->pod->name, *why ? ": " : "",
                  why);
     }
@@ -302,7 +302,7 @@ void plan_rollout(struct plan *plan)
         return;
     if (plan->spec->pause && !PLANT("pause-ignored")) {
         plan_say(plan, SAY_PAUSED,
-                 "paused: set spec.updateStrategy.pause to false to go on (neosetctl resume %s -n %s).",
+                 "paused: set spec.updateStrategy.pause to false to continue (neosetctl resume %s -n %s).",
                  plan->set->name, plan->set->namespace);
         return;
     }

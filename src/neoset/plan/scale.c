@@ -9,9 +9,9 @@ static void delete_pod(struct plan *plan, const struct slot *slot)
     struct step_request *request =
         plan_request(plan, STEP_DELETE, KUBE_POD, pod->name, pod->uid, pod->version, "scale");
     request->fingerprint = xstrdup("scale");
-    request->reason = xasprintf("%s is outside of %d replicas", pod->name, plan->spec->replicas);
+    request->reason = xasprintf("delete %s to scale to %d replicas", pod->name, plan->spec->replicas);
     plan_emit(plan, request);
-    plan_say(plan, SAY_CREATING, "%s is scaled away.", pod->name);
+    plan_say(plan, SAY_CREATING, "scaling down: deleting %s.", pod->name);
 }
 
 /* Under OrderedReady a pod goes when none is going and every lower one is available. */
@@ -20,14 +20,15 @@ static bool is_its_turn(struct plan *plan, const struct slot *victim)
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (slot->ours && slot->pod->deleting) {
-            plan_say(plan, SAY_CREATING, "%s is scaled away once %s is gone.", victim->pod->name,
-                     slot->pod->name);
+            plan_say(plan, SAY_CREATING, "scaling down: %s will be deleted once %s is gone.",
+                     victim->pod->name, slot->pod->name);
             return false;
         }
         /* Those that are to go themselves do not count: two broken ones would wait for each other. */
         if (slot < victim && !slot->available && slot->in_range) {
             CLEANUP_FREE char *name = slot_name(plan, slot);
-            plan_say(plan, SAY_CREATING, "%s is scaled away once %s is available.", victim->pod->name, name);
+            plan_say(plan, SAY_CREATING, "scaling down: %s will be deleted once %s is available.",
+                     victim->pod->name, name);
             return false;
         }
     }

@@ -93,8 +93,8 @@ static void tell_broken(struct plan *plan)
         /* Between two crashes it is even ready, and the words stay the same. */
         const struct container_fact *by = slot->broken_by;
         bool crashes = *trouble && (!by || str_equal(by->reason, "CrashLoopBackOff"));
-        plan_say(plan, SAY_BLOCKED, "%s %s%s%s: kubectl describe pod %s -n %s tells more.", slot->pod->name,
-                 crashes ? "does not stay up" : "is not ready", *trouble ? ": " : "", trouble,
+        plan_say(plan, SAY_BLOCKED, "%s %s%s%s. For details: kubectl describe pod %s -n %s.", slot->pod->name,
+                 crashes ? "is crash-looping" : "is not ready", *trouble ? ": " : "", trouble,
                  slot->pod->name, plan->set->namespace);
     }
 }
@@ -104,7 +104,7 @@ static void tell_in_doubt(struct plan *plan)
 {
     const struct neoset_snapshot *at = plan->at;
     if (at->parked)
-        plan_say(plan, SAY_IN_DOUBT, "%s; neoset-audit in-doubt tells more.", at->parked);
+        plan_say(plan, SAY_IN_DOUBT, "%s. For details: neoset-audit in-doubt.", at->parked);
     else if (plan->pod_write_open || plan_is_advancing(plan)) /* it may be parked one day */
         plan_wake(plan, at->boot_us + DOUBT_AGAIN_US);
 }
@@ -114,16 +114,17 @@ static void tell_rest(struct plan *plan)
     tell_in_doubt(plan);
     tell_broken(plan);
     if (plan->set->problem)
-        plan_say(plan, SAY_INVALID, "nothing is done with this spec: %s", plan->set->problem);
+        plan_say(plan, SAY_INVALID, "invalid spec: %s", plan->set->problem);
     if (plan->set->deleting)
-        plan_say(plan, SAY_INVALID, "the set is being deleted.");
+        plan_say(plan, SAY_INVALID, "the NeoSet is being deleted.");
     if (plan->spec->pause && !plan->set->waits_for_pods)
-        plan_say(plan, SAY_PAUSED, "paused: set spec.updateStrategy.pause to false to let updates begin.");
+        plan_say(plan, SAY_PAUSED, "paused: set spec.updateStrategy.pause to false to allow updates.");
     CLEANUP_FREE char *version = plan_version_text(plan, plan->target, plan->stable);
     if (plan->spec->replicas == 0)
-        plan_say(plan, SAY_STEADY, "no pod is asked for (replicas is 0).");
+        plan_say(plan, SAY_STEADY, "scaled to zero (replicas is 0).");
     else if (plan_template_is_new(plan))
-        plan_say(plan, SAY_STEADY, "the template is new: its revision is being made and tried.");
+        plan_say(plan, SAY_STEADY,
+                 "the template changed: creating its revision and checking it with a server-side dry run.");
     else if (plan->complete && !plan->active)
         plan_say(plan, SAY_STEADY, "all %d pods run %s.", plan->spec->replicas, version);
     else

@@ -92,13 +92,13 @@ void plan_restore(struct plan *plan)
                                                     NULL, NULL, operation_of(plan));
         request->body = revision_object_of(plan->set, lost->template_text, lost->name, lost->number);
         request->fingerprint = xasprintf("restore/%s", lost->name);
-        request->reason = xasprintf("revision %s was deleted while it is in use: make it again", lost->name);
+        request->reason = xasprintf("revision %s was deleted while in use: recreate it", lost->name);
         int step = plan_emit(plan, request);
-        plan_say(plan, SAY_CREATING, "revision %s was deleted while it is in use, and is made again.",
+        plan_say(plan, SAY_CREATING, "revision %s was deleted while in use and is being recreated.",
                  lost->name);
         if (step >= 0)
             plan_event(plan, step, true, "RevisionRestored", NULL,
-                       "Revision %s was deleted while it is in use; it was made again.", lost->name);
+                       "Revision %s was deleted while in use and has been recreated.", lost->name);
     }
 }
 
@@ -118,7 +118,7 @@ static void renumber(struct plan *plan)
     request->body = json_new_object();
     json_add_int64(request->body, "revision", number);
     request->fingerprint = xasprintf("renumber/%lld", (long long)number);
-    request->reason = xasprintf("%s is the newest again: number %lld -> %lld", plan->wanted->name,
+    request->reason = xasprintf("reuse %s as the newest revision: number %lld -> %lld", plan->wanted->name,
                                 (long long)plan->wanted->number, (long long)number);
     plan_emit(plan, request);
 }
@@ -168,7 +168,7 @@ void plan_history(struct plan *plan)
     struct step_request *request =
         plan_request(plan, STEP_DELETE, KUBE_REVISION, oldest->name, oldest->uid, oldest->version, "cleanup");
     request->fingerprint = xstrdup("history");
-    request->reason = xasprintf("history keeps %d: revision %lld goes", plan->spec->history_limit,
+    request->reason = xasprintf("revisionHistoryLimit is %d: delete revision %lld", plan->spec->history_limit,
                                 (long long)oldest->number);
     plan_emit(plan, request);
 }

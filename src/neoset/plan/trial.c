@@ -53,10 +53,10 @@ void plan_repeat_refusal(struct plan *plan)
 
 static void tell_refused(struct plan *plan, const char *revision, const char *words)
 {
-    CLEANUP_FREE char *text = xasprintf("the API server refuses a pod of the new template: %s", words);
+    CLEANUP_FREE char *text = xasprintf("the API server rejected a pod of the new template: %s", words);
     plan_note_refusal(plan, text);
-    plan_say(plan, SAY_REFUSED, "%s. Nothing was touched.", text);
-    plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server refuses a pod of %s: %s.", revision,
+    plan_say(plan, SAY_REFUSED, "%s. No pod was changed.", text);
+    plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server rejected a pod of %s: %s.", revision,
                words);
 }
 
@@ -73,11 +73,10 @@ enum probe_state plan_try(struct plan *plan, const struct revision_fact *revisio
     else
         plan_repeat_refusal(plan);
     if (probe.state == PROBE_UNANSWERED)
-        plan_say(
-            plan, SAY_BLOCKED,
-            "the API server does not say whether it takes a pod of the new template: %s. No update begins "
-            "until it does: look at it, and at its admission webhooks for pods.",
-            words);
+        plan_say(plan, SAY_BLOCKED,
+                 "the server-side dry run of the new template did not complete: %s. No update starts until "
+                 "it does. Check the API server and its admission webhooks for pods.",
+                 words);
     /* Also after a refusal: a policy may let it in one day. */
     if (probe.state == PROBE_REFUSED && probe.again_boot_us > plan->at->boot_us)
         plan_wake(plan, probe.again_boot_us);

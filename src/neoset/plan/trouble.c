@@ -33,14 +33,12 @@ static char *crash_words(const struct slot *slot, const struct container_fact *c
     CLEANUP_FREE char *time = backoff_time(trouble);
     CLEANUP_FREE char *ended = how_it_ended(trouble);
     if (!slot->proven && pod_fact_is_from_before(slot->pod, container))
-        return xasprintf(
-            "the kubelet waits%s%s before it starts container %s with the new image, because the one "
-            "before it kept ending (CrashLoopBackOff)",
-            *time ? " up to " : "", time, container->name);
-    return xasprintf("container %s keeps ending%s%s%s; the kubelet waits%s%s before it starts it again "
-                     "(CrashLoopBackOff)",
-                     container->name, *ended ? " (" : "", ended, *ended ? ")" : "", *time ? " up to " : "",
-                     time);
+        return xasprintf("the kubelet waits%s%s before it starts container %s with the new image, because "
+                         "the previous container kept exiting (CrashLoopBackOff)",
+                         *time ? " up to " : "", time, container->name);
+    return xasprintf(
+        "container %s keeps exiting%s%s%s; the kubelet waits%s%s before restarting it (CrashLoopBackOff)",
+        container->name, *ended ? " (" : "", ended, *ended ? ")" : "", *time ? " up to " : "", time);
 }
 
 /* In a crash loop a container runs, is even ready, ends, and waits, again and again: the words stay the same

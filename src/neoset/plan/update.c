@@ -9,7 +9,7 @@
 
 /* A pod that we did not make has no gate of ours, and a gate cannot be added to a pod. */
 static const char in_service[] =
-    "%s is being updated in service: it has not the readiness gate " NEOSET_GATE ".";
+    "%s is being updated while receiving traffic: it lacks the readiness gate " NEOSET_GATE ".";
 
 /* For the step's key, which the gateway adds. */
 enum { STATE_KEY_ROOM = 256 };
@@ -26,7 +26,7 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
     char *claim = NULL;
     if (plan_claim_is_going(plan, slot->ordinal, &claim)) {
         plan_say(plan, SAY_BLOCKED,
-                 "%s is not re-created: its claim %s is being deleted, and the data would go.", pod->name,
+                 "%s is not recreated: its PVC %s is being deleted, and the data would be lost.", pod->name,
                  claim);
         free(claim);
         return;
@@ -34,11 +34,11 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
     struct step_request *request =
         plan_request(plan, STEP_DELETE, KUBE_POD, pod->name, pod->uid, pod->version, "rollout");
     request->fingerprint = xasprintf("recreate/%s", plan->target->name);
-    request->reason = xasprintf("%s: re-create it (%s)", pod->name, why);
+    request->reason = xasprintf("%s: recreate it (%s)", pod->name, why);
     request->lowers_availability = true;
     int step = plan_emit(plan, request);
     if (step >= 0)
-        plan_event(plan, step, false, "Recreating", slot, "%s is re-created: %s.", pod->name, why);
+        plan_event(plan, step, false, "Recreating", slot, "Recreating %s: %s.", pod->name, why);
 }
 
 /* What a kubelet that does not report observedGeneration shows afterwards proves nothing for a container that
@@ -60,14 +60,14 @@ static char *why_recreate(const struct plan *plan, const struct slot *slot, stru
         return xasprintf("its revision %s is not known",
                          slot->pod->revision ? slot->pod->revision : "(none)");
     if (!slot->proven && completion_is_old_kubelet(slot->pod))
-        return xstrdup("its kubelet does not say which update it has seen, and one is unfinished");
+        return xstrdup("its kubelet does not report observedGeneration, and an earlier update is unfinished");
     if (completion_is_old_kubelet(slot->pod) && has_unknown_container(slot->pod))
-        return xstrdup("its kubelet does not say which update it has seen, and a container has not run yet");
+        return xstrdup("its kubelet does not report observedGeneration, and a container has not run yet");
     const struct refusal *refusal =
         neoset_memory_refusal(plan->at->memory, KUBE_POD, slot->pod->name, STEP_UPDATE_IN_PLACE);
     CLEANUP_FREE char *patch_of_target = xasprintf("update/%s", plan->target->name);
     if (refusal && refusal->http == 422 && str_equal(refusal->fingerprint, patch_of_target))
-        return xasprintf("the API server refused the patch: %s", refusal->words);
+        return xasprintf("the API server rejected the patch: %s", refusal->words);
     const char *from = slot->revision->template_text;
     if (PLANT("eligibility-from-stable") && plan->stable && plan->stable->template_text)
         from = plan->stable->template_text;
@@ -104,7 +104,7 @@ static void close_gate(struct plan *plan, const struct slot *slot)
     request->subresource = xstrdup("status");
     request->body = body_close_gate(pod, plan->target->name, plan->at->wall_us);
     request->fingerprint = xasprintf("drain/%s", plan->target->name);
-    request->reason = xasprintf("%s: take it out of service before its update", pod->name);
+    request->reason = xasprintf("%s: set readiness gate False before the update", pod->name);
     request->lowers_availability = true;
     plan_emit(plan, request);
     plan_say(plan, SAY_UPDATING, "%s is being updated.", pod->name);
@@ -145,7 +145,7 @@ static void patch(struct plan *plan, const struct slot *slot, const struct templ
     if (strlen(state_text) + STATE_KEY_ROOM > STATE_TEXT_MAX) {
         /* It would be read as none, and an update without it as done. */
         in_place_state_free(state);
-        recreate(plan, slot, "what must be remembered of its unfinished updates does not fit on the pod");
+        recreate(plan, slot, "the state of its unfinished updates is too large for the pod annotation");
         return;
     }
     CLEANUP_FREE char *text = template_diff_text(diff);

@@ -198,7 +198,7 @@ static bool waits_for_answer(const struct volumes *volumes)
             plan_add_wait(&plan->out->waits_done, &plan->out->wait_done_count, wait);
         return false;
     }
-    wait.reason = xstrdup("until the storage says what it makes of the first claim");
+    wait.reason = xstrdup("until the storage driver responds to the first PVC expansion");
     plan_add_wait(&plan->out->waits, &plan->out->wait_count, wait);
     if (view.expired)
         return false;
@@ -252,7 +252,7 @@ static void grow_claims(struct volumes *volumes, const struct volume_items *item
         waits = true; /* what the storage makes of it, a later turn sees */
         if (step >= 0)
             plan_event(plan, step, false, "VolumesGrow", NULL,
-                       "Growing the claims of template %s to %s, %s first.", item->template, item->to,
+                       "Expanding the PVCs of template %s to %s, %s first.", item->template, item->to,
                        item->name);
     }
 }
@@ -308,24 +308,22 @@ static void tell_progress(struct volumes *volumes)
 {
     struct plan *plan = volumes->plan;
     const struct claim_fact *hopeless = hopeless_of(volumes);
-    char *progress =
-        xasprintf("%zu of %zu claims are as large as their templates say", volumes->done, volumes->count);
+    char *progress = xasprintf("%zu of %zu PVCs have the requested size", volumes->done, volumes->count);
     if (hopeless) {
-        plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s asks for %s: %s.", hopeless->name,
+        plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s requests %s: %s.", hopeless->name,
                    hopeless->request, growth_text(GROWTH_INFEASIBLE));
-        tell(
-            plan, "Infeasible", SAY_BLOCKED,
-            xasprintf("%s asks for %s: %s; no other claim of its template is raised. kubectl describe pvc %s "
-                      "-n %s tells more",
-                      hopeless->name, hopeless->request, growth_text(GROWTH_INFEASIBLE), hopeless->name,
-                      plan->set->namespace));
+        tell(plan, "Infeasible", SAY_BLOCKED,
+             xasprintf("%s requests %s: %s. No other PVC of its template is expanded. For details: kubectl "
+                       "describe pvc %s -n %s",
+                       hopeless->name, hopeless->request, growth_text(GROWTH_INFEASIBLE), hopeless->name,
+                       plan->set->namespace));
     } else if (refusal_of(volumes)) {
         tell(plan, "Refused", SAY_NOTHING, /* plan_emit() says it */
-             xasprintf("%s; the API server refuses to raise %s: %s", progress, volumes->lagging->name,
-                       refusal_of(volumes)->words));
+             xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
+                       volumes->lagging->name, refusal_of(volumes)->words));
     } else if (volumes->lagging) {
         tell(plan, "Growing", SAY_CREATING,
-             xasprintf("%s; %s asks for less", progress, volumes->lagging->name));
+             xasprintf("%s; %s is not expanded yet", progress, volumes->lagging->name));
     } else if (volumes->waiting) {
         tell(plan, "Resizing", SAY_CREATING,
              xasprintf("%s; %s: %s", progress, volumes->waiting->name,

@@ -387,7 +387,8 @@ static void undo_writes_the_template_of_the_revision_back(void **state)
     expect_template_of(stage, second);
 
     expect_run(stage, "undo mysql", 0, "neoset/mysql goes back to revision 1", NULL);
-    assert_non_null(strstr(stage->run.output, "the stable revision) from revision 2: image i:2 -> i:1\n"));
+    assert_non_null(
+        strstr(stage->run.output, "the last completed revision) from revision 2: image i:2 -> i:1\n"));
     assert_non_null(
         strstr(stage->run.output, "take that back: neosetctl undo mysql -n default --to-revision 2\n"));
     assert_non_null(strstr(stage->run.output, "follow it: neosetctl status mysql -n default -w\n"));

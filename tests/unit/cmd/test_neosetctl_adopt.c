@@ -90,7 +90,7 @@ static void a_statefulset_becomes_a_neoset_and_back_without_a_restart(void **sta
     expect_run(stage, "adopt statefulset/db --dry-run", 0, "create NeoSet db, paused", NULL);
     expect_run(stage, "adopt statefulset/db --dry-run -o yaml", 0, "kind: NeoSet\nmetadata:\n  name: db\n",
                NULL);
-    expect_run(stage, "adopt statefulset/db", 2, NULL, "--yes agrees beforehand");
+    expect_run(stage, "adopt statefulset/db", 2, NULL, "--yes skips the prompt");
     assert_int_not_equal(stat(stage->journal, &status), 0);
     expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
     assert_pods(stage, before, "NeoSet");
@@ -101,16 +101,17 @@ static void a_statefulset_becomes_a_neoset_and_back_without_a_restart(void **sta
     expect_run(stage, "adopt statefulset/db", 0, "adopted already", NULL);
     expect_run(stage, "history db -o csv", 0, "1,", NULL);
     assert_null(strstr(stage->run.output, "-kept-"));
-    expect_run(stage, "adopt --undo db --dry-run", 0, "create StatefulSet db from the kept manifest", NULL);
+    expect_run(stage, "adopt --undo db --dry-run", 0, "create StatefulSet db from the manifest backup", NULL);
     expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
     assert_pods(stage, before, "StatefulSet");
     assert_null(stage_get(stage, NEOSETS "/db"));
     let_pass(1500); /* its controller would restart a pod that carries anything else */
     assert_pods(stage, before, "StatefulSet");
     expect_run(stage, "adopt --undo db", 0,
-               "statefulset/db has its pods: there is no NeoSet db to be taken back\n", NULL);
-    expect_run(stage, "adopt --undo db --dry-run", 0, "there is no NeoSet db to be taken back\n", NULL);
-    expect_run(stage, "adopt --undo other", 1, NULL, "no NeoSet other in namespace default, nor a manifest");
+               "statefulset/db owns its pods and there is no NeoSet db: nothing to undo\n", NULL);
+    expect_run(stage, "adopt --undo db --dry-run", 0, "there is no NeoSet db: nothing to undo\n", NULL);
+    expect_run(stage, "adopt --undo other", 1, NULL,
+               "no NeoSet other in namespace default, and no manifest backup");
     expect_run(stage, "continue", 0, "", "nothing is half done");
     assert_history(stage);
 }
@@ -125,12 +126,12 @@ static void after_its_first_rollout_there_is_no_way_back(void **state)
         "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1','env':[{'name':'A',"
         "'value':'<1&2>'}]}]}},'updateStrategy':{'maxUnavailable':3}}}");
     wait_until(stage, "rolled", neoset_is_complete);
-    expect_run(stage, BACK, 2, "", "a rollout has begun (`neosetctl undo db`");
+    expect_run(stage, BACK, 2, "", "has changed since the adoption (`neosetctl undo db`");
     expect_run(stage, "undo db", 0, NULL, NULL);
     let_pass(200);
     wait_until(stage, "rolled back", neoset_is_complete);
     CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, BACK, 0, "statefulset/db has its pods again", NULL);
+    expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
     assert_pods(stage, before, "StatefulSet");
 }
 
@@ -160,7 +161,7 @@ static void a_statefulset_without_volumes_goes_there_and_back(void **state)
                 "'containers':[{'name':'cache','image':'valkey:8'}]}}}}");
     wait_until(stage, "its controller has seen it", cache_is_seen);
     expect_run(stage, "adopt statefulset/cache --yes --timeout 60s", 0, "neoset/cache", NULL);
-    expect_run(stage, "adopt --undo cache --yes --timeout 60s", 0, "statefulset/cache has its pods again",
+    expect_run(stage, "adopt --undo cache --yes --timeout 60s", 0, "statefulset/cache owns its pods again",
                NULL);
 }
 
@@ -175,7 +176,7 @@ static void what_cannot_be_carried_over_is_named_and_nothing_is_written(void **s
         {"{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}},'metadata':{'finalizers':['a.b/"
          "c'],"
          "'ownerReferences':[{'apiVersion':'v1','kind':'Operator','name':'boss','uid':'1'}]}}",
-         {"spec.updateStrategy.type: OnDelete", "metadata.finalizers: a.b/c", "it belongs to Operator boss"}},
+         {"spec.updateStrategy.type: OnDelete", "metadata.finalizers: a.b/c", "is owned by Operator boss"}},
     };
     CLEANUP_FREE char *before = pods_text(stage, true);
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -218,9 +219,9 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
     CLEANUP_FREE char *before = pods_text(stage, false);
     expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "neoset-controller has not seen NeoSet db");
-    assert_non_null(strstr(stage->run.errors,
-                           "`neosetctl adopt statefulset/db -n default` goes on, `neosetctl "
-                           "continue -n default` shows where it stands and the way back"));
+    assert_non_null(
+        strstr(stage->run.errors, "`neosetctl adopt statefulset/db -n default` resumes, `neosetctl continue "
+                                  "-n default` shows the progress and how to undo"));
     assert_pods(stage, before, "StatefulSet");
     expect_run(stage, "continue", 1, "db in namespace default: the adoption of StatefulSet is not finished\n",
                "1 adoption is not gone on with: on or back is yours to say");
@@ -233,7 +234,7 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
                 "  go back    neosetctl adopt --undo db -n default\n             NeoSet db is deleted; the "
                 "StatefulSet and its pods are not touched\n");
     expect_run(stage, "status db", 0, "db-2  other  not taken over", NULL);
-    assert_non_null(strstr(stage->run.output, "  StatefulSet db still has it\n"));
+    assert_non_null(strstr(stage->run.output, "  still owned by StatefulSet db\n"));
     expect_run(stage, "continue --dry-run", 0, "db in namespace default: the adoption of StatefulSet", NULL);
     expect_run(stage, "continue -A -o csv", 0,
                "\"neosetctl adopt statefulset/db -n default\",\"neosetctl adopt --undo db -n default\"",
@@ -275,17 +276,17 @@ static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(voi
                 "             NeoSet gap is made from the kept manifest, and neoset-controller takes the "
                 "pods over\n");
     expect_said(stage, "             StatefulSet gap is made again from it, and takes the pods over\n");
-    expect_run(stage, "adopt statefulset/gap --dry-run", 0,
-               "has begun: it is gone on with\n  the StatefulSet is gone, its pods are nobody's and run on",
-               NULL);
-    expect_said(stage, "  go on: neosetctl adopt statefulset/gap -n default\n");
-    expect_said(stage, "  go back: neosetctl adopt --undo gap -n default\n");
-    expect_run(stage, "adopt statefulset/gap", 2, "go back: ", "--yes agrees beforehand");
+    expect_run(
+        stage, "adopt statefulset/gap --dry-run", 0,
+        "is unfinished and can be resumed\n  the StatefulSet is gone and its orphaned pods keep running",
+        NULL);
+    expect_said(stage, "  resume: neosetctl adopt statefulset/gap -n default\n");
+    expect_said(stage, "  undo: neosetctl adopt --undo gap -n default\n");
+    expect_run(stage, "adopt statefulset/gap", 2, "undo: ", "--yes skips the prompt");
     /* Gone for another reason. */
     keep(stage, "grown", "");
-    expect_run(
-        stage, "adopt statefulset/grown --yes", 2, "",
-        "because its volumes grow, and is to be made again: first `neosetctl continue -n default`, then");
+    expect_run(stage, "adopt statefulset/grown --yes", 2, "",
+               "by an unfinished resize: run `neosetctl continue -n default`, then");
     expect_run(stage, "continue --dry-run", 0,
                "grown in namespace default: growing the volumes of StatefulSet is not finished\n", NULL);
     expect_said(stage,
@@ -337,10 +338,10 @@ static void what_still_names_the_statefulset_that_is_gone_names_it_no_more(void 
         "v1','kind':'StatefulSet','name':'db','uid':'%s'}]}}",
         json_path_str(neoset, "metadata", "uid", NULL), json_path_str(set, "metadata", "uid", NULL));
     stage_write(stage, "PATCH", PODS "/db-1", patch);
-    expect_run(stage, ADOPT, 0, "db-1 still named the StatefulSet that is gone", NULL);
+    expect_run(stage, ADOPT, 0, "db-1: removed the owner reference to the deleted StatefulSet", NULL);
     assert_pods(stage, before, "NeoSet");
     /* Nobody kept the manifest: somebody else deleted the StatefulSet. */
-    expect_run(stage, BACK, 2, "", "there is no manifest of a StatefulSet db to go back to");
+    expect_run(stage, BACK, 2, "", "there is no manifest backup of StatefulSet db.");
 }
 
 static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
@@ -363,13 +364,14 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
     expect_said(stage, "  go back    none: nobody kept the StatefulSet's manifest\n");
     expect_run(stage, "adopt statefulset/db --dry-run", 0,
                "  ALARM: the StatefulSet is being deleted together", NULL);
-    assert_null(strstr(stage->run.output, "go back"));
+    assert_null(strstr(stage->run.output, "undo:"));
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':null}}");
     wait_until(stage, "the StatefulSet is gone", set_is_gone);
     expect_run(stage, "continue", 1, "  stands     the StatefulSet is gone, ", "is not gone on with");
     expect_said(stage, "  go back    none: nobody kept the StatefulSet's manifest\n");
-    expect_run(stage, "adopt statefulset/db --dry-run", 0, "the StatefulSet is gone, NeoSet db takes", NULL);
-    assert_null(strstr(stage->run.output, "go back"));
+    expect_run(stage, "adopt statefulset/db --dry-run", 0, "the StatefulSet is gone, NeoSet db is adopting",
+               NULL);
+    assert_null(strstr(stage->run.output, "undo:"));
     expect_run(stage, "adopt statefulset/db --dry-run -o yaml", 0, "kind: NeoSet\nmetadata:\n  name: db\n",
                NULL);
 }
@@ -380,7 +382,7 @@ static void a_statefulset_that_changes_meanwhile_is_followed(void **state)
     begin(stage);
     stage_write(stage, "PATCH", SETS "/db", "{'spec':{'minReadySeconds':1,'revisionHistoryLimit':4}}");
     start_controller(stage);
-    expect_run(stage, ADOPT, 0, "NeoSet db follows a change of StatefulSet db", NULL);
+    expect_run(stage, ADOPT, 0, "NeoSet db updated to match a change of StatefulSet db", NULL);
     CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
     assert_int_equal(json_int64_or(json_get(neoset, "spec"), "minReadySeconds", -1), 1);
     assert_int_equal(json_int64_or(json_get(neoset, "spec"), "revisionHistoryLimit", -1), 4);
@@ -415,7 +417,8 @@ static void a_neoset_that_was_there_before_is_not_touched(void **state)
         "{'apiVersion':'apps.neo.io/v1alpha1','kind':'NeoSet','metadata':{'name':'db'},'spec':{'replicas':0,"
         "'selector':{'matchLabels':{'app':'other'}},'template':{'metadata':{'labels':{'app':'other'}},'spec':"
         "{'containers':[{'name':'c','image':'i:1'}]}}}}");
-    expect_run(stage, ADOPT, 2, "", "there is a NeoSet db beside StatefulSet db");
+    expect_run(stage, ADOPT, 2, "",
+               "NeoSet db already exists and was not created by adopting StatefulSet db");
 }
 
 /* --- killed at each edge -------------------------------------------------------------------------------- */

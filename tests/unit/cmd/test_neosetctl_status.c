@@ -123,30 +123,30 @@ static const struct scene scenes[] = {
     {"idle", 3, "'partition':0", REST("Idle", "mysql-old", "mysql:8.0", 3, "all 3 pods run mysql:8.0."),
      "OOO", .is_settled = true},
     {"canary", 5, "'partition':0",
-     ROLL("Canary", 4, 0, 4, 4, "", "mysql-4 is patched; its container mysql is not up yet."),
+     ROLL("Canary", 4, 0, 4, 4, "",
+          "mysql-4 is patched; its container mysql is not ready on the new image yet."),
      .pods = "OOOOu"},
     {"draining", 5, "'partition':0", ROLL("Canary", 4, 0, 4, 4, "", "mysql-4 is being updated."),
      .pods = "OOOOd"},
     {"rolling-out", 5, "'partition':0",
-     "'currentUpdatePod':'mysql-3'," ROLL("RollingOut", 4, 1, 4, 3, "4",
-                                          "mysql-3 is updated, and not ready."),
+     "'currentUpdatePod':'mysql-3'," ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated but not ready."),
      .pods = "OOOuT"},
     {"paused", 5, "'partition':0,'pause':true",
-     ROLL("Paused", 4, 1, 4, 3, "4", "paused: set spec.updateStrategy.pause to false to let updates begin."),
+     ROLL("Paused", 4, 1, 4, 3, "4", "paused: set spec.updateStrategy.pause to false to allow updates."),
      .pods = "OOOuT"},
     {"failed", 5, "'partition':0",
      ROLL("Failed", 4, 1, 4, 3, "4",
-          "mysql-3 is updated, and does not come up: mysql waits: ImagePullBackOff. It had 330 s; no other "
-          "pod "
-          "is updated until it comes up, or a new template is applied."),
+          "mysql-3 is failing after its update: mysql waits: ImagePullBackOff. It had 330 s; no other pod is "
+          "updated until it is available, or a new template is applied."),
      "OOObT", .columns = 80},
     {"completed", 3, "'partition':0",
      REST("Completed", "mysql-new", "mysql:8.1", 3, "all 3 pods run mysql:8.1."), "TTT", .is_settled = true},
     {"held", 5, "'partition':3",
-     ROLL("RollingOut", 5, 2, 5, 3, "3,4", "3 pods held back by partition 3: lower it to go on."), "OOOTT",
+     ROLL("RollingOut", 5, 2, 5, 3, "3,4", "3 pods held back by partition 3: lower it to continue."), "OOOTT",
      .columns = 80, .is_settled = true},
     {"held-before-the-first", 5, "'partition':4",
-     ROLL("Canary", 5, 0, 5, 4, "", "mysql-4 is updated once mysql:8.1 is on node a; so far: not found."),
+     ROLL("Canary", 5, 0, 5, 4, "",
+          "mysql-4 will be updated once mysql:8.1 is on node a; last error: not found."),
      "OOOOO", .columns = 80},
     {"held-in-the-middle", 5, "'partition':1",
      ROLL("RollingOut", 5, 2, 5, 3, "4", "mysql-3 is ready; it counts as available when it stays so."),
@@ -158,17 +158,18 @@ static const struct scene scenes[] = {
      .pods = "OOOm"},
     {"terminating", 3, "'partition':0",
      REST("Idle", "mysql-old", "mysql:8.0", 2, "2 of 3 pods are available."), .pods = "OOx"},
-    {"no-pods", 0, "'partition':0", REST("Idle", "mysql-old", "mysql:8.0", 0, "no pod is asked for."), "",
+    {"no-pods", 0, "'partition':0", REST("Idle", "mysql-old", "mysql:8.0", 0, "scaled to zero."), "",
      .columns = 80, .is_settled = true},
-    {"no-pods-to-roll", 0, "'partition':0", ROLL("Canary", 0, 0, 0, 2147483647, "", "no pod is asked for."),
-     "", .columns = 80, .is_settled = true},
+    {"no-pods-to-roll", 0, "'partition':0", ROLL("Canary", 0, 0, 0, 2147483647, "", "scaled to zero."), "",
+     .columns = 80, .is_settled = true},
     {"full-disk", 5, "'partition':0",
      "'conditions':[{'type':'Stalled','status':'True','reason':'JournalFull'}]," ROLL(
          "RollingOut", 5, 1, 5, 3, "4", "the disk of the journal is full."),
      "OOOOT", .columns = 80},
     {"bad-tag", 5, "'partition':0",
      "'conditions':[{'type':'Stalled','status':'True','reason':'Blocked'}]," ROLL(
-         "Canary", 5, 0, 5, 4, "", "mysql-4 is updated once mysql:8.1 is on node a; so far: not found."),
+         "Canary", 5, 0, 5, 4, "",
+         "mysql-4 will be updated once mysql:8.1 is on node a; last error: not found."),
      "OOOOO", .columns = 80},
     {"new", 3, "'partition':0", "", "", .columns = 80},
     {"hundred", 100, "'partition':10",
@@ -176,14 +177,13 @@ static const struct scene scenes[] = {
          "RollingOut", 97, 36, 97, 61,
          "63,64,65,66,67,68,69,70,71,72,73,74,75,"
          "76,77,78,79,80,81,82,83,84,85,86,87,88,89,90,91,92,93,94,95,96,97,98,99",
-         "mysql-61 is updated, and does not come up: mysql waits: ImagePullBackOff."),
+         "mysql-61 is failing after its update: mysql waits: ImagePullBackOff."),
      "OOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOOObuTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTTx",
      .columns = 80},
     {"crash-loop", 5, "'partition':0",
-     ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated, and does not come up."), "OOOcT",
-     .columns = 80},
+     ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is failing after its update."), "OOOcT", .columns = 80},
     {"recreated", 5, "'partition':0",
-     ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated, and not ready."), "OOOuT", .columns = 80,
+     ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated but not ready."), "OOOuT", .columns = 80,
      .recreates = "spec.containers[mysql].env changes"},
     {"adopting", 3, "'partition':0,'pause':true",
      "'observedGeneration':2,'replicas':0,'phase':'Paused','message':'waits for the pods of the "
@@ -192,7 +192,7 @@ static const struct scene scenes[] = {
     {"changed", 3, "'partition':0",
      REST("Completed", "mysql-new", "mysql:8.1", 3, "all 3 pods run mysql:8.1."), "TTT", .columns = 80,
      .generation = 3},
-    {"away", 5, "'partition':0", ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated, and not ready."),
+    {"away", 5, "'partition':0", ROLL("RollingOut", 4, 1, 4, 3, "4", "mysql-3 is updated but not ready."),
      "OOOuT", .columns = 80,
      .away = "it was last seen at 2026-11-30T07:48:00Z as neoset-0 (renewing Lease neoset-system/neoset, "
              "every 5 s)"},
@@ -305,7 +305,7 @@ static void wide_shows_each_pod(void **state)
     CLEANUP_FREE char *text = status_of(history, scene_named("hundred"), &look);
     assert_non_null(strstr(text, "\nmysql-99 "));
     assert_non_null(strstr(text, "\nmysql-0 "));
-    assert_non_null(strstr(text, "\n---- stage 61: opened down to here ----\nmysql-60 "));
+    assert_non_null(strstr(text, "\n---- currentPartition 61: the pods below are queued ----\nmysql-60 "));
     assert_non_null(strstr(text, "\n==== partition 10: the pods below are held back ====\nmysql-9 "));
 }
 
@@ -334,7 +334,7 @@ static void marks_beyond_the_pods_are_told_above_them(void **state)
     scene.strategy = "'partition':200";
     struct sheet_look look = look_of(&scene);
     CLEANUP_FREE char *text = status_of(history, &scene, &look);
-    assert_non_null(strstr(text, "  stage and partition 200\n"));
+    assert_non_null(strstr(text, "  currentPartition and partition 200\n"));
 }
 
 /* --- why --- */
@@ -357,32 +357,25 @@ static void the_first_sentence_is_the_cause(void **state)
     static const struct {
         const char *name, *cause;
     } table[] = {
-        {"idle", "mysql in prod does not stand still: nothing is waited for."},
-        {"new", "mysql in prod stands where it stands because no controller has looked at it yet."},
-        {"paused", "mysql in prod stands where it stands because it is paused: no update is started."},
-        {"canary",
-         "mysql in prod stands where it stands because mysql-4 is patched; its container mysql is not "
-         "up yet."},
+        {"idle", "mysql in prod is not waiting for anything."},
+        {"new", "mysql in prod is waiting: no controller has reconciled it yet."},
+        {"paused", "mysql in prod is waiting: it is paused: no update is started."},
+        {"canary", "mysql in prod is waiting: mysql-4 is patched; its container mysql is not ready on the "
+                   "new image yet."},
         {"failed",
-         "mysql in prod stands where it stands because mysql-3 is updated, and does not come up: mysql "
-         "waits: ImagePullBackOff. It had 330 s; no other pod is updated until it comes up, or a new "
+         "mysql in prod is waiting: mysql-3 is failing after its update: mysql "
+         "waits: ImagePullBackOff. It had 330 s; no other pod is updated until it is available, or a new "
          "template is applied."},
-        {"hundred",
-         "mysql in prod stands where it stands because mysql-61 does not come up: container mysql: "
-         "ImagePullBackOff: Back-off pulling image mysql:8.1."},
-        {"held",
-         "mysql in prod stands where it stands because partition 3 holds back 3 pods, and all others are "
-         "done."},
-        {"held-before-the-first",
-         "mysql in prod stands where it stands because mysql-4 is updated once mysql:8.1 is on "
-         "node a; so far: not found."},
-        {"scaling", "mysql in prod stands where it stands because 3 of 5 pods are available."},
-        {"adopting",
-         "mysql in prod stands where it stands because its adoption is not finished: a StatefulSet has its "
-         "pods, or nobody has them yet."},
-        {"away",
-         "mysql in prod stands where it stands because no neoset-controller is at work: it was last seen at "
-         "2026-11-30T07:48:00Z as neoset-0 (renewing Lease neoset-system/neoset, every 5 s)."},
+        {"hundred", "mysql in prod is waiting: mysql-61 is failing: container mysql: "
+                    "ImagePullBackOff: Back-off pulling image mysql:8.1."},
+        {"held", "mysql in prod is waiting: partition 3 holds back 3 pods, and all others are updated."},
+        {"held-before-the-first", "mysql in prod is waiting: mysql-4 will be updated once mysql:8.1 is on "
+                                  "node a; last error: not found."},
+        {"scaling", "mysql in prod is waiting: 3 of 5 pods are available."},
+        {"adopting", "mysql in prod is waiting: its adoption is not finished: the pods are orphaned or still "
+                     "owned by a StatefulSet."},
+        {"away", "mysql in prod is waiting: no neoset-controller is active: it was last seen at "
+                 "2026-11-30T07:48:00Z as neoset-0 (renewing Lease neoset-system/neoset, every 5 s)."},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_FREE char *text = why_of(history, scene_named(table[i].name), NULL);
@@ -399,7 +392,7 @@ static void what_is_known_besides_is_told(void **state)
     assert_non_null(strstr(crash, "\nNext: kubectl logs --previous -c mysql mysql-3 -n prod   ("));
     CLEANUP_FREE char *recreated = why_of(history, scene_named("recreated"), NULL);
     assert_non_null(
-        strstr(recreated, "  revision   pods are re-created: spec.containers[mysql].env changes\n"));
+        strstr(recreated, "  revision   pods are recreated: spec.containers[mysql].env changes\n"));
     CLEANUP_FREE char *adopting = why_of(history, scene_named("adopting"), NULL);
     assert_non_null(strstr(adopting, "\nNext: neosetctl continue -n prod   ("));
 }
@@ -408,7 +401,7 @@ static void pods_that_stand_in_line_are_counted(void **state)
 {
     struct history *history = *state;
     CLEANUP_FREE char *text = why_of(history, scene_named("hundred"), NULL);
-    assert_non_null(strstr(text, "  pods       51 of 100 wait for their turn\n"));
+    assert_non_null(strstr(text, "  pods       51 of 100 are queued for update\n"));
     assert_non_null(strstr(text, "  pods       10 of 100 are held back by partition 10\n"));
     assert_true(ctl_rows_of(text, 1000) < 15);
 }
@@ -478,13 +471,12 @@ static void a_change_is_one_line(void **state)
     struct ctl_picture picture;
     make_picture(scene_named("rolling-out"), &picture);
     CLEANUP_FREE char *line = ctl_status_line(&picture.set, NULL);
-    assert_string_equal(line,
-                        "NeoSet mysql in prod: RollingOut, 1 of 5 updated, 4 ready, stage 3: mysql-3 is "
-                        "updated, and not ready.");
+    assert_string_equal(line, "NeoSet mysql in prod: RollingOut, 1 of 5 updated, 4 ready, currentPartition "
+                              "3: mysql-3 is updated but not ready.");
     picture.set.away = "it was stopped";
     CLEANUP_FREE char *away = ctl_status_line(&picture.set, NULL);
     assert_true(
-        str_starts_with(away, "no neoset-controller is at work: it was stopped; NeoSet mysql in prod: "));
+        str_starts_with(away, "no neoset-controller is active: it was stopped; NeoSet mysql in prod: "));
     ctl_picture_done(&picture);
 }
 

@@ -60,47 +60,47 @@ static void chooses_the_revision_that_people_mean(void **state)
     } table[] = {
         /* at rest: the one before */
         {TEMPLATE("mysql:8.1"), STATUS("mysql-b", "mysql-b") PROVEN("'mysql-b','mysql-c'"), 0, "mysql-c",
-         "the one before", "spec.priorityClassName", false, true},
+         "the previous revision", "spec.priorityClassName", false, true},
         {SET_C, STATUS("mysql-c", "mysql-c") PROVEN("'mysql-a','mysql-b','mysql-c'"), 0, "mysql-b",
-         "the one before", "spec.priorityClassName", false, true},
+         "the previous revision", "spec.priorityClassName", false, true},
         /* what failed, and was taken back, is passed over */
         {TEMPLATE("mysql:8.1"), STATUS("mysql-b", "mysql-b") PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "the newest other one that was stable", "image mysql:8.1 -> mysql:8.0", false, false},
+         "the newest other completed revision", "image mysql:8.1 -> mysql:8.0", false, false},
         /* in mid-rollout: what every pod ran */
-        {SET_C, STATUS("mysql-a", "mysql-c"), 0, "mysql-a", "the stable revision", "spec.priorityClassName",
-         false, true},
-        {TEMPLATE("mysql:8.1"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the stable revision",
+        {SET_C, STATUS("mysql-a", "mysql-c"), 0, "mysql-a", "the last completed revision",
+         "spec.priorityClassName", false, true},
+        {TEMPLATE("mysql:8.1"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the last completed revision",
          "image mysql:8.1 -> mysql:8.0", false, false},
         /* asked again, before the controller saw it and while it is on its way: it is there */
-        {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the stable revision", NULL, true,
-         false},
+        {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-b"), 0, "mysql-a", "the last completed revision",
+         NULL, true, false},
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") ",'phase':'RollingOut'", 0, "mysql-a",
-         "the stable revision", NULL, true, false},
+         "the last completed revision", NULL, true, false},
         /* also when the way back stands still */
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-a",
                 "mysql-a") ",'phase':'Failed','leftStableOrdinals':[2]" PROVEN("'mysql-a','mysql-b'"),
-         0, "mysql-a", "the stable revision", NULL, true, false},
+         0, "mysql-a", "the last completed revision", NULL, true, false},
         /* the way back to one before the stable one, before the controller saw it, on its way, and failed */
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-b") ",'phase':'Completed'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "one that was stable", NULL, true, false},
+         "a previously completed revision", NULL, true, false},
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-a") ",'phase':'RollingOut'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "one that was stable", NULL, true, false},
+         "a previously completed revision", NULL, true, false},
         {TEMPLATE("mysql:8.0"),
          STATUS("mysql-b", "mysql-a") ",'phase':'Failed'" PROVEN("'mysql-a','mysql-b'"), 0, "mysql-a",
-         "one that was stable", NULL, true, false},
+         "a previously completed revision", NULL, true, false},
         /* and another one, as asked */
         {TEMPLATE("mysql:8.0"), STATUS("mysql-b", "mysql-a") PROVEN("'mysql-a','mysql-b'"), 2, "mysql-b",
-         "as asked", "image mysql:8.0 -> mysql:8.1", false, false},
+         "as requested", "image mysql:8.0 -> mysql:8.1", false, false},
         /* a template that no controller has seen yet: back to what every pod runs */
         {TEMPLATE("mysql:9"), STATUS("mysql-b", "mysql-b") ",'phase':'Completed'", 0, "mysql-b",
-         "the stable revision", "image mysql:9 -> mysql:8.1", false, false},
+         "the last completed revision", "image mysql:9 -> mysql:8.1", false, false},
         /* as asked; also the one that is there, by its meaning */
-        {SET_C, STATUS("mysql-c", "mysql-c"), 1, "mysql-a", "as asked", "spec.priorityClassName", false,
+        {SET_C, STATUS("mysql-c", "mysql-c"), 1, "mysql-a", "as requested", "spec.priorityClassName", false,
          true},
-        {SET_C, STATUS("mysql-c", "mysql-c"), 4, "mysql-c", "as asked", NULL, true, false},
+        {SET_C, STATUS("mysql-c", "mysql-c"), 4, "mysql-c", "as requested", NULL, true, false},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = set_with(table[i].template, table[i].status, "");
@@ -129,12 +129,12 @@ static void refuses_with_a_sentence(void **state)
         int result;
         const char *says;
     } table[] = {
-        {SET_C, "", false, 0, -ERROR_REFUSED, "NeoSet mysql has no earlier revision to go back to"},
-        {SET_C, "", false, 2, -ERROR_REFUSED, "NeoSet mysql has no revision 2, nor any other"},
+        {SET_C, "", false, 0, -ERROR_REFUSED, "NeoSet mysql has no earlier revision to roll back to"},
+        {SET_C, "", false, 2, -ERROR_REFUSED, "NeoSet mysql has no revision 2: its history is empty"},
         {SET_C, "", true, 3, -ERROR_REFUSED, "NeoSet mysql has no revision 3: there are 1, 2 and 4"},
         {SET_C, "", true, 9, -ERROR_REFUSED, "no revision 9"},
         {SET_C, ",'deletionTimestamp':'2026-11-30T07:00:00Z'", true, 1, -ERROR_REFUSED, "is being deleted"},
-        {"7", "", true, 1, -ERROR_INVALID, "no pod template"},
+        {"7", "", true, 1, -ERROR_INVALID, "no valid pod template"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = set_with(table[i].template, "", table[i].metadata);
@@ -168,20 +168,20 @@ static void what_was_not_seen_stable_is_gone_to_only_when_asked(void **state)
         bool is_unproven_as_asked; /* revision 4 */
     } table[] = {
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a'"),
-         "none of the others was seen stable, with all pods on it and available, as far as its status knows "
+         "according to its status, no other revision completed a rollout "
          "(`neosetctl history mysql -n "
-         "prod`). If revision 4 (mysql-c) is meant: neosetctl undo mysql -n prod --to-revision 4",
+         "prod`). To use revision 4 (mysql-c) anyway: neosetctl undo mysql -n prod --to-revision 4",
          true},
-        {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a','gone',7"), "seen stable",
-         true},
+        {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a','gone',7"),
+         "no other revision completed a rollout", true},
         /* an older controller, or a definition that drops the field */
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a"),
-         "its status does not tell which of the others were stable", false},
+         "its status does not record which revisions completed a rollout", false},
         /* the first revision never came up, the second is on its way */
         {TEMPLATE("mysql:8.1"),
          "'currentRevisionName':'mysql-a','currentRevisionProven':false,'updateRevisionName':'mysql-"
          "b'" PROVEN(""),
-         "seen stable", true},
+         "no other revision completed a rollout", true},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = set_with(table[i].template, table[i].status, "");
@@ -216,8 +216,8 @@ static void a_set_that_went_back_goes_elsewhere_only_when_told(void **state)
         const char *status, *says;
     } table[] = {
         {STATUS("mysql-b", "mysql-b") PROVEN("'mysql-a','mysql-b'"),
-         "went back to revision 4 (mysql-b) already, from revision 3 (mysql-c); nothing was written. Where "
-         "else to is yours to say: neosetctl undo mysql -n prod --to-revision 1"},
+         "was already rolled back to revision 4 (mysql-b) from revision 3 (mysql-c); nothing was written. To "
+         "choose another revision: neosetctl undo mysql -n prod --to-revision 1"},
         {STATUS("mysql-b", "mysql-b") PROVEN("'mysql-a','mysql-b','mysql-c'"), "--to-revision 3"},
     };
     CLEANUP_JSON cJSON *revisions = json_new_array();

@@ -21,7 +21,7 @@ static void says_what_a_pod_waits_for(void **state)
         {"",
          "'phase':'Pending','conditions':[{'type':'PodScheduled','status':'False','reason':'Unschedulable',"
          "'message':'0/3 nodes are available'}]",
-         "no node for it: Unschedulable: 0/3 nodes are available", true},
+         "not scheduled: Unschedulable: 0/3 nodes are available", true},
         {"",
          "'phase':'Running','containerStatuses':[{'name':'mysql','state':{'waiting':{'reason':'"
          "ImagePullBackOff',"
@@ -34,25 +34,25 @@ static void says_what_a_pod_waits_for(void **state)
         {"",
          "'phase':'Running','containerStatuses':[{'name':'mysql','state':{'terminated':{'exitCode':137,"
          "'reason':'OOMKilled'}}}]",
-         "container mysql ended with exit code 137: OOMKilled", true},
+         "container mysql terminated with exit code 137: OOMKilled", true},
         {"",
          "'phase':'Running','containerStatuses':[{'name':'mysql','ready':false,'started':true,'state':{'"
          "running':{}}}]",
-         "container mysql runs and is not ready yet", false},
+         "container mysql is running but not ready yet", false},
         {"",
          "'phase':'Running','containerStatuses':[{'name':'mysql','ready':false,'started':false,'state':{'"
          "running':{}}}]",
-         "container mysql runs and is not started yet", false},
+         "container mysql is running but not started yet", false},
         {"",
          "'phase':'Running','initContainerStatuses':[{'name':'init','state':{'terminated':{'exitCode':0}}}],"
          "'containerStatuses':[{'name':'mysql','ready':true,'state':{'running':{}}}],"
          "'conditions':[{'type':'apps.neo.io/"
          "in-place-ready','status':'False','reason':'Updating','message':'step x'}]",
-         "its gate is closed: Updating: step x", false},
+         "readiness gate is False: Updating: step x", false},
         {"",
          "'phase':'Running','initContainerStatuses':[{'name':'init','state':{'terminated':{'exitCode':2,"
          "'reason':'Error'}}}]",
-         "container init ended with exit code 2: Error", true},
+         "container init terminated with exit code 2: Error", true},
         {"",
          "'phase':'Running','conditions':[{'type':'Ready','status':'False','reason':'ReadinessGatesNotReady'}"
          "]",
@@ -84,8 +84,8 @@ static void says_why_an_old_pod_is_still_old(void **state)
         const char *strategy, *wanted;
     } table[] = {
         {"'partition':2", "held back by partition 2"},
-        {"'partition':0,'pause':true", "to be updated; the set is paused"},
-        {"'partition':0", "its turn comes when stage 1 is done"},
+        {"'partition':0,'pause':true", "to be updated; the NeoSet is paused"},
+        {"'partition':0", "queued behind currentPartition 1"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *object = set_of(table[i].strategy, ROLLING);
@@ -106,7 +106,7 @@ static void a_pod_that_is_ready_and_not_proven_is_waited_for(void **state)
         const char *done, *waits_for, *next;
     } table[] = {
         {",'doneOrdinals':[2,1]", "", "kubectl patch neo/mysql -n prod"},
-        {",'doneOrdinals':[2]", "ready; it must stay so for some seconds to count as done",
+        {",'doneOrdinals':[2]", "ready, but not yet for long enough to count as available",
          "neosetctl status mysql -n prod"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -135,7 +135,7 @@ static void a_pod_beyond_the_wanted_ones_is_to_be_deleted(void **state)
     set_view_make(object, &set);
     set.wanted = 2;
     pod_views_make(&set, pods, NOW_US, &views);
-    assert_string_equal(views.items[0].waits_for, "not one of the 2 wanted: to be deleted");
+    assert_string_equal(views.items[0].waits_for, "beyond the 2 desired replicas: to be deleted");
     pod_views_done(&views);
 }
 

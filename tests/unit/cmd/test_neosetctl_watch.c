@@ -21,10 +21,10 @@
 
 #define FAILED_BY_NOW                                                                                        \
     "{'status':{'observedGeneration':9,'phase':'Failed','updateRevisionName':'b','currentRevisionName':'a'," \
-    "'message':'mysql-1 does not come up.'}}"
+    "'message':'mysql-1 is failing.'}}"
 #define FAILED_BEFORE                                                                                        \
     "{'status':{'observedGeneration':1,'phase':'Failed','updateRevisionName':'b','currentRevisionName':'a'," \
-    "'message':'mysql-1 does not come up.'}}"
+    "'message':'mysql-1 is failing.'}}"
 
 static void make_watched(struct stage *stage, const char *status)
 {
@@ -127,7 +127,7 @@ static void a_watch_on_a_low_terminal_says_first_why_it_waits(void **state)
     const char *first = strchr(ended->output, '\n');
     assert_non_null(first);
     CLEANUP_FREE char *line = xstrndup(ended->output, (size_t)(first - ended->output));
-    if (!strstr(line, "Failed, 0 of 0 updated, 0 ready, stage 0: mysql-1 does not come up."))
+    if (!strstr(line, "Failed, 0 of 0 updated, 0 ready, currentPartition 0: mysql-1 is failing."))
         fail_msg("first is: %s", line);
     /* No more than the terminal takes, with the cursor below. */
     assert_true(lines_of(ended->output) <= 3);
@@ -192,7 +192,7 @@ static void a_watch_that_no_controller_answers_says_where_to_look(void **state)
     stage->run.cue = (struct program_cue){"still watching", change_status_later, stage, AT_REST};
     expect_run(
         stage, "status mysql -w", 0, "Z NeoSet mysql in default: Completed",
-        "no neoset-controller has seen the newest spec of NeoSet mysql for 10 s; still watching. Look: "
+        "no neoset-controller has seen the newest spec of NeoSet mysql for 10 s; still watching. Check: "
         "kubectl get lease -A ");
     /* Once. */
     assert_int_equal(lines_of(stage->run.errors), 1);
@@ -251,10 +251,10 @@ static void a_failed_rollout_ends_with_its_own_exit_code(void **state)
     make_watched(stage, UNDER_WAY);
     change_once_shown(stage, FAILED_BY_NOW);
     expect_run(stage, "status mysql -w", 3,
-               "Failed, 0 of 0 updated, 0 ready, stage 0: mysql-1 does not come up.\n", NULL);
+               "Failed, 0 of 0 updated, 0 ready, currentPartition 0: mysql-1 is failing.\n", NULL);
     expect_run(stage, "status mysql", 3, "NeoSet mysql in default: Failed", NULL);
     expect_run(stage, "status mysql -o json", 3, "\"phase\":\"Failed\"", NULL);
-    expect_run(stage, "why mysql", 3, "because mysql-1 does not come up.\n", NULL);
+    expect_run(stage, "why mysql", 3, "is waiting: mysql-1 is failing.\n", NULL);
     expect_run(stage, "get mysql", 0, "Failed", NULL);
     expect_run(stage, "status --help", 0, "  3   status, status -w, why: the rollout has failed\n", NULL);
     expect_run(stage, "pause --help", 0, "  2   refused: nothing was written\n  64  wrong usage\n", NULL);
@@ -290,7 +290,7 @@ static void make_lease(const struct stage *stage, const char *path, const char *
 }
 
 #define HEAD "\"apps.neo.io/journal-head\":\"x\""
-static const char away[] = "No neoset-controller is at work: it was last seen at ";
+static const char away[] = "No neoset-controller is active: it was last seen at ";
 
 static void an_old_lease_is_told_first(void **state)
 {
@@ -309,8 +309,7 @@ static void an_old_lease_is_told_first(void **state)
     assert_true(str_starts_with(stage->run.output, away));
     assert_non_null(
         strstr(stage->run.output, "\nNext: kubectl get lease,pods -n default   (start neoset-controller"));
-    expect_run(stage, "why mysql", 0,
-               "stands where it stands because no neoset-controller is at work: ", NULL);
+    expect_run(stage, "why mysql", 0, "is waiting: no neoset-controller is active: ", NULL);
     /* Another one is at work: which of them has this set is not known. */
     make_lease(stage, LEASES("kube-public"), "neoset-1_34cd", 5, HEAD);
     expect_run(stage, "status mysql", 0,
@@ -325,8 +324,8 @@ static void a_lease_that_was_given_back_is_told_at_once(void **state)
     make_watched(stage, AT_REST);
     make_lease(stage, LEASES("default"), "", 5, HEAD);
     expect_run(stage, "status mysql", 0,
-               "No neoset-controller is at work: it was stopped, and was last seen at ", NULL);
-    expect_run(stage, "status mysql -w", 0, "Z no neoset-controller is at work: it was stopped", NULL);
+               "No neoset-controller is active: it was stopped, and was last seen at ", NULL);
+    expect_run(stage, "status mysql -w", 0, "Z no neoset-controller is active: it was stopped", NULL);
 }
 
 /* A journal that this process writes, as a controller would that was started with --no-lease; leads: else it
@@ -364,22 +363,21 @@ static void a_live_journal_is_believed_before_the_lease_of_another(void **state)
         make_watched(stage, UNDER_WAY);
         make_lease(stage, LEASES("default"), leases[i].holder, 16 * 60, HEAD);
         struct journal *journal = hold_journal(env, path, true);
-        expect_run(stage, status, 0, "  controller at work is host-1 (pid ", NULL);
+        expect_run(stage, status, 0, "  controller host-1 is active (pid ", NULL);
         assert_true(str_starts_with(stage->run.output, "NeoSet mysql"));
-        CLEANUP_FREE char *other =
-            xasprintf(": it holds the lock of %s, and that is believed. The Lease is of another: %s", path,
-                      leases[i].says);
+        CLEANUP_FREE char *other = xasprintf(
+            ": it holds the lock of %s. The Lease belongs to another controller: %s", path, leases[i].says);
         if (!strstr(stage->run.output, other) || strstr(stage->run.output, "no neoset-controller"))
             fail_msg("%s", stage->run.output);
         expect_run(stage, why, 0, other, NULL);
-        assert_null(strstr(stage->run.output, "no neoset-controller is at work"));
+        assert_null(strstr(stage->run.output, "no neoset-controller is active"));
         assert_null(strstr(stage->run.output, "is neoset-controller running?"));
         change_once_shown(stage, AT_REST);
         expect_run(stage, watch, 0, "Z NeoSet mysql in default: ", NULL);
         assert_null(strstr(stage->run.output, "no neoset-controller"));
         journal_close(journal, "done");
         /* And nobody holds it any more. */
-        expect_run(stage, status, 0, "No neoset-controller is at work: ", NULL);
+        expect_run(stage, status, 0, "No neoset-controller is active: ", NULL);
         stage_end(&stage->server);
     }
 }
@@ -407,7 +405,7 @@ static void a_live_journal_whose_own_lease_is_over_is_not_believed(void **state)
     CLEANUP_FREE char *annotation = head_annotation(journal);
     make_lease(stage, LEASES("default"), "", -TEN_YEARS_S, annotation);
     expect_run(stage, status, 0, " and does not renew its Lease: ", NULL);
-    assert_true(str_starts_with(stage->run.output, "No neoset-controller is at work: it was stopped, "));
+    assert_true(str_starts_with(stage->run.output, "No neoset-controller is active: it was stopped, "));
     journal_close(journal, "done");
 }
 
@@ -418,10 +416,8 @@ static void a_live_journal_is_believed_before_its_own_older_lease_only_if_it_has
         bool leads;
         const char *says, *first;
     } table[] = {
-        {false,
-         " and waits for its Lease, and does nothing until it has it: ", "No neoset-controller is at work: "},
-        {true, ", and that is believed. The Lease is of an earlier run: it was last seen at ",
-         "NeoSet mysql"},
+        {false, " and is idle until it acquires its Lease: ", "No neoset-controller is active: "},
+        {true, ". The Lease belongs to an earlier run: it was last seen at ", "NeoSet mysql"},
     };
     struct stage *stage = *state;
     int age_s = (int)time(NULL) - 86400; /* of 1970: earlier than the journal, whatever its clock says */
@@ -469,8 +465,8 @@ static void a_controller_whose_pod_is_not_ready_is_not_at_work(void **state)
         stage_write(stage, "PATCH", "/api/v1/namespaces/default/pods/neoset-0/status", status);
         expect_run(stage, "status mysql", 0, "NeoSet mysql in default: Completed", NULL);
         if (str_starts_with(stage->run.output,
-                            "No neoset-controller is at work: its pod neoset-0 in namespace "
-                            "default is not ready, and was last at ") != table[i].is_away)
+                            "No neoset-controller is active: its pod neoset-0 in namespace "
+                            "default has not been ready since ") != table[i].is_away)
             fail_msg("%zu: %s", i, stage->run.output);
         if (table[i].is_away)
             expect_said(stage, "\nNext: kubectl logs neoset-0 -n default --tail 20 ");
@@ -499,7 +495,7 @@ static void the_field_that_forces_a_recreation_is_named(void **state)
         "1'}]"
         "}]}}}}");
     converge(stage);
-    static const char wanted[] = "pods are re-created: spec.containers[c].env changes\n";
+    static const char wanted[] = "pods are recreated: spec.containers[c].env changes\n";
     expect_run(stage, "status mysql", 0, wanted, NULL);
     expect_run(stage, "why mysql", 0, wanted, NULL);
 }

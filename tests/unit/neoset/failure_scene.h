@@ -83,7 +83,7 @@ static inline void fetch_in_vain(struct scene *scene)
     pass(scene, 90 * US_PER_S);
     set_image(scene, "mysql:none1");
     pass(scene, 30 * US_PER_S);
-    assert_says(scene, "mysql-2 was not touched: mysql:none1 could not be fetched");
+    assert_says(scene, "mysql-2 was not changed: mysql:none1 could not be pulled");
 }
 
 static inline int count_events(struct scene *scene, const char *reason)

@@ -15,13 +15,13 @@ static void it_is_tried_three_times_and_then_stands_still_with_the_way_out(void 
     CLEANUP_FREE char *failed = status_text(scene, "phase");
     assert_string_equal(failed, "Failed");
     assert_says(scene,
-                "mysql-2 is updated, and does not come up: mysql:none1 of container mysql cannot be pulled");
-    assert_says(scene, "made anew after 10 s (try 1 of 3)");
+                "mysql-2 is failing after its update: mysql:none1 of container mysql cannot be pulled");
+    assert_says(scene, "recreated after 10 s (attempt 1 of 3)");
     CLEANUP_FREE char *same = uid_of(scene, PODS_PATH "/mysql-2");
     assert_string_equal(same, first);
     pass(scene, 300 * US_PER_S);
     assert_int_equal(made_anew(scene), 3);
-    assert_says(scene, "It was made anew 3 times in vain");
+    assert_says(scene, "The pod is not Ready after 3 recreations");
     assert_says(scene, "neosetctl undo mysql -n default");
     assert_string_equal(sql(scene, "SELECT outcome FROM operation WHERE kind = 'rollout'"), "failed");
     CLEANUP_FREE char *last = uid_of(scene, PODS_PATH "/mysql-2");
@@ -53,7 +53,7 @@ static void neither_restarts_nor_kills_give_it_more_time_or_more_tries(void **st
     }
     pass(scene, 400 * US_PER_S);
     assert_int_equal(made_anew(scene), 3);
-    assert_says(scene, "in vain");
+    assert_says(scene, "recreations");
     set_image(scene, "mysql:8.0");
     wait_for(scene, "Completed", "mysql:8.0", 3, 240 * US_PER_S);
     pass(scene, US_PER_S);
@@ -137,7 +137,7 @@ static void a_crash_loop_is_told_in_words_and_a_way_back_heals_it(void **state)
     struct scene *scene = *state;
     run_and_break(scene, "mysql:crash1");
     pass(scene, 40 * US_PER_S);
-    assert_says(scene, "container mysql keeps ending (exit code 3)");
+    assert_says(scene, "container mysql keeps exiting (exit code 3)");
     set_image(scene, "mysql:8.0");
     wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
     pass(scene, US_PER_S);
@@ -169,13 +169,13 @@ static void a_crash_loop_says_the_same_in_each_of_its_rounds(void **state)
         scene,
         "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":3600}}}}");
     pass(scene, 45 * US_PER_S);
-    assert_says(scene, "container mysql keeps ending (exit code 3)");
+    assert_says(scene, "container mysql keeps exiting (exit code 3)");
     assert_in_range(changes_of_message(scene, 600), 0, 5);
-    assert_says(scene, "container mysql keeps ending (exit code 3)");
+    assert_says(scene, "container mysql keeps exiting (exit code 3)");
     /* It is over when a run is longer. */
     behave(scene, PODS_PATH "/mysql-2", "ok");
     pass(scene, 340 * US_PER_S);
-    assert_says(scene, "mysql-2 is ready; it counts as available when it stays so for its window");
+    assert_says(scene, "mysql-2 is ready, but not yet for long enough to count as available");
     wait_for(scene, "Completed", "mysql:8.1", 3, 600 * US_PER_S);
 }
 
@@ -202,10 +202,10 @@ static void a_pod_that_keeps_ending_is_not_called_unready_while_it_is_ready(void
         CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, PODS_PATH "/mysql-2");
         const cJSON *ready = kube_object_condition(pod, "Ready");
         bool is_ready = str_equal(json_str(ready, "status"), "True");
-        bool keeps_ending = strstr(message, "keeps ending") != NULL;
+        bool keeps_ending = strstr(message, "keeps exiting") != NULL;
         if (is_ready && keeps_ending && strstr(message, "is not ready"))
             fail_msg("%s", message);
-        told += is_ready && keeps_ending && strstr(message, "mysql-2 does not stay up: ");
+        told += is_ready && keeps_ending && strstr(message, "mysql-2 is crash-looping: ");
     }
     assert_true(told > 0);
 }
@@ -313,7 +313,7 @@ static void a_new_set_that_does_not_come_up_is_failed_and_a_good_template_heals_
     pass(scene, 65 * US_PER_S);
     CLEANUP_FREE char *failed = status_text(scene, "phase");
     assert_string_equal(failed, "Failed");
-    assert_says(scene, "mysql-0 does not come up: container mysql keeps ending (exit code 3)");
+    assert_says(scene, "mysql-0 is failing: container mysql keeps exiting (exit code 3)");
     assert_true(set_condition_is(scene, "Stalled", "True"));
     assert_true(set_condition_is(scene, "Progressing", "False"));
     assert_true(count_events(scene, "RolloutFailed") > 0);
@@ -340,7 +340,7 @@ static void a_first_image_that_crashes_after_a_moment_is_told_of(void **state)
     patch_set(scene, "{\"spec\":{\"podManagementPolicy\":\"Parallel\"}}");
     start(scene);
     pass(scene, 100 * US_PER_S);
-    assert_says(scene, "does not stay up: container mysql keeps ending");
+    assert_says(scene, "is crash-looping: container mysql keeps exiting");
 }
 
 /* A first revision has no canary: its window is the one that its set asks for. */
@@ -401,7 +401,7 @@ static void what_had_failed_before_a_restart_is_failed_after_it(void **state)
         start(scene);
         assert_stays_failed(scene, i == 2 ? 300 : 40);
     }
-    assert_says(scene, "It was made anew 3 times in vain");
+    assert_says(scene, "The pod is not Ready after 3 recreations");
     assert_int_equal(made_anew(scene), 3);
     set_image(scene, "mysql:8.1");
     wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
@@ -417,7 +417,7 @@ static void an_image_that_could_not_be_fetched_is_failed_after_a_restart(void **
     kill_program(&scene->program);
     start(scene);
     assert_stays_failed(scene, 90);
-    assert_says(scene, "mysql-2 was not touched: mysql:none1 could not be fetched");
+    assert_says(scene, "mysql-2 was not changed: mysql:none1 could not be pulled");
     kill_program(&scene->program);
     CLEANUP_FREE char *another = xasprintf("%s-2", scene->files.path);
     start_program(scene, &scene->program, another, "pod-1");

@@ -110,7 +110,7 @@ static void a_bad_tag_never_takes_a_pod_down(void **state)
     assert_true(phase_is(scene, "Canary"));
     assert_int_equal(serve(scene, 120 * US_PER_S, 3, 3), 0);
     assert_true(phase_is(scene, "Failed"));
-    assert_true(message_has(scene, "mysql-2 was not touched"));
+    assert_true(message_has(scene, "mysql-2 was not changed"));
     assert_true(message_has(scene, "not found"));
     assert_restarts(scene, 3, 0);
     /* It stands still, and costs nothing but what the kubelet says. */
@@ -160,7 +160,7 @@ static void each_node_is_asked_once(void **state)
     wait_for(scene, "Completed", "mysql:8.1", 5, 120 * US_PER_S);
     assert_all_is_clean(scene);
     assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent' AND action = "
-                                   "'create-pod' AND reason LIKE '%: fetch mysql:8.1 to node %'"),
+                                   "'create-pod' AND reason LIKE '%: prefetch mysql:8.1 to node %'"),
                         "2");
     assert_string_equal(
         sql(scene, "SELECT group_concat(kind || ' ' || outcome, ', ') FROM operation WHERE kind = 'rollout'"),

@@ -369,7 +369,7 @@ static void a_template_that_is_not_begun_is_not_called_complete(void **state)
     vfs_fault_set_default(false);
     CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
     assert_string_equal(json_str(condition(set, "Progressing"), "reason"), "TemplatePending");
-    assert_string_equal(json_str(condition(set, "Progressing"), "message"), "0 of 1 pods are done");
+    assert_string_equal(json_str(condition(set, "Progressing"), "message"), "0 of 1 pods are updated");
 }
 
 static void a_full_disk_keeps_no_pod_away_that_we_have_deleted(void **state)

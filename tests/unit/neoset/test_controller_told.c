@@ -12,7 +12,7 @@ static void assert_history_says_failed(struct scene *scene)
 {
     assert_string_equal(sql(scene, outcome_of_broken), "failed");
     const char *why = sql(scene, "SELECT reason FROM entry WHERE kind = 'end' AND action = 'failed'");
-    if (!strstr(why, "does not come up: mysql:none1 of container mysql cannot be pulled"))
+    if (!strstr(why, "is failing after its update: mysql:none1 of container mysql cannot be pulled"))
         fail_msg("history says '%s'", why);
     assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE outcome = 'failed'"), "1");
     assert_history_agrees(scene);
@@ -144,7 +144,7 @@ static void a_spec_that_cannot_be_used_is_no_failure_of_what_ran(void **state)
     take_any_spec(scene);
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":\"many\"}}}");
     pass(scene, 5 * US_PER_S);
-    assert_says(scene, "nothing is done with this spec");
+    assert_says(scene, "invalid spec");
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"maxUnavailable\":1}}}");
     set_image(scene, "mysql:8.1");
     wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
@@ -192,10 +192,10 @@ static void a_broken_pod_behind_the_fence_names_the_fence(void **state)
     create_with(scene, "mysql:none1");
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":2}}}");
     pass(scene, 100 * US_PER_S);
-    assert_says(scene, "another template replaces it, with a lower spec.updateStrategy.partition");
+    assert_says(scene, "apply a corrected template to replace it, and lower spec.updateStrategy.partition");
     set_image(scene, "mysql:8.0");
     pass(scene, 10 * US_PER_S);
-    assert_says(scene, "Partition 2 keeps the new template from it");
+    assert_says(scene, "Partition 2 excludes the pod from the update");
     assert_true(set_condition_is(scene, "Stalled", "True"));
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":0}}}");
     wait_for(scene, "Completed", "mysql:8.0", 3, 600 * US_PER_S);
@@ -210,7 +210,7 @@ static void a_deadline_that_is_short_does_not_say_that_all_goes_well(void **stat
     behave(scene, PODS_PATH "/mysql-2", "never-ready");
     set_image(scene, "mysql:8.1");
     pass(scene, 18 * US_PER_S);
-    assert_says(scene, "its container mysql is not up yet. It is made anew");
+    assert_says(scene, "its container mysql is not ready on the new image yet. The pod will be recreated");
 }
 
 static void the_way_back_from_what_touched_nothing_is_no_scale(void **state)

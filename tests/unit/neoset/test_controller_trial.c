@@ -130,7 +130,7 @@ static void a_server_that_does_not_say_is_named_and_stops_no_repair(void **state
     env_sim_on_route(scene->world, lose_dry_runs, NULL);
     set_image(scene, "mysql:8.2");
     assert_lost_pods_come_back_as_they_were(scene);
-    assert_says(scene, "does not say whether it takes a pod of the new template");
+    assert_says(scene, "dry run of the new template did not complete");
     assert_true(set_condition_is(scene, "Stalled", "True"));
     env_sim_on_route(scene->world, latency, NULL);
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":0}}}");
@@ -201,7 +201,7 @@ static void a_target_that_was_given_up_is_not_tried_again_nor_blamed_on_the_next
     set_image(scene, "mysql:8.1");
     pass(scene, 120 * US_PER_S);
     assert_int_equal(made_anew(scene), 0);
-    assert_says(scene, "does not say whether it takes a pod of the new template");
+    assert_says(scene, "dry run of the new template did not complete");
     assert_true(set_condition_is(scene, "Progressing", "True"));
     env_sim_on_route(scene->world, latency, NULL);
     wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);

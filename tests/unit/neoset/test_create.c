@@ -148,7 +148,7 @@ static void ordered_creation_halts_while_a_lower_pod_is_not_available(void **sta
     CLEANUP_FAKE struct fake *fake = fake_make(3, "db:unready");
     fake_run(fake, 30);
     assert_int_equal(cJSON_GetArraySize(fake->pods), 1);
-    assert_string_equal(fake_text(fake, "message"), "db-1 is created once db-0 is available.");
+    assert_string_equal(fake_text(fake, "message"), "db-1 will be created once db-0 is available.");
 }
 
 static void parallel_creation_doubles(void **state)

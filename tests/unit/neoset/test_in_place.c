@@ -177,7 +177,8 @@ static void a_pod_without_the_gate_is_patched_without_a_drain_and_gets_the_recor
     fake_run(fake, 3);
     fake_set_image(fake, "db:2");
     fake_run(fake, 2);
-    assert_non_null(strstr(fake_text(fake, "message"), "in service: it has not the readiness gate"));
+    assert_non_null(
+        strstr(fake_text(fake, "message"), "while receiving traffic: it lacks the readiness gate"));
     assert_true(fake_run_until(fake, "Completed", 60));
     assert_int_equal(fake->counts.drains, 0);
     assert_int_equal(fake->counts.patches, 1);
@@ -213,7 +214,7 @@ static void a_pod_that_serves_and_is_never_proven_is_updated_after_its_deadline(
     fake_run(fake, 280);
     assert_int_equal(fake->counts.patches, 1);
     assert_non_null(
-        strstr(fake_text(fake, "message"), "db-2 to be available: its last update is not proven"));
+        strstr(fake_text(fake, "message"), "db-2 to be available: its last update is not verified"));
     /* A new run has to see for itself. */
     fake_restart(fake);
     fake_run(fake, 100);
@@ -228,8 +229,8 @@ static void a_pod_that_serves_and_is_never_proven_is_updated_after_its_deadline(
     json_set_str(json_get(other, "metadata"), "resourceVersion", "7000002");
     fake_run(fake, 220);
     assert_int_equal(fake->counts.patches, 1);
-    assert_non_null(
-        strstr(fake_text(fake, "message"), "raise it, or kubectl delete pod db-2 -n default makes"));
+    assert_non_null(strstr(fake_text(fake, "message"),
+                           "Raise maxUnavailable, or recreate the pod: kubectl delete pod db-2 -n default."));
     fake->no_kubelet = false;
     assert_true(fake_run_until(fake, "Completed", 120));
     assert_int_equal(fake->counts.patches, 4);
@@ -365,7 +366,7 @@ static void a_template_that_the_server_refuses_touches_nothing(void **state)
     for (int i = 0; i < 5; i++)
         fake_turn(fake);
     assert_int_equal(fake->counts.drains, 0);
-    assert_non_null(strstr(fake_text(fake, "message"), "Nothing was touched"));
+    assert_non_null(strstr(fake_text(fake, "message"), "No pod was changed"));
     assert_true(fake_condition_is(fake, "Stalled", "True"));
     fake->probe_refused = false;
     fake->boot_us += 400LL * US;
@@ -418,7 +419,7 @@ static void a_set_that_is_being_deleted_gets_gates_and_status_only(void **state)
     assert_true(gate_is(fake, "db-1", "True"));
     assert_int_equal(fake->counts.patches, 0);
     assert_int_equal(fake->counts.creates, creates);
-    assert_string_equal(fake_text(fake, "message"), "the set is being deleted.");
+    assert_string_equal(fake_text(fake, "message"), "the NeoSet is being deleted.");
 }
 
 int main(void)

@@ -127,8 +127,8 @@ static void what_a_neoset_has_not_is_named_with_its_path(void **state)
         {"{'metadata':{'name':'db.one'}}", "metadata.name: db.one has a dot"},
         {"{'metadata':{'name':'a123456789012345678901234567890123456789012345678901234'}}",
          "is longer than the 52"},
-        {"{'metadata':{'finalizers':['a.b/c']}}", "metadata.finalizers: a.b/c would hold it"},
-        {"{'metadata':{'ownerReferences':[{'kind':'MySQL','name':'x'}]}}", "it belongs to MySQL x"},
+        {"{'metadata':{'finalizers':['a.b/c']}}", "metadata.finalizers: a.b/c would block deletion"},
+        {"{'metadata':{'ownerReferences':[{'kind':'MySQL','name':'x'}]}}", "is owned by MySQL x"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = parse(whole);
@@ -171,7 +171,7 @@ static void a_field_that_the_server_prunes_is_named(void **state)
     json_remove(json_path(answered, "spec", "volumeClaimTemplates", NULL)->child, "spec");
     migration_not_kept(sent, answered, &list);
     CLEANUP_FREE char *text = migration_list_text(&list);
-    assert_non_null(strstr(text, "spec.minReadySeconds: the server does not keep it"));
+    assert_non_null(strstr(text, "spec.minReadySeconds: the API server drops this field"));
     assert_non_null(strstr(text, "spec.volumeClaimTemplates[0].spec"));
     migration_list_done(&list);
 }
@@ -287,9 +287,9 @@ static void there_is_no_way_back_from_another_template_or_other_names(void **sta
         /* What the server would put in by itself. */
         {"{'spec':{'template':{'spec':{'restartPolicy':'Always','dnsPolicy':'ClusterFirst'}}}}", NULL},
         {"{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1'}]}}}}",
-         "a rollout has begun"},
-        {"{'spec':{'template':{'metadata':{'annotations':{'a':'b'}}}}}", "a rollout has begun"},
-        {"{'spec':{'ordinals':{'start':0}}}", "spec.ordinals.start was 2 and is 0"},
+         "has changed since the adoption"},
+        {"{'spec':{'template':{'metadata':{'annotations':{'a':'b'}}}}}", "has changed since the adoption"},
+        {"{'spec':{'ordinals':{'start':0}}}", "spec.ordinals.start changed from 2 to 0"},
         {"{'metadata':{'deletionTimestamp':'" OLD "'}}", "is being deleted"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {

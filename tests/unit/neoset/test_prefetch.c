@@ -316,7 +316,7 @@ static void a_missing_image_touches_nothing_and_fails_with_the_registrys_words(v
         fake->wait_expired = "prefetch";
         fake_run(fake, 2);
         assert_string_equal(fake_text(fake, "phase"), "Failed");
-        assert_says(fake, "db-2 was not touched: db:none could not be fetched to node node-a within 300 s: "
+        assert_says(fake, "db-2 was not changed: db:none could not be pulled to node node-a within 300 s: "
                           "registry.example/db: not found.");
         assert_true(fake_condition_is(fake, "Stalled", "True"));
         assert_non_null(strstr(fake->events, "PrefetchFailed"));
@@ -457,7 +457,7 @@ static void required_waits_and_says_so(void **state)
         const char *words;
     } cases[] = {
         {"db:2", "refused by the test"},
-        {"db:mute", "the node does not take up"},
+        {"db:mute", "the kubelet has not started"},
         {"db:odd", "OutOfpods"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -217,8 +217,9 @@ static void the_fence_is_never_crossed_and_the_message_says_so(void **state)
     assert_int_equal(fake_number(fake, "updatedReplicas"), 1);
     assert_int_equal(fake_number(fake, "expectedUpdatedReplicas"), 1);
     assert_string_equal(fake_text(fake, "currentImage"), "db:1");
-    assert_string_equal(fake_text(fake, "message"),
-                        "4 pods are held back by partition 4: lower spec.updateStrategy.partition to go on.");
+    assert_string_equal(
+        fake_text(fake, "message"),
+        "4 pods are held back by partition 4: lower spec.updateStrategy.partition to continue.");
 }
 
 static void lowering_the_fence_lets_go_at_once(void **state)
@@ -241,8 +242,8 @@ static void raising_the_fence_rolls_nothing_back(void **state)
     assert_int_equal(count_image(fake, "db:2"), 2);
     assert_string_equal(
         fake_text(fake, "message"),
-        "3 pods are held back by partition 5 (db-3 runs db:2, and 1 more are not on the stable revision): "
-        "lower spec.updateStrategy.partition to go on.");
+        "3 pods are held back by partition 5 (db-3 runs db:2, and 1 more are not on the current revision): "
+        "lower spec.updateStrategy.partition to continue.");
     /* A pod that dies below it comes back on stable; that is the only way down. */
     fake_delete_pod(fake, "db-3");
     fake_run(fake, 20);

@@ -264,7 +264,7 @@ static void metadata_that_means_a_restart_means_a_new_pod(void **state)
          "{\"containers\":[{\"name\":\"m\",\"env\":[{\"name\":\"N\",\"valueFrom\":{\"fieldRef\":{"
          "\"fieldPath\":"
          "\"metadata.annotations['note']\"}}}]}]}",
-         "metadata.annotations (taken by the downward API)"},
+         "metadata.annotations (used by the downward API)"},
         {"{\"note\":\"x\"}",
          "{\"containers\":[{\"name\":\"m\",\"env\":[{\"name\":\"N\",\"valueFrom\":{\"fieldRef\":{"
          "\"fieldPath\":"
@@ -274,7 +274,7 @@ static void metadata_that_means_a_restart_means_a_new_pod(void **state)
          "{\"volumes\":[{\"name\":\"v\",\"downwardAPI\":{\"items\":[{\"path\":\"p\",\"fieldRef\":{"
          "\"fieldPath\":"
          "\"metadata.annotations\"}}]}}]}",
-         "metadata.annotations (taken by the downward API)"},
+         "metadata.annotations (used by the downward API)"},
         {"{\"note\":\"x\"}",
          "{\"volumes\":[{\"name\":\"v\",\"downwardAPI\":{\"items\":[{\"path\":\"p\",\"fieldRef\":{"
          "\"fieldPath\":"

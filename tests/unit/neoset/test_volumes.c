@@ -123,7 +123,7 @@ static void one_claim_grows_alone_then_the_others(void **state)
     assert_string_equal(request(fake, "data-db-2"), "2Gi");
     assert_string_equal(volumes_reason(fake), "Resizing");
     assert_string_equal(volumes_message(fake),
-                        "0 of 3 claims are as large as their templates say; data-db-0: its node resizes the "
+                        "0 of 3 PVCs have the requested size; data-db-0: its node resizes the "
                         "file system (when a pod uses it).");
     assert_string_equal(fake_text(fake, "message"), volumes_message(fake));
     bind_all(fake, "2Gi");
@@ -160,7 +160,7 @@ static void a_size_that_the_storage_cannot_have_stops_at_the_first_claim(void **
     fake_settle(fake);
     assert_string_equal(request(fake, "data-db-1"), "1Gi");
     assert_string_equal(volumes_reason(fake), "Infeasible");
-    assert_non_null(strstr(fake_text(fake, "message"), "data-db-0 asks for 2Gi"));
+    assert_non_null(strstr(fake_text(fake, "message"), "data-db-0 requests 2Gi"));
     assert_non_null(strstr(fake->events, "VolumeGrowthFailed\n"));
     assert_true(fake_condition_is(fake, "Stalled", "True"));
 }
