@@ -66,8 +66,8 @@ void ctl_add_away(struct buf *text, const struct sheet_look *look, const struct 
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(now_us - set->seen_us, 0), age);
     CLEANUP_FREE char *sentence = set->away
-                                      ? xasprintf("%s, %s ago. What follows is as it left it.", away, age)
-                                      : xasprintf("%s. What follows is as it left it.", away);
+                                      ? xasprintf("%s, %s ago. The status below may be stale.", away, age)
+                                      : xasprintf("%s. The status below may be stale.", away);
     sentence[0] = (char)toupper((unsigned char)sentence[0]);
     buf_add_text(text, sheet_tone_on(look, TONE_BAD));
     ctl_add_wrapped(text, look, 0, sentence);
@@ -86,7 +86,7 @@ static const char *phase_text(const struct set_view *set)
 {
     if (set->is_deleting)
         return "being deleted";
-    return set->has_status ? set->phase : "not looked at yet";
+    return set->has_status ? set->phase : "not reconciled yet";
 }
 
 void ctl_add_head(struct buf *text, const struct sheet_look *look, const struct set_view *set)
@@ -96,7 +96,7 @@ void ctl_add_head(struct buf *text, const struct sheet_look *look, const struct 
     enum sheet_tone tone = outdated ? TONE_WARN : ctl_tone_of_phase(set->phase);
     escape_plain(text, title);
     buf_add_text(text, sheet_tone_on(look, tone));
-    escape_plain(text, outdated ? "changed, and no controller has seen that yet" : phase_text(set));
+    escape_plain(text, outdated ? "spec changed, not reconciled yet" : phase_text(set));
     buf_add_text(text, sheet_tone_off(look, tone));
     if (!outdated)
         buf_addf(text, ", %" PRId64 " of %" PRId64 " updated, %" PRId64 " ready", set->updated, set->wanted,

@@ -362,7 +362,7 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
     else if (holder == HOLDER_WAITS)
         find(search->findings, "controller",
              "%s runs on %s (pid %" PRId64 ", since %s) and is idle until it acquires its Lease: it cannot "
-                                           "reach the API server, or lacks permission to write the Lease",
+             "reach the API server, or lacks permission to write the Lease",
              host, path, run->pid, since);
     else
         find(search->findings, "controller",

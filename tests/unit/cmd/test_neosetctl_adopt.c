@@ -219,9 +219,9 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
     CLEANUP_FREE char *before = pods_text(stage, false);
     expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "neoset-controller has not seen NeoSet db");
-    assert_non_null(
-        strstr(stage->run.errors, "`neosetctl adopt statefulset/db -n default` resumes, `neosetctl continue "
-                                  "-n default` shows the progress and how to undo"));
+    assert_non_null(strstr(stage->run.errors,
+                           "`neosetctl adopt statefulset/db -n default` resumes, `neosetctl continue "
+                           "-n default` shows the progress and how to undo"));
     assert_pods(stage, before, "StatefulSet");
     expect_run(stage, "continue", 1, "db in namespace default: the adoption of StatefulSet is not finished\n",
                "1 adoption is not gone on with: on or back is yours to say");

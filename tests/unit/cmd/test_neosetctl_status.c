@@ -486,11 +486,11 @@ static void a_line_without_a_message_is_one_line_too(void **state)
     struct ctl_picture picture;
     make_picture(scene_named("new"), &picture);
     CLEANUP_FREE char *line = ctl_status_line(&picture.set, NULL);
-    assert_string_equal(line, "NeoSet mysql in prod: not looked at yet, 0 of 3 updated, 0 ready");
+    assert_string_equal(line, "NeoSet mysql in prod: not reconciled yet, 0 of 3 updated, 0 ready");
     ctl_picture_done(&picture);
     make_picture(scene_named("changed"), &picture);
     CLEANUP_FREE char *changed = ctl_status_line(&picture.set, NULL);
-    assert_string_equal(changed, "NeoSet mysql in prod: changed, and no controller has seen that yet");
+    assert_string_equal(changed, "NeoSet mysql in prod: spec changed, not reconciled yet");
     ctl_picture_done(&picture);
 }
 

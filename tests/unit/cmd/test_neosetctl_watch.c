@@ -54,8 +54,8 @@ static void a_watch_appends_a_line_for_each_change_and_ends(void **state)
     start_server(stage, "503,verb=get,resource=neosets,nth=2", true);
     make_watched(stage, UNDER_WAY);
     change_once_shown(stage, AT_REST);
-    expect_run(stage, "status mysql -w", 0,
-               "Z NeoSet mysql in default: changed, and no controller has seen that yet\n", "503");
+    expect_run(stage, "status mysql -w", 0, "Z NeoSet mysql in default: spec changed, not reconciled yet\n",
+               "503");
     assert_non_null(strstr(stage->run.errors, "; trying again\n"));
     const char *second = strchr(stage->run.output, '\n');
     assert_non_null(second);
@@ -77,8 +77,7 @@ static void a_watch_is_redrawn_in_place_on_a_terminal(void **state)
     stage->run.environment[4] = "TERM=xterm";
     const struct program_run *ended = stage_run(stage, "neosetctl", "status mysql -w");
     assert_int_equal(ended->exit_code, 0);
-    const char *first =
-        strstr(ended->output, "NeoSet mysql in default: changed, and no controller has seen that yet");
+    const char *first = strstr(ended->output, "NeoSet mysql in default: spec changed, not reconciled yet");
     assert_non_null(first);
     const char *last = strstr(first, "NeoSet mysql in default: Completed");
     assert_non_null(last);
@@ -108,7 +107,7 @@ static void a_watch_draws_nothing_over_on_a_terminal_that_cannot(void **state)
     const struct program_run *ended = stage_run(stage, "neosetctl", "status mysql -w");
     assert_int_equal(ended->exit_code, 0);
     assert_null(strchr(ended->output, '\x1b'));
-    assert_non_null(strstr(ended->output, "Z NeoSet mysql in default: changed, and no controller has"));
+    assert_non_null(strstr(ended->output, "Z NeoSet mysql in default: spec changed, not reconciled yet"));
     assert_non_null(strstr(ended->output, "Z NeoSet mysql in default: Completed, 0 of 0 updated"));
     stage->run.columns = 0;
 }
@@ -299,21 +298,19 @@ static void an_old_lease_is_told_first(void **state)
     make_watched(stage, UNDER_WAY);
     /* Somebody else's of this name. */
     make_lease(stage, LEASES("kube-system"), "x_1", 1000, "");
-    expect_run(stage, "status mysql", 0,
-               "NeoSet mysql in default: changed, and no controller has seen that yet", NULL);
+    expect_run(stage, "status mysql", 0, "NeoSet mysql in default: spec changed, not reconciled yet", NULL);
     assert_true(str_starts_with(stage->run.output, "NeoSet mysql"));
     make_lease(stage, LEASES("default"), "neoset-0_12ab", 16 * 60, HEAD);
     expect_run(stage, "status mysql", 0, " as neoset-0 (renewing Lease default/neoset, every 5 s), 16m",
                NULL);
-    assert_non_null(strstr(stage->run.output, "s ago. What follows is as it left it.\n"));
+    assert_non_null(strstr(stage->run.output, "s ago. The status below may be stale.\n"));
     assert_true(str_starts_with(stage->run.output, away));
     assert_non_null(
         strstr(stage->run.output, "\nNext: kubectl get lease,pods -n default   (start neoset-controller"));
     expect_run(stage, "why mysql", 0, "is waiting: no neoset-controller is active: ", NULL);
     /* Another one is at work: which of them has this set is not known. */
     make_lease(stage, LEASES("kube-public"), "neoset-1_34cd", 5, HEAD);
-    expect_run(stage, "status mysql", 0,
-               "NeoSet mysql in default: changed, and no controller has seen that yet", NULL);
+    expect_run(stage, "status mysql", 0, "NeoSet mysql in default: spec changed, not reconciled yet", NULL);
     assert_true(str_starts_with(stage->run.output, "NeoSet mysql"));
 }
 
@@ -478,8 +475,7 @@ static void a_lease_that_may_not_be_read_is_no_matter(void **state)
     struct stage *stage = *state;
     start_server(stage, "403,verb=list,resource=leases", true);
     make_watched(stage, UNDER_WAY);
-    expect_run(stage, "status mysql", 0,
-               "NeoSet mysql in default: changed, and no controller has seen that yet", NULL);
+    expect_run(stage, "status mysql", 0, "NeoSet mysql in default: spec changed, not reconciled yet", NULL);
 }
 
 /* --- what is re-created --------------------------------------------------------------------------------- */
