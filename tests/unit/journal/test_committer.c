@@ -326,7 +326,7 @@ static void a_stranger_who_writes_delays_and_then_ends_us(void **state)
     note_and_commit(scene);
     run_for(scene, 16 * US_PER_S);
     assert_int_equal(journal_health(journal), JOURNAL_DEAD);
-    assert_non_null(strstr(journal_problem(journal), "another process writes"));
+    assert_non_null(strstr(journal_problem(journal), "another process holds the write lock"));
     sqlite3_close(stranger);
 }
 
