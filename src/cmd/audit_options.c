@@ -76,7 +76,7 @@ static const struct option_command commands[] = {
 static const struct option_spec specs[] = {
     {.name = "journal",
      .value = "FILE",
-     .help = "journal to read; repeat to merge several",
+     .help = "journal to read",
      .variable = "NEOSET_JOURNAL",
      .fallback_text = "the controller's default",
      .repeats = true,
@@ -144,7 +144,7 @@ static const struct option_spec specs[] = {
     {.name = "local", .help = "print times in the local time zone instead of UTC", .commands = SHOWN},
     {.name = "color",
      .value = "WHEN",
-     .help = "colours",
+     .help = "when to use colors",
      .fallback = "auto",
      .choices = "auto|always|never",
      .commands = SHOWN},
