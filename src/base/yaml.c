@@ -29,6 +29,7 @@ struct reader {
     size_t nodes;
     size_t text_bytes;
     int depth;
+    bool last_wins; /* a duplicate key is no error */
 };
 
 /* What a subtree costs. */
@@ -382,7 +383,7 @@ static int read_member(struct reader *reader, const yaml_event_t *key_event, str
     if (result < 0 || is_merge)
         return result;
     struct member *twin = find_member(mapping, key);
-    if (twin && twin->explicit)
+    if (twin && twin->explicit && !reader->last_wins)
         return bad(reader, key_event, "duplicate key %.200s", key);
     set_member(mapping, key, STEAL(value), true);
     return 0;
@@ -488,13 +489,13 @@ static int read_stream(struct reader *reader, struct yaml_documents *documents)
     }
 }
 
-int yaml_parse(const char *text, size_t length, const char *name, struct yaml_documents *ret,
-               struct error **err)
+static int parse(const char *text, size_t length, const char *name, bool last_wins,
+                 struct yaml_documents *ret, struct error **err)
 {
     PRE(text && name && ret);
     if (length > INPUT_MAX)
         return error_set(err, ERROR_TOO_LARGE, "%s is larger than %d MiB", name, INPUT_MAX >> 20);
-    struct reader reader = {.name = name, .err = err};
+    struct reader reader = {.name = name, .err = err, .last_wins = last_wins};
     struct yaml_documents documents = {0};
     ENSURE(yaml_parser_initialize(&reader.parser));
     yaml_parser_set_input_string(&reader.parser, (const unsigned char *)text, length);
@@ -507,6 +508,18 @@ int yaml_parse(const char *text, size_t length, const char *name, struct yaml_do
     }
     *ret = documents;
     return 0;
+}
+
+int yaml_parse(const char *text, size_t length, const char *name, struct yaml_documents *ret,
+               struct error **err)
+{
+    return parse(text, length, name, false, ret, err);
+}
+
+int yaml_parse_last_wins(const char *text, size_t length, const char *name, struct yaml_documents *ret,
+                         struct error **err)
+{
+    return parse(text, length, name, true, ret, err);
 }
 
 int yaml_parse_one(const char *text, size_t length, const char *name, cJSON **ret_tree, struct error **err)

@@ -20,6 +20,9 @@ struct yaml_documents {
 /* Reads a whole stream. name is for messages (a file name). On failure nothing is returned. */
 int yaml_parse(const char *text, size_t length, const char *name, struct yaml_documents *ret,
                struct error **err);
+/* The same, but of a duplicate key the last value counts, as for Helm. Charts rely on that. */
+int yaml_parse_last_wins(const char *text, size_t length, const char *name, struct yaml_documents *ret,
+                         struct error **err);
 /* The first document, or -ERROR_NOT_FOUND when there is none. The tree is the caller's. */
 int yaml_parse_one(const char *text, size_t length, const char *name, cJSON **ret_tree, struct error **err);
 void yaml_documents_done(struct yaml_documents *documents);
