@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "release/chart/values.h"
+
+static const char *const off_by_default[] = {
+    "global.ingress.configureCertmanager", /* else the chart demands an issuer's email address */
+    "global.gatewayApi.configureCertmanager", "global.gatewayApi.enabled",  "registry.enabled",
+    "shared-secrets.serviceAccount.create",   "shared-secrets.rbac.create",
+};
+
+/* These need CRDs or RBAC objects, which are never applied. */
+static const char *const always_off[] = {
+    "installCertmanager",
+    "gitlab-runner.install",
+    "nginx-ingress.enabled",
+    "nginx-ingress-geo.enabled",
+    "haproxy.install",
+    "traefik.install",
+    "global.gatewayApi.installEnvoy",
+};
+
+/* Takes item. Whatever is in the way of the dotted path becomes a map. */
+static void set(cJSON *values, const char *path, cJSON *item)
+{
+    for (const char *dot = strchr(path, '.'); dot; dot = strchr(path, '.')) {
+        CLEANUP_FREE char *key = xstrndup(path, (size_t)(dot - path));
+        values = json_ensure_object(values, key);
+        path = dot + 1;
+    }
+    json_set_item(values, path, item);
+}
+
+static void set_text(cJSON *values, const char *path, const char *text)
+{
+    if (text)
+        set(values, path, json_new_str(text));
+}
+
+static void set_switch(cJSON *values, const char *path, bool on)
+{
+    set(values, path, cJSON_CreateBool(on));
+}
+
+static void set_secret(cJSON *values, const char *path, const cJSON *reference)
+{
+    if (!cJSON_IsObject(reference))
+        return;
+    cJSON *item = json_new_object();
+    set_text(item, "secret", json_str(reference, "name"));
+    set_text(item, "key", json_str(reference, "key"));
+    set(values, path, item);
+}
+
+static void set_defaults(cJSON *values)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(off_by_default); i++)
+        set_switch(values, off_by_default[i], false);
+    set_text(values, "global.edition", "ee");
+    set_switch(values, "gitlab.migrations.batchedBackgroundMigrationsCheck.enabled", true);
+    set_text(values, "shared-secrets.serviceAccount.name", "gitlab-shared-secrets");
+    /* Empty, so that a cluster that assigns user IDs admits the hook's pod. */
+    set_text(values, "shared-secrets.securityContext.runAsUser", "");
+    set_text(values, "shared-secrets.securityContext.fsGroup", "");
+}
+
+static void set_derived(cJSON *values, const cJSON *spec)
+{
+    const char *hostname = json_str(spec, "hostname");
+    const char *dot = hostname ? strchr(hostname, '.') : NULL;
+    set_text(values, "global.hosts.gitlab.name", hostname);
+    set_text(values, "global.hosts.domain", dot && strchr(dot + 1, '.') ? dot + 1 : hostname);
+    set_text(values, "global.edition", json_str(spec, "edition"));
+    set_secret(values, "global.gitlab.license", json_path(spec, "license", "secretRef", NULL));
+
+    const cJSON *postgresql = json_get(spec, "postgresql");
+    if (cJSON_IsObject(postgresql)) {
+        set_switch(values, "postgresql.install", false);
+        set_text(values, "global.psql.host", json_str(postgresql, "host"));
+        set_secret(values, "global.psql.password", json_get(postgresql, "passwordSecretRef"));
+    }
+    const cJSON *redis = json_get(spec, "redis");
+    if (cJSON_IsObject(redis)) {
+        set_switch(values, "redis.install", false);
+        set_text(values, "global.redis.host", json_str(redis, "host"));
+        set_secret(values, "global.redis.auth", json_get(redis, "passwordSecretRef"));
+    }
+    const cJSON *connection = json_path(spec, "objectStorage", "connectionSecretRef", NULL);
+    if (cJSON_IsObject(connection)) {
+        set_switch(values, "global.minio.enabled", false);
+        set_switch(values, "global.appConfig.object_store.enabled", true);
+        set_secret(values, "global.appConfig.object_store.connection", connection);
+    }
+}
+
+/* Walks lower, which is small, so that the cost stays linear in the user's values. */
+static void fill_missing(cJSON *values, const cJSON *lower)
+{
+    const cJSON *member;
+    cJSON_ArrayForEach (member, lower) {
+        cJSON *present = json_get(values, member->string);
+        if (!present)
+            json_add_item(values, member->string, json_copy(member));
+        else if (cJSON_IsObject(present) && cJSON_IsObject(member))
+            fill_missing(present, member);
+    }
+}
+
+cJSON *chart_values(const cJSON *spec)
+{
+    CLEANUP_JSON cJSON *derived = json_new_object();
+    set_defaults(derived);
+    set_derived(derived, spec);
+    const cJSON *given = json_path(spec, "chart", "values", NULL);
+    cJSON *values = cJSON_IsObject(given) ? json_copy(given) : json_new_object();
+    fill_missing(values, derived);
+    for (size_t i = 0; i < ARRAY_SIZE(always_off); i++)
+        set_switch(values, always_off[i], false);
+    set_text(values, "shared-secrets.provider", "controller");
+    return values;
+}
