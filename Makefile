@@ -125,6 +125,8 @@ $(BUILD)/story-sim: $(call object,tests/stories/sim.c) $(TEST_LIBRARY) $(KUBESIM
 	$(link)
 $(BUILD)/fake/kubectl: $(call object,tests/volume/kubectl.c) $(LIBRARY)
 	$(link)
+$(BUILD)/chart-client: $(call object,tests/release/chart_client.c) $(LIBRARY)
+	$(link)
 $(BUILD)/crash-matrix: $(call object,$(wildcard tests/process/*.c)) $(LIBRARY)
 	$(link)
 $(TESTS): EXTRA_LIBS := -lcmocka -lssl

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "release/chart/helm.h"
+
+#include "base/utf8.h"
+#include "release/chart/redact.h"
+
+#include <utlist.h>
+
+enum {
+    ARGUMENT_SPLIT = 64 << 10, /* Linux refuses a single argument of 128 KiB */
+    GO_RUNTIME_EXIT = 2,       /* such as "out of memory"; Helm's own errors exit with 1 */
+};
+static const struct child_limits limits = {.data_bytes = 1 << 30, .cpu_s = 30};
+static const int64_t timeout_us = 60 * US_PER_S;
+/* Every thread's stack counts against the memory limit, so their number must not grow with the node. */
+static const char *const environment[] = {"HOME=/nonexistent", "GOMAXPROCS=2", NULL};
+
+struct run {
+    char **argv;
+    size_t count;
+    char *input;
+    env_child_done *done;
+    void *context;
+    struct run *next;
+};
+
+struct helm {
+    struct chart_shared *shared;
+    struct run *queue;
+    struct env_child *child; /* of the first in the queue */
+    bool asking_version;
+    char *version;
+    char *problem; /* why there is no version */
+    int64_t retry_us;
+};
+
+/* Takes argument. */
+static void add_argument(struct run *run, char *argument)
+{
+    run->argv = xreallocarray(run->argv, run->count + 2, sizeof(*run->argv));
+    run->argv[run->count++] = argument;
+    run->argv[run->count] = NULL;
+}
+
+static struct run *make_run(const struct helm *helm, const char *const *arguments)
+{
+    struct run *run = xcalloc(1, sizeof(*run));
+    add_argument(run, xstrdup(helm->shared->settings.helm));
+    for (; *arguments; arguments++)
+        add_argument(run, xstrdup(*arguments));
+    return run;
+}
+
+static void drop_first(struct helm *helm)
+{
+    struct run *run = helm->queue;
+    helm->queue = run->next;
+    for (size_t i = 0; i < run->count; i++)
+        free(run->argv[i]);
+    free(run->argv);
+    free(run->input);
+    free(run);
+}
+
+static void start_next(struct helm *helm);
+
+static void on_finished(void *context, const struct child_result *result)
+{
+    struct helm *helm = context;
+    helm->queue->done(helm->queue->context, result);
+    helm->child = NULL;
+    drop_first(helm);
+    start_next(helm);
+}
+
+static void start_next(struct helm *helm)
+{
+    if (helm->child || !helm->queue)
+        return;
+    const struct child_spec spec = {.argv = (const char *const *)helm->queue->argv,
+                                    .environment = environment,
+                                    .input = helm->queue->input,
+                                    .output_max = HELM_OUTPUT_MAX,
+                                    .timeout_us = timeout_us,
+                                    .limits = &limits};
+    helm->child = env_child_start(helm->shared->env, &spec, on_finished, helm);
+}
+
+static void enqueue(struct helm *helm, struct run *run, env_child_done *done, void *context)
+{
+    run->done = done;
+    run->context = context;
+    LL_APPEND(helm->queue, run);
+    start_next(helm);
+}
+
+struct helm *helm_make(struct chart_shared *shared)
+{
+    struct helm *helm = xcalloc(1, sizeof(*helm));
+    helm->shared = shared;
+    return helm;
+}
+
+void helm_free(struct helm *helm)
+{
+    env_child_cancel(helm->shared->env, &helm->child);
+    while (helm->queue)
+        drop_first(helm);
+    free(helm->version);
+    free(helm->problem);
+    free(helm);
+}
+
+char *helm_failure(const struct child_result *result, const cJSON *values)
+{
+    static const char bounds[] =
+        "Helm may use 1 GiB of memory, 30 s of CPU time, 60 s in all and 64 MiB of output";
+    if (result->problem)
+        return xasprintf("%s (%s)", result->problem, bounds);
+    CLEANUP_FREE char *errors = chart_redact(result->errors_head, result->errors, values);
+    if (result->exit_code == GO_RUNTIME_EXIT)
+        return xasprintf("Helm crashed (%s): %s", bounds, errors);
+    return errors[0] ? STEAL(errors) : xasprintf("Helm exited with code %d", result->exit_code);
+}
+
+static void on_version(void *context, const struct child_result *result)
+{
+    struct helm *helm = context;
+    helm->asking_version = false;
+    helm->retry_us = env_boot_us(helm->shared->env) + CHART_RETRY_SOON_US;
+    free(STEAL(helm->problem));
+    if (result->exit_code == 0)
+        helm->version = chart_redact(NULL, result->output, NULL);
+    else
+        helm->problem = result->problem ? xstrdup(result->problem) : helm_failure(result, NULL);
+    chart_changed(helm->shared);
+}
+
+int helm_poll_version(struct helm *helm, const char **ret, struct error **err)
+{
+    if (helm->version) {
+        *ret = helm->version;
+        return 0;
+    }
+    if (helm->problem && env_boot_us(helm->shared->env) < helm->retry_us)
+        return error_set(err, ERROR_FAILED,
+                         "Cannot run Helm: %s. Install helm (3.22, or 4.2 or later) in the controller's "
+                         "PATH, or set HELM_BINARY.",
+                         helm->problem);
+    if (!helm->asking_version)
+        enqueue(helm, make_run(helm, (const char *[]){"version", "--template", "{{.Version}}", NULL}),
+                on_version, helm);
+    helm->asking_version = true;
+    return CHART_PENDING;
+}
+
+/* Not semver_parse: a Helm built from source calls itself "v3.22". */
+bool helm_can_verify(const char *version)
+{
+    char *end = NULL;
+    long major = strtol(version + (version[0] == 'v'), &end, 10);
+    long minor = *end == '.' ? strtol(end + 1, NULL, 10) : 0;
+    return major > 4 || (major == 4 && minor >= 2) || (major == 3 && minor >= 22);
+}
+
+void helm_verify(struct helm *helm, const char *archive, const char *keyring, env_child_done *done,
+                 void *context)
+{
+    enqueue(helm, make_run(helm, (const char *[]){"verify", archive, "--keyring", keyring, NULL}), done,
+            context);
+}
+
+void helm_show_chart(struct helm *helm, const char *archive, env_child_done *done, void *context)
+{
+    enqueue(helm, make_run(helm, (const char *[]){"show", "chart", archive, NULL}), done, context);
+}
+
+/* Helm reads the JSON as YAML, which refuses or folds some characters that JSON leaves bare (U+007F, U+0085,
+ * U+2028 and more). All of them are below U+10000, and are safe when escaped. */
+static char *values_as_yaml(const cJSON *values)
+{
+    CLEANUP_FREE char *json = json_print(values);
+    size_t length = strlen(json);
+    struct buf yaml = BUF_INIT(length * strlen("\\u0000") + 1);
+    for (size_t at = 0; at < length;) {
+        const unsigned char *bytes = (const unsigned char *)json + at;
+        size_t size = MAX(utf8_sequence_length(bytes, length - at), (size_t)1);
+        if (size == 3)
+            buf_addf(&yaml, "\\u%04x",
+                     (bytes[0] & 0x0FU) << 12 | (bytes[1] & 0x3FU) << 6 | (bytes[2] & 0x3FU));
+        else if (size == 2)
+            buf_addf(&yaml, "\\u%04x", (bytes[0] & 0x1FU) << 6 | (bytes[1] & 0x3FU));
+        else if (bytes[0] == 0x7F)
+            buf_add_text(&yaml, "\\u007f");
+        else
+            buf_add(&yaml, bytes, size);
+        at += size;
+    }
+    buf_add_char(&yaml, '\n');
+    return buf_take(&yaml);
+}
+
+void helm_template(struct helm *helm, const char *archive, const struct chart_request *request,
+                   env_child_done *done, void *context)
+{
+    struct run *run =
+        make_run(helm, (const char *[]){"template", request->name, archive, "--namespace", request->namespace,
+                                        "--kube-version", request->kube_version, "--skip-tests", "--values",
+                                        "-", NULL});
+    for (const char *rest = request->api_versions; *rest;) {
+        size_t length = strnlen(rest, ARGUMENT_SPLIT);
+        length += strcspn(rest + length, ",");
+        add_argument(run, xasprintf("--api-versions=%.*s", (int)length, rest));
+        rest += length + (rest[length] == ',');
+    }
+    run->input = values_as_yaml(request->values);
+    enqueue(helm, run, done, context);
+}
