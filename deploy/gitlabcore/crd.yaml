@@ -185,6 +185,7 @@ spec:
                 availableVersion: {type: string, description: The chart version that spec.version selects now.}
                 rejectedVersion: {type: string, description: A chart version that failed the dry run of an unattended upgrade.}
                 uncheckedVersion: {type: string, description: A chart version whose batched background migrations could not be checked.}
+                valuesDigest: {type: string, description: A digest of the Helm values that were applied.}
                 upgradeVersions:
                   description: The chart versions to upgrade to, newest first. One per minor, its newest patch.
                   type: array

@@ -52,9 +52,13 @@ int kube_base64_decode(const char *text, const char *what, char **ret, struct er
 
 char *kube_base64_encode(const char *text)
 {
-    size_t length = strlen(text);
+    return kube_base64_encode_bytes(text, strlen(text));
+}
+
+char *kube_base64_encode_bytes(const void *bytes, size_t length)
+{
     char *encoded = xmalloc((length + 2) / 3 * 4 + 1);
-    EVP_EncodeBlock((unsigned char *)encoded, (const unsigned char *)text, (int)length);
+    EVP_EncodeBlock((unsigned char *)encoded, bytes, (int)length);
     return encoded;
 }
 

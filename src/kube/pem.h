@@ -13,5 +13,6 @@ enum { KUBE_PEM_MAX = 1024 * 1024 }; /* bytes of a certificate or key file */
 int kube_base64_decode(const char *text, const char *what, char **ret, struct error **err);
 /* The caller's. */
 char *kube_base64_encode(const char *text);
+char *kube_base64_encode_bytes(const void *bytes, size_t length);
 /* Refuses a text that has no "-----BEGIN ...label-----" line, e.g. label "CERTIFICATE" or "PRIVATE KEY". */
 int kube_pem_check(const char *text, const char *label, const char *what, struct error **err);
