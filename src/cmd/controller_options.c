@@ -10,88 +10,79 @@
 static const struct option_spec specs[] = {
     {.name = "journal",
      .value = "FILE",
-     .help = "the journal; one controller writes it, neoset-audit reads it",
+     .help = "the journal file; only one controller may use it",
      .variable = "NEOSET_JOURNAL",
      .fallback_text = "$STATE_DIRECTORY/journal.db, /var/lib/neoset/journal.db as root, else "
                       "$XDG_STATE_HOME/neoset/journal.db",
      .is_file = true},
-    {.name = "namespace",
-     .letter = 'n',
-     .value = "NS",
-     .help = "look after the NeoSets of one namespace only"},
-    {.name = "all-namespaces",
-     .letter = 'A',
-     .help = "look after the NeoSets of all namespaces (the default)"},
+    {.name = "namespace", .letter = 'n', .value = "NS", .help = "reconcile only this namespace"},
+    {.name = "all-namespaces", .letter = 'A', .help = "reconcile all namespaces (the default)"},
     {.name = "listen",
      .value = "ADDR:PORT",
-     .help = "serve /healthz, /readyz and /metrics there; none: do not listen",
+     .help = "address for /healthz, /readyz and /metrics, or none",
      .fallback = "127.0.0.1:9780"},
     {.name = "lease",
      .value = "NAMESPACE/NAME",
-     .help = "the Lease that elects one writer",
+     .help = "the Lease for leader election",
      .fallback_text = "<own namespace>/neoset"},
     {.name = "no-lease",
-     .help = "run without a Lease: nobody else may run, and the journal's head is not published"},
+     .help = "turn off leader election and the check for a restored journal; run only one controller"},
     {.name = "kubeconfig",
      .value = "FILE",
-     .help = "how to reach the API server",
+     .help = "the kubeconfig file",
      .fallback_text = "KUBECONFIG, ~/.kube/config, then in-cluster",
      .is_file = true},
-    {.name = "context", .value = "NAME", .help = "a context of the kubeconfig"},
+    {.name = "context", .value = "NAME", .help = "the kubeconfig context"},
     {.name = "as", .value = "USER", .help = "impersonate this user"},
     {.name = "log-format",
      .value = "FORMAT",
-     .help = "how the log on stderr looks",
+     .help = "format of the log on stderr",
      .fallback = "text",
      .choices = "text|json"},
     {.name = "log-level",
      .value = "LEVEL",
-     .help = "what is shown",
+     .help = "lowest level to log",
      .fallback = "info",
      .choices = "debug|info|warning|error"},
     {.name = "journal-retention",
      .value = "AGE,SIZE",
-     .help = "how much history is kept; 0 for either: no limit",
+     .help = "how much history to keep; 0 means no limit",
      .fallback = "400d,4Gi"},
     {.name = "journal-unsafe-fs",
      .help = "accept a journal on a network file system, where locks may not hold"},
     {.name = "resize-abandoned",
      .value = "TIME",
-     .help = "a StatefulSet that was taken from its pods to grow its volumes (neosetctl resize), and that "
-             "nobody made again for so long, is made again; 0: never",
+     .help =
+         "recreate a StatefulSet that an interrupted resize has left deleted for this long; 0 means never",
      .fallback = "2m"},
     {.name = "once",
-     .help = "converge what is there, then exit; with 1 when a set stands still, or when for 2 minutes the "
-             "server cannot be reached, refuses to list (a longer Retry-After is not waited for), or the "
-             "Lease cannot be had"},
+     .help = "reconcile until converged, then exit; exit 1 if an object is stalled, or if listing or "
+             "acquiring the Lease fails for 2 minutes"},
     {0},
 };
 
 static const struct option_example examples[] = {
-    {.what = "In the cluster, or with the current context of kubectl",
+    {.what = "Run in the cluster, or with kubectl's current context",
      .line = "neoset-controller --journal /var/lib/neoset/journal.db"},
-    {.what = "One namespace, without a Lease, for a try",
+    {.what = "Try it in one namespace, without leader election",
      .line = "neoset-controller -n demo --journal ./journal.db --no-lease"},
     {.what = "Converge and exit", .line = "neoset-controller --journal ./journal.db --no-lease --once"},
     {0},
 };
 
 static const struct option_exit exits[] = {
-    {0, "stopped as asked (SIGTERM, SIGINT, SIGHUP, or --once is done)", 0},
-    {1, "failure: the last line of the log says what and what to do", 0},
-    {64, "wrong usage", 0},
+    {0, "stopped by SIGTERM, SIGINT or SIGHUP, or --once converged", 0},
+    {1, "failure; the last log line gives the cause", 0},
+    {64, "usage error", 0},
     {0},
 };
 
 const struct option_program controller_program = {
     .name = "neoset-controller",
-    .summary = "rolls NeoSets, and journals every step before it is sent",
-    .description =
-        "Every cluster write that moves a rollout is a row in the journal before it is sent and after it is "
-        "answered. Kill the controller anywhere: it starts again, asks the API server about what is in "
-        "doubt, "
-        "and carries on. On SIGTERM it starts no new step, waits for answers, gives the Lease back and "
-        "exits.",
+    .summary = "reconciles stateful workloads and journals each change",
+    .description = "Each change to a workload is journaled before the request and after the response. After "
+                   "a crash the controller checks unfinished writes against the API server and resumes. On "
+                   "SIGTERM it waits for in-flight requests, releases the Lease and exits.",
     .examples = examples,
     .options = specs,
     .exits = exits,
@@ -175,11 +166,10 @@ static int read_namespace(const struct options *options, struct controller_setti
     size_t length = namespace ? strlen(namespace) : 0;
     if (namespace && (length == 0 || length > NAMESPACE_MAX || strspn(namespace, letters) != length ||
                       namespace[0] == '-' || namespace[length - 1] == '-'))
-        return error_set(
-            err, ERROR_USAGE,
-            "--namespace \"%.63s\" is no name of a namespace: small letters, digits and dashes; for all "
-            "of them leave it out",
-            namespace);
+        return error_set(err, ERROR_USAGE,
+                         "--namespace \"%.63s\" is not a valid namespace name: use lowercase letters, digits "
+                         "and dashes, or omit the flag for all namespaces",
+                         namespace);
     settings->namespace = namespace;
     return 0;
 }
@@ -210,7 +200,7 @@ static int read_journal(const struct options *options, bool is_root, struct cont
     settings->journal_path_is_default = !path;
     settings->unsafe_file_system = option_flag(options, "journal-unsafe-fs");
     if (!settings->journal_path || !*settings->journal_path)
-        return error_set(err, ERROR_USAGE, "no place for the journal: give --journal FILE");
+        return error_set(err, ERROR_USAGE, "cannot choose a default journal path: give --journal FILE");
     return controller_read_retention(option_text(options, "journal-retention"), &settings->retention_us,
                                      &settings->retention_bytes, err);
 }
@@ -234,7 +224,7 @@ static int read_listen(const struct options *options, struct controller_settings
         return 0;
     if (!env_address_parse(listen, &address))
         return error_set(err, ERROR_USAGE,
-                         "--listen \"%.100s\" is not an address to listen on, like 127.0.0.1:8080, nor none",
+                         "--listen \"%.100s\" is not an address: use ADDR:PORT, like 127.0.0.1:8080, or none",
                          listen);
     settings->listen = listen;
     return 0;

@@ -68,16 +68,16 @@ static void on_signal(void *context)
 {
     struct program *program = context;
     if (!program->manager) {
-        say(program, LOG_INFO, "told to stop: nothing was begun");
+        say(program, LOG_INFO, "stop signal received during startup; exiting");
         program->stopping = true;
         return;
     }
     if (program->stopping) {
-        say(program, LOG_WARNING, "told to stop again: leaving at once");
+        say(program, LOG_WARNING, "second stop signal received; exiting now");
         env_stop(program->env);
         return;
     }
-    say(program, LOG_INFO, "told to stop: no new step, waiting for answers");
+    say(program, LOG_INFO, "stop signal received; waiting for in-flight requests");
     begin_to_stop(program, "stopped as asked");
 }
 
@@ -117,7 +117,7 @@ static int answer_get(void *context, const char *path, struct buf *body, const c
         manager_write_metrics(program->manager, body);
         return 200;
     }
-    buf_add_text(body, "there are /healthz, /readyz and /metrics\n");
+    buf_add_text(body, "not found; try /healthz, /readyz or /metrics\n");
     return 404;
 }
 
@@ -178,8 +178,8 @@ static bool wait_for_holder(void *context, int64_t delay_us)
 {
     struct opening *opening = context;
     if (!opening->has_waited) {
-        CLEANUP_FREE char *sentence =
-            xasprintf("another process holds it: waits up to %d s for that one to end", OWN_JOURNAL_WAIT_S);
+        CLEANUP_FREE char *sentence = xasprintf(
+            "another process has locked the journal; waiting up to %d s for it to exit", OWN_JOURNAL_WAIT_S);
         say(opening->program, LOG_INFO, sentence);
     }
     env_timer_start(opening->program->env, delay_us, stopped, opening->program);
@@ -199,7 +199,7 @@ static int open_journal(struct program *program, struct error **err)
             return result;
     }
     /* Said before: on a disk that takes seconds to sync, this takes several of them. */
-    CLEANUP_FREE char *sentence = xasprintf("opens the journal %s", settings->journal_path);
+    CLEANUP_FREE char *sentence = xasprintf("opening the journal %s", settings->journal_path);
     say(program, LOG_INFO, sentence);
     const struct journal_options options = {.path = settings->journal_path,
                                             .identity = program->identity,

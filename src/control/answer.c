@@ -63,10 +63,8 @@ char *answer_foreign_sentence(const struct kube_answer *answer, const struct ans
         return xasprintf("%d, but %s", answer->http, answer->stranger);
     CLEANUP_FREE char *ref =
         kube_object_ref_text(target->resource, target->namespace, target->name ? target->name : "");
-    return xasprintf(
-        "%d, but the answer is not %s as the API server would send it: something else answers in "
-        "its place (a proxy?)",
-        answer->http, ref);
+    return xasprintf("%d, but the response is not %s; check for a proxy in front of the API server",
+                     answer->http, ref);
 }
 
 /* --- what it says of a step ----------------------------------------------------------------------------- */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What an answer to a write says of the step (journal.md, "In doubt", rule 3). Pure. */
+ * What an answer to a write says of the step (README.md, "In doubt", rule 3). Pure. */
 #pragma once
 
 #include "control/step.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Rule 5 of "In doubt": a step that is open and no longer wanted is first made impossible, then closed. */
+ * Rule 5 of "In doubt" in README.md: a step that is open and no longer wanted is first made impossible, then
+ * closed. */
 #include "control/gateway_parts.h"
 
 #include <utlist.h>
@@ -43,7 +44,7 @@ static struct step_request *block_request(const struct flight *blocked)
     request->uid = xstrdup(blocked->uid);
     request->version = xstrdup(blocked->version);
     request->body = json_new_object();
-    request->reason = xasprintf("makes step %s impossible: it is no longer wanted", blocked->key);
+    request->reason = xasprintf("blocks step %s, which is no longer needed", blocked->key);
     return request;
 }
 
@@ -125,7 +126,7 @@ void flight_block_ended(struct flight *blocked, enum journal_kind kind)
     if (kind == JOURNAL_APPLIED) {
         /* The block moved the object from the version that the step needs; read, since it may be another's
          * block. */
-        str_replace(&blocked->last_summary, "no longer wanted, and made impossible");
+        str_replace(&blocked->last_summary, "no longer needed; blocked before it was applied");
         flight_read(blocked, 0);
         return;
     }

@@ -111,8 +111,8 @@ static const char *verdict_reason(const struct flight *flight, enum step_verdict
     if (flight->last_summary && *flight->last_summary)
         return flight->last_summary;
     if (verdict == STEP_OVERTAKEN)
-        return object ? "as wanted, but not by this step, or another object" : "gone";
-    return verdict == STEP_ABSENT ? "can never be applied any more" : NULL;
+        return object ? "another writer made the change or replaced the object" : "gone";
+    return verdict == STEP_ABSENT ? "not applied, and the request can no longer succeed" : NULL;
 }
 
 /* What a step needs has not moved: an orphaning delete under way is open and has moved its object. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The writes that are not journaled, by name, in one table: what describes but does not decide, and what
- * stores nothing (journal.md, "What is journaled, what is exempt"). They carry Audit-ID neo-x-<kind>-<n>, so
+ * stores nothing (README.md, "Unjournaled writes"). They carry Audit-ID neo-x-<kind>-<n>, so
  * that the server's log tells them from steps. Whatever is not in the table cannot be written from here: it
  * is asserted, kind by kind. Nothing is ever sent twice. */
 #pragma once

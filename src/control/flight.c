@@ -172,7 +172,7 @@ static const char *why_not_now(const struct flight *flight)
         return "stopped before it was sent";
     /* The disk was full or stuck meanwhile. A create has no precondition that would know it. */
     if (env_boot_us(options->env) - flight->decided_boot_us >= HORIZON_US)
-        return "decided too long ago";
+        return "the step expired while waiting for the journal";
     return NULL;
 }
 

@@ -215,7 +215,7 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     int64_t seq = journal_next_seq(journal);
     flight->key = xasprintf("%s-%lld", journal_nonce(journal), (long long)seq);
     flight->body = preconditions_make_bytes(request, flight->key);
-    /* Not even a digest of it: uid and version name the content (journal.md, "Secrets"). */
+    /* Not even a digest of it: uid and version name the content (README.md, "Secrets"). */
     bool is_secret = step_is_secret(flight->resource);
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-1", flight->key);
     CLEANUP_FREE char *detail = intent_detail(flight);
@@ -262,7 +262,7 @@ static struct flight *flight_of_request(struct gateway *gateway, const struct st
     return flight;
 }
 
-/* A step of an operation's object is in doubt: nothing else may take capacity away from it (journal.md, rule
+/* A step of an operation's object is in doubt: nothing else may take capacity away from it (README.md, rule
  * 7). What is open and not in doubt is the plan's to weigh: it knows which steps may go side by side. */
 static bool something_is_in_doubt(const struct gateway *gateway, const struct step_request *request)
 {
@@ -551,19 +551,29 @@ bool gateway_lowers_availability(const struct gateway *gateway, enum kube_resour
     return false;
 }
 
-/* What only a person can know is asked with the command that says it. */
+/* neosetctl settle knows only the kinds of the built-in table. */
+static char *settle_command(const struct flight *flight)
+{
+    CLEANUP_FREE char *object =
+        xasprintf("%s/%s%s%s", kube_resource_id(flight->resource), flight->name,
+                  flight->namespace ? " -n " : "", flight->namespace ? flight->namespace : "");
+    for (char *at = object; *at != '/'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    if ((size_t)flight->resource < KUBE_RESOURCE_COUNT)
+        return xasprintf("neosetctl settle %s --step %s --as applied|absent --reason WHY", object,
+                         flight->key);
+    return xasprintf("kubectl annotate --overwrite %s %s=%s=applied|absent", object, STEP_SETTLE_ANNOTATION,
+                     flight->key);
+}
+
 static char *parked_text(const struct flight *flight)
 {
-    const char *kind = kube_resource_id(flight->resource);
     const char *words = flight->last_summary ? flight->last_summary : "";
-    CLEANUP_FREE char *lower = xstrdup(kind);
-    for (char *at = lower; *at; at++)
-        *at = (char)tolower((unsigned char)*at);
-    return xasprintf("it is not known whether %s of %s %s was done (step %s%s%s); who knows can say it with: "
-                     "neosetctl settle %s/%s%s%s --step %s --as applied|absent --reason WHY",
-                     step_kind_info(flight->kind)->text, kind, flight->name, flight->key, *words ? ": " : "",
-                     words, lower, flight->name, flight->namespace ? " -n " : "",
-                     flight->namespace ? flight->namespace : "", flight->key);
+    CLEANUP_FREE char *command = settle_command(flight);
+    return xasprintf(
+        "the outcome of step %s of %s %s is unknown (key %s%s%s); check the object, then run: %s",
+        step_kind_info(flight->kind)->text, kube_resource_id(flight->resource), flight->name, flight->key,
+        *words ? ": " : "", words, command);
 }
 
 char *gateway_parked_text(const struct gateway *gateway, enum kube_resource operation_resource,

@@ -65,7 +65,7 @@ bool gateway_is_open(const struct gateway *gateway, enum kube_resource resource,
  */
 bool gateway_find_open(const struct gateway *gateway, enum kube_resource resource, const char *namespace,
                        const char *name, bool *ret_in_doubt, bool *ret_lowers_availability);
-/* A step that lowers availability of this operation's object is open (journal.md, In doubt, rule 7). */
+/* A step that lowers availability of this operation's object is open (README.md, In doubt, rule 7). */
 bool gateway_lowers_availability(const struct gateway *gateway, enum kube_resource operation_resource,
                                  const char *namespace, const char *name);
 /* A step of this operation's object that cannot be decided for now, as a sentence without a full stop; the

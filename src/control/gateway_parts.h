@@ -167,7 +167,7 @@ struct gateway {
 
 #define WRITE_TIMEOUT_US (10 * US_PER_S)
 #define READ_TIMEOUT_US (10 * US_PER_S)
-/* After the last moment an attempt can have left, no create of it lands any more (journal.md, rule 5). */
+/* After the last moment an attempt can have left, no create of it lands any more (README.md, rule 5). */
 #define HORIZON_US (15 * US_PER_S)
 /* An open step that nobody submits again or gives up is read again so often. */
 #define REREAD_US (30 * US_PER_S)

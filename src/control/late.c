@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Rule 6 of "In doubt": a key that turns up on an object although its step was closed as anything but applied
- * gets a `late` entry, once. The keys of this run are known by heart, the oldest are forgotten; for those and
- * for ended runs the journal is asked, a few keys at a time. Everything is bounded: a key that finds no room
- * is asked about when it is seen next. */
+ * Rule 6 of "In doubt" in README.md: a key that turns up on an object although its step was closed as
+ * anything but applied gets a `late` entry, once. The keys of this run are known by heart, the oldest are
+ * forgotten; for those and for ended runs the journal is asked, a few keys at a time. Everything is bounded:
+ * a key that finds no room is asked about when it is seen next. */
 #include "control/gateway_parts.h"
 
 #include <ctype.h>
@@ -43,7 +43,7 @@ static void append_late(struct gateway *gateway, int64_t step, int64_t operation
         &(struct journal_entry){.kind = JOURNAL_LATE,
                                 .operation = operation,
                                 .step = step,
-                                .reason = "its key turned up on the object after the step was closed"});
+                                .reason = "the write reached the object after the step was closed"});
     journal_commit_soon(gateway->options.journal);
     gateway->metrics.late++;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One writer at a time, by a Lease in the cluster (journal.md, architecture.md "Many replicas"). The clock is
+ * One writer at a time, by a Lease in the cluster (README.md, "Leader election"). The clock is
  * an economy: the fence is the preconditions that every write carries. Lease 30 s, renew deadline 15 s, write
  * timeout 10 s: what an old leader sent is dead before a new one may start. All times on the boot clock;
  * another holder's clock is never compared with ours: its lease is over when we saw it unchanged for its

@@ -197,7 +197,7 @@ bool manager_is_ready(const struct manager *manager, const char **ret_why)
         if (each->ops->is_ready && !each->ops->is_ready(each->context, ret_why))
             return false;
     if (manager->leads && !manager->recovered) {
-        *ret_why = "steps of earlier runs are still being looked at";
+        *ret_why = "journal recovery in progress";
         return false;
     }
     return true;

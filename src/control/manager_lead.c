@@ -27,7 +27,7 @@ static void recovered(void *context)
 {
     struct manager *manager = context;
     manager->recovered = true;
-    manager_report(manager, REPORT_DEBUG, NULL, "every step of earlier runs was looked at");
+    manager_report(manager, REPORT_DEBUG, NULL, "journal recovery finished");
     journal_open_operations_each(manager->services.journal, wake_operation, manager);
     manager_resume(manager);
     manager_check_once(manager);
@@ -40,8 +40,7 @@ static void append_note(struct manager *manager, const char *reason)
     journal_commit_soon(manager->services.journal);
 }
 
-/* What the Lease says of the journal's head decides how far this journal is believed (journal.md, "The
- * journal went back, forked, or is gone"). */
+/* See README.md, "A restored or replaced journal". */
 static void judge_head(struct manager *manager, enum journal_head_verdict head)
 {
     switch (head) {
@@ -54,15 +53,15 @@ static void judge_head(struct manager *manager, enum journal_head_verdict head)
                                  ? "the journal forked: the lease names another history"
                                  : "the journal went back: the lease names a later entry");
         manager_report(manager, REPORT_ERROR, NULL,
-                       "the journal %s (a restored backup, or a second copy?): its open steps are closed "
-                       "overtaken, and only the cluster is believed",
+                       "the journal %s (a restored backup or a second copy); closing its open steps as "
+                       "overtaken and continuing from the cluster's state",
                        head == JOURNAL_HEAD_FORKED ? "forked" : "went back");
         return;
     case JOURNAL_HEAD_REPLACED:
         append_note(manager, "the journal was replaced: the lease names another journal");
         manager_report(manager, REPORT_WARNING, NULL,
-                       "the lease names another journal: all writes wait 15 s, until nothing of its time can "
-                       "be under way any more");
+                       "the lease names another journal; pausing writes for 15 s until the previous leader's "
+                       "requests expire");
         gateway_hold_horizon(manager->services.gateway);
         return;
     case JOURNAL_HEAD_UNREADABLE:
@@ -105,7 +104,7 @@ static void lease_lost(void *context, const char *why)
         if (each->ops->lost_lead)
             each->ops->lost_lead(each->context);
     journal_commit_soon(manager->services.journal); /* no turn may come before the end of this run */
-    manager_report(manager, REPORT_WARNING, NULL, "not leading any more: %s", why);
+    manager_report(manager, REPORT_WARNING, NULL, "lost leadership: %s", why);
     str_replace(&manager->lease_trouble, why);
     manager_check_once(manager);
 }
@@ -157,7 +156,7 @@ static void disk_is_stuck(void *context)
     struct manager *manager = context;
     manager->stuck_disk = NULL;
     if (manager->lease)
-        lease_let_go(manager->lease, "the journal's disk does not answer");
+        lease_let_go(manager->lease, "the journal's disk is not responding");
 }
 
 static void health_changed(void *context)
@@ -170,7 +169,7 @@ static void health_changed(void *context)
     }
     if (health == JOURNAL_WELL) {
         env_timer_cancel(manager->services.env, &manager->stuck_disk);
-        manager_report(manager, REPORT_INFO, NULL, "the journal is well again");
+        manager_report(manager, REPORT_INFO, NULL, "the journal is writable again");
         if (manager->lease && !manager->stopping)
             lease_resume(manager->lease);
         gateway_health_changed(manager->services.gateway);

@@ -34,7 +34,7 @@ static void once_is_done(void *context)
             return;
         }
     }
-    manager_end(manager, 0, "everything is as it should be");
+    manager_end(manager, 0, "all objects have converged");
 }
 
 static const char *trouble_of(const struct manager *manager)
@@ -54,7 +54,7 @@ static void once_gives_up(void *context)
     const char *trouble = trouble_of(manager);
     if (!trouble || manager->stopping)
         return;
-    CLEANUP_FREE char *sentence = xasprintf("--once gives up after 2 minutes: %s", trouble);
+    CLEANUP_FREE char *sentence = xasprintf("--once gave up after 2 minutes: %s", trouble);
     manager_end(manager, 1, sentence);
 }
 

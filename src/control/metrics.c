@@ -12,21 +12,22 @@ void metrics_write_gateway(struct buf *text, const struct gateway *gateway)
     gateway_metrics_get(gateway, &metrics);
     metrics_write(text, "neoset_steps_submitted_total", "counter", "Steps whose intent was journaled.",
                   metrics.submitted);
-    metrics_write(text, "neoset_steps_sent_total", "counter", "Attempts that may have left.", metrics.sent);
+    metrics_write(text, "neoset_steps_sent_total", "counter",
+                  "Write requests that may have reached the API server.", metrics.sent);
     metrics_write(text, "neoset_steps_applied_total", "counter", "Steps that were applied.", metrics.applied);
     metrics_write(text, "neoset_steps_rejected_total", "counter", "Steps that the server refused.",
                   metrics.rejected);
-    metrics_write(text, "neoset_steps_in_doubt_total", "counter", "Times that a step fell in doubt.",
-                  metrics.in_doubt);
+    metrics_write(text, "neoset_steps_in_doubt_total", "counter",
+                  "Times that the outcome of a step was in doubt.", metrics.in_doubt);
     metrics_write(text, "neoset_steps_resent_total", "counter", "Attempts after the first.", metrics.resent);
-    metrics_write(text, "neoset_steps_not_sent_total", "counter", "Steps that provably never left.",
+    metrics_write(text, "neoset_steps_not_sent_total", "counter", "Steps that were never sent.",
                   metrics.not_sent);
-    metrics_write(text, "neoset_steps_late_total", "counter", "Closed steps whose key turned up later.",
-                  metrics.late);
-    metrics_write(text, "neoset_steps_recovered_total", "counter", "Open steps taken over from ended runs.",
+    metrics_write(text, "neoset_steps_late_total", "counter",
+                  "Steps whose write arrived after they were closed.", metrics.late);
+    metrics_write(text, "neoset_steps_recovered_total", "counter", "Open steps recovered from earlier runs.",
                   metrics.recovered);
     metrics_write(text, "neoset_steps_open", "gauge", "Steps without an outcome.", metrics.open);
-    metrics_write(text, "neoset_steps_parked", "gauge", "Open steps that cannot be decided for now.",
+    metrics_write(text, "neoset_steps_parked", "gauge", "Open steps whose outcome cannot be determined yet.",
                   metrics.parked + metrics.unreadable);
 }
 
@@ -48,7 +49,7 @@ void metrics_write_journal(struct buf *text, const struct journal *journal)
     metrics_write(text, "neoset_journal_open_operations", "gauge", "Operations without an end.",
                   metrics.open_operations);
     metrics_write(text, "neoset_journal_open_waits", "gauge", "Waits without an end.", metrics.open_waits);
-    metrics_write(text, "neoset_journal_well", "gauge", "1: the journal takes intents.",
+    metrics_write(text, "neoset_journal_well", "gauge", "1 if the journal is writable.",
                   journal_health(journal) == JOURNAL_WELL);
 }
 

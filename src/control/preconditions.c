@@ -71,9 +71,9 @@ static int check_pair(const cJSON *holder, const char *what, struct error **err)
 {
     const char *uid = json_str(holder, "uid");
     if (!uid || !*uid)
-        return error_set(err, ERROR_INVALID, "%s without a uid does not leave", what);
+        return error_set(err, ERROR_INVALID, "refusing to send %s without a uid", what);
     if (!preconditions_version_is_real(json_str(holder, "resourceVersion")))
-        return error_set(err, ERROR_INVALID, "%s without a resourceVersion does not leave", what);
+        return error_set(err, ERROR_INVALID, "refusing to send %s without a resourceVersion", what);
     return 0;
 }
 
@@ -88,18 +88,18 @@ int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct er
         while (i < ARRAY_SIZE(members) && strcmp(members[i], member->string) != 0)
             i++;
         if (i == ARRAY_SIZE(members))
-            return error_set(err, ERROR_INVALID, "an orphan delete with %s does not leave", member->string);
+            return error_set(err, ERROR_INVALID, "refusing to send an orphan delete with %s", member->string);
     }
     const cJSON *dry = json_get(body, "dryRun");
     bool is_dry = cJSON_GetArraySize(dry) == 1 && cJSON_IsString(dry->child) &&
                   strcmp(dry->child->valuestring, "All") == 0;
     if (dry_run ? !is_dry : dry != NULL)
-        return error_set(err, ERROR_INVALID, "an orphan delete says in its body whether it is a dry run");
+        return error_set(err, ERROR_INVALID, "refusing to send an orphan delete with the wrong dryRun value");
     if (!str_equal(json_str(body, "propagationPolicy"), "Orphan"))
         return error_set(err, ERROR_INVALID,
-                         "an orphan delete without propagationPolicy Orphan does not leave");
+                         "refusing to send an orphan delete without propagationPolicy Orphan");
     if (!str_equal(json_str(body, "kind"), "DeleteOptions"))
-        return error_set(err, ERROR_INVALID, "a delete without DeleteOptions does not leave");
+        return error_set(err, ERROR_INVALID, "refusing to send a delete without DeleteOptions");
     return check_pair(json_get(body, "preconditions"), "a delete", err);
 }
 
@@ -107,11 +107,11 @@ static int check_create(const cJSON *body, const char *name, struct error **err)
 {
     const cJSON *metadata = json_get(body, "metadata");
     if (!str_equal(json_str(metadata, "name"), name))
-        return error_set(err, ERROR_INVALID, "a create whose name is not fixed does not leave");
+        return error_set(err, ERROR_INVALID, "refusing to send a create without a fixed name");
     if (json_get(metadata, "generateName") || json_get(metadata, "resourceVersion") ||
         json_get(metadata, "uid"))
         return error_set(err, ERROR_INVALID,
-                         "a create with generateName, uid or resourceVersion does not leave");
+                         "refusing to send a create with generateName, uid or resourceVersion");
     return 0;
 }
 
@@ -130,6 +130,6 @@ int preconditions_check(enum step_kind kind, const char *name, const char *bytes
         return preconditions_check_orphan_delete(body, false, err);
     ENSURE(is_method(kind, "DELETE"));
     if (!str_equal(json_str(body, "kind"), "DeleteOptions"))
-        return error_set(err, ERROR_INVALID, "a delete without DeleteOptions does not leave");
+        return error_set(err, ERROR_INVALID, "refusing to send a delete without DeleteOptions");
     return check_pair(json_get(body, "preconditions"), "a delete", err);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What every write of a step must carry (journal.md, "In doubt", rule 2), made and checked in one place. A
+ * What every write of a step must carry (README.md, "In doubt", rule 2), made and checked in one place. A
  * patch: metadata.uid and a real metadata.resourceVersion in its body. A delete: both as preconditions in its
  * DeleteOptions body (a body silences the query, so nothing of it may stand there). A create: the fixed name,
  * and neither uid nor version. Knows bytes, sends nothing. */
@@ -18,8 +18,8 @@ char *preconditions_make_bytes(const struct step_request *request, const char *k
 int preconditions_check(enum step_kind kind, const char *name, const char *bytes, size_t length,
                         struct error **err);
 
-/* The one place that makes the body of an orphan delete (volume.md, Converge 6): a DELETE's query is silenced
- * by its body, so that what counts stands here and nowhere else. The caller's. */
+/* The one place that makes the body of an orphan delete (src/volume/README.md, Converge 6): a DELETE's query
+ * is silenced by its body, so that what counts stands here and nowhere else. The caller's. */
 cJSON *preconditions_orphan_delete(const char *uid, const char *version, bool dry_run);
 /* 0, or -ERROR_INVALID: it is not exactly such a body. */
 int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct error **err);

@@ -2,7 +2,7 @@
  *
  * What a step in doubt looks like to its resolver. The resolvers (declared in step.h, named by the table of
  * kinds) are pure: what we sent and what the API server has now in, a verdict out. They never read a clock, a
- * cache or the journal; the table that they follow is in journal.md, "In doubt". */
+ * cache or the journal; the table that they follow is in README.md, "In doubt". */
 #pragma once
 
 #include "control/step.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What a step is: one cluster write that moves something forward. The kinds, each with how its key is put
- * into the body and how it is resolved when in doubt (journal.md, "In doubt"). Plans make step requests; only
+ * into the body and how it is resolved when in doubt (README.md, "In doubt"). Plans make step requests; only
  * the gateway turns them into requests to a server. */
 #pragma once
 
@@ -38,7 +38,7 @@ enum step_verdict {
 /* object: what the API server (not a cache) has under the step's name, NULL for 404. */
 typedef enum step_verdict step_resolve(const struct step_doubt *doubt, const cJSON *object);
 
-/* The resolvers, in resolve.c: one a row of the table in journal.md. */
+/* The resolvers, in resolve.c: one a row of the table in README.md. */
 step_resolve step_resolve_create, step_resolve_create_shared, step_resolve_recreate, step_resolve_patch,
     step_resolve_grow, step_resolve_managers, step_resolve_gate, step_resolve_advance, step_resolve_delete,
     step_resolve_orphan_delete;

@@ -64,13 +64,14 @@ static void on_discovered(void *context, const struct kube_answer *answer)
     CLEANUP_FREE char *sentence = NULL;
     enum kube_served served = read_served(answer, resource);
     if (served == KUBE_SERVED_UNKNOWN) {
-        CLEANUP_FREE char *what = xasprintf("cannot ask the server for its resources of %s", version);
+        CLEANUP_FREE char *what = xasprintf("API discovery failed for %s", version);
         sentence = kube_answer_sentence(answer, what);
     } else if (served == KUBE_NOT_SERVED && resource == KUBE_NEOSET) {
         sentence =
-            xasprintf("the server does not know neosets (%s): kubectl apply -f deploy/crd.yaml", version);
+            xasprintf("the NeoSet CRD is not installed (%s); run: kubectl apply -f deploy/crd.yaml", version);
     } else if (served == KUBE_NOT_SERVED) {
-        sentence = xasprintf("the server has no %s (%s)", kube_resource_info(resource)->plural, version);
+        sentence =
+            xasprintf("the API server does not serve %s (%s)", kube_resource_info(resource)->plural, version);
     }
     done(done_context, served, sentence);
 }

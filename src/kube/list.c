@@ -66,7 +66,7 @@ static void answered(void *context, const struct kube_answer *answer)
     }
     struct kube_decoded endless = {0};
     if (has_more)
-        kube_decode_none(KUBE_NO_ANSWER, ERROR_TOO_LARGE, "the list has no end", &endless);
+        kube_decode_none(KUBE_NO_ANSWER, ERROR_TOO_LARGE, "the list has too many pages", &endless);
     list->done(list->context, is_list && !has_more ? STEAL(list->items) : NULL,
                has_more ? &endless.answer : answer);
     kube_decoded_done(&endless);

@@ -168,7 +168,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     bool is_done = code == ERROR_NONE;
     bool is_let_go = code == ERROR_CANCELLED;
     const char *said =
-        is_let_go ? "this controller does not lead any more, or stops: whoever leads goes on" : sentence;
+        is_let_go ? "this controller lost leadership or is stopping; the next leader resumes the resize"
+                  : sentence;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
     manager_report(abandoned->manager, is_done || is_let_go ? REPORT_INFO : REPORT_ERROR, object, "%s", said);
     gateway_end_operation(abandoned->services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET, kept->namespace,
@@ -193,12 +194,12 @@ static void begin(struct kept_manifest *kept)
 {
     struct abandoned *abandoned = kept->abandoned;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
-    manager_report(
-        abandoned->manager, REPORT_WARNING, object,
-        kept->presence == AWAY
-            ? "nobody made it again, whose manifest is kept as ControllerRevision %s: it is made again"
-            : "it was made again, and nobody looked after it: ControllerRevision %s is still kept",
-        kept->revision);
+    manager_report(abandoned->manager, REPORT_WARNING, object,
+                   kept->presence == AWAY
+                       ? "resize was abandoned; recreating the StatefulSet from ControllerRevision %s"
+                       : "resize was abandoned after the StatefulSet was recreated; finishing it from "
+                         "ControllerRevision %s",
+                   kept->revision);
     kept->drive = drive_start(&(struct drive_options){
         .env = abandoned->services->env,
         .client = abandoned->services->client,
@@ -225,7 +226,7 @@ static void set_read(void *context, const struct kube_answer *answer)
     } else {
         CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, kept->namespace, kept->name);
         CLEANUP_FREE char *sentence =
-            kube_answer_sentence(answer, "cannot see to it that it is made again (its manifest is kept)");
+            kube_answer_sentence(answer, "cannot get the StatefulSet to resume its resize");
         manager_report(kept->abandoned->manager, REPORT_WARNING, object, "%s", sentence);
         check_after(kept, CHECK_US);
         return;

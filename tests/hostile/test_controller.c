@@ -568,14 +568,14 @@ static void a_start_waits_for_a_controller_that_is_slow_to_die(void **state)
     assert_int_equal(kill(scene.controller.pid, SIGSTOP), 0);
     struct scene next = scene;
     start(&next, "--no-lease");
-    bool waits = live_says(&next.controller, "another process holds it", SAYS_TIMEOUT_MS) &&
+    bool waits = live_says(&next.controller, "another process has locked the journal", SAYS_TIMEOUT_MS) &&
                  live_goes_on(&next.controller, 500);
     assert_int_equal(kill(scene.controller.pid, SIGKILL), 0);
     assert_int_equal(live_stop(&scene.controller), -1);
     if (!waits)
         fail_msg("it does not wait:\n%s", live_log(&next.controller));
     assert_says(&next, "listed 0 NeoSets");
-    assert_int_equal(live_count(&next.controller, "another process holds it"), 1);
+    assert_int_equal(live_count(&next.controller, "another process has locked the journal"), 1);
     assert_stops_well(&next);
     end(&scene);
 }
@@ -587,7 +587,7 @@ static void a_start_that_waits_stops_as_asked(void **state)
     begin_with_a_first(&scene);
     struct scene next = scene;
     start(&next, "--no-lease");
-    assert_says(&next, "another process holds it");
+    assert_says(&next, "another process has locked the journal");
     assert_stops_well(&next);
     assert_stops_well(&scene);
     end(&scene);
@@ -692,7 +692,7 @@ static void a_server_that_went_back_is_listed_anew_and_that_is_said_once(void **
     atomic_int lists = 0;
     begin(&scene, &(struct hostile_options){.serve = serve_a_restored_backup, .context = &lists}, "token: t");
     start(&scene, "--no-lease");
-    assert_says(&scene, "the resourceVersions of the pods went back");
+    assert_says(&scene, "the resourceVersions of pods went back");
     for (int ms = 0; lists < RESTORED_LISTS && ms < SAYS_TIMEOUT_MS; ms += LOOK_MS)
         if (!live_goes_on(&scene.controller, LOOK_MS))
             break;

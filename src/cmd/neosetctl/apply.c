@@ -21,7 +21,7 @@ static int read_options(struct apply *apply, struct error **err)
     if (!apply->field_manager)
         apply->field_manager = "neosetctl";
     if (!*apply->field_manager)
-        return error_set(err, ERROR_USAGE, "--field-manager is empty: it names who owns the fields");
+        return error_set(err, ERROR_USAGE, "--field-manager is empty: give a name or omit the flag");
     int r = duration_parse(option_text(options, "timeout"), &apply->limit_us, err);
     return r == -ERROR_INVALID ? error_wrap(err, -ERROR_USAGE, "--timeout") : r;
 }
@@ -79,8 +79,8 @@ static int tell_refusals(const struct apply *apply, const char *rest, struct err
     if (refused == 0)
         return 0;
     if (apply->count == 1)
-        return error_set(err, ERROR_REFUSED, "the one object is refused, so %s", rest);
-    return error_set(err, ERROR_REFUSED, "%zu of %zu objects are refused, so %s", refused, apply->count,
+        return error_set(err, ERROR_REFUSED, "the object was rejected, so %s", rest);
+    return error_set(err, ERROR_REFUSED, "%zu of %zu objects were rejected, so %s", refused, apply->count,
                      rest);
 }
 
@@ -170,7 +170,7 @@ static void end_old_operation(void *context, const struct journal_open_operation
     if (str_equal(operation->action, "apply") && kube_resource_by_name(operation->object, &resource) == 0 &&
         !gateway_is_open(gateway, resource, namespace, operation->name))
         gateway_end_operation(gateway, "apply", resource, namespace, operation->name, "superseded",
-                              "another apply came after it");
+                              "superseded by a later apply");
 }
 
 static int open_session(struct apply *apply, const struct apply_item *item, struct error **err)
@@ -223,10 +223,10 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
             r = error_set(err, ERROR_FAILED, "%s", item->problem);
         else if (r == 0 && item->result == APPLY_GROWS)
             r = error_set(err, ERROR_FAILED,
-                          "its volumeClaimTemplates were changed by somebody else meanwhile");
+                          "another writer changed its volumeClaimTemplates during the apply");
     }
     if (r == 0)
-        r = error_set(err, ERROR_FAILED, "somebody else changes it all the time");
+        r = error_set(err, ERROR_FAILED, "the object keeps changing; check for another writer");
     if (apply->session.is_closed)
         end_operation(apply, item, "failed", error_text(err ? *err : NULL));
     return r;
@@ -245,7 +245,7 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
         r = write_item(apply, item, err);
     else if (r == 0 && item->result != APPLY_UNCHANGED)
         r = error_set(err, ERROR_FAILED, "%s",
-                      item->problem ? item->problem : "somebody else changed it meanwhile");
+                      item->problem ? item->problem : "another writer changed the object during the apply");
     if (r == 0) {
         item->result = APPLY_GROWS;
         item->is_written = true;
@@ -264,7 +264,7 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
     CLEANUP_FREE char *what = manifest_text(item->manifest);
     /* "Refused" is said of what was not begun. */
     return error_set(err, r == -ERROR_TIMED_OUT ? ERROR_TIMED_OUT : ERROR_FAILED,
-                     "%s: %s; what is in the table was done, the same command goes on", what,
+                     "%s: %s; the objects in the table were applied; rerun to continue", what,
                      error_text(own));
 }
 
@@ -292,8 +292,7 @@ static int wait_established(struct apply *apply, const struct apply_item *item, 
         if (env_boot_us(server->env) >= until_us || ctl_session_is_over(&apply->session))
             return error_set(
                 err, ERROR_FAILED,
-                "definition %s is not established: `kubectl describe crd %s` tells why; the same "
-                "command goes on",
+                "CRD %s is not established: check `kubectl describe crd %s`, then rerun to continue",
                 item->name, item->name);
         ctl_session_pause(&apply->session, ESTABLISHED_POLL_US);
     }
@@ -340,8 +339,7 @@ static int try_the_rest(struct apply *apply, struct error **err)
     if (r == 0)
         r = apply_try(apply, err);
     if (r == 0)
-        r = tell_refusals(apply, "what others need was applied and nothing else; the same command goes on",
-                          err);
+        r = tell_refusals(apply, "only Namespaces and CRDs were applied; rerun to continue", err);
     return r == -ERROR_REFUSED || r == -ERROR_INVALID ? -ERROR_FAILED : r;
 }
 

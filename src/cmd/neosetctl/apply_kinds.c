@@ -19,7 +19,7 @@ static int find_group(struct apply *apply, const char *version, const cJSON **re
         cJSON *list = NULL;
         CLEANUP_ERROR struct error *own = NULL;
         CLEANUP_FREE char *path = kube_discovery_path(version);
-        CLEANUP_FREE char *what = xasprintf("the server's resources of %.200s", version);
+        CLEANUP_FREE char *what = xasprintf("API discovery for %.200s", version);
         int r = ctl_get(apply->wanted->server, path, what, &list, &own);
         if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED) {
             if (err)
@@ -75,7 +75,7 @@ static int settle_namespace(const struct apply *apply, struct apply_item *item, 
     }
     if (own && option_is_given(wanted->options, "namespace") && !str_equal(own, wanted->server->namespace)) {
         CLEANUP_FREE char *text = manifest_text(item->manifest);
-        return error_set(err, ERROR_INVALID, "%s is not in namespace %s: leave -n away, or say -n %s", text,
+        return error_set(err, ERROR_INVALID, "%s is not in namespace %s: omit -n, or use -n %s", text,
                          wanted->server->namespace, own);
     }
     if (!own)
@@ -102,11 +102,10 @@ static int find_kind(struct apply *apply, struct apply_item *item, struct error 
     }
     if (r < 0) {
         CLEANUP_FREE char *text = manifest_text(item->manifest);
-        return error_set(
-            err, ERROR_INVALID,
-            "%s: the server has no %s in %s%s: is its definition missing (`kubectl api-resources` "
-            "lists what there is), or the apiVersion of another Kubernetes?",
-            text, kind, version, group ? "" : ", and nothing else of it");
+        return error_set(err, ERROR_INVALID,
+                         "%s: the API server does not serve %s in %s%s: install its CRD or correct the "
+                         "apiVersion (see `kubectl api-resources`)",
+                         text, kind, version, group ? "" : ", or any other kind of that version");
     }
     item->is_known = true;
     item->comes_first =

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The parts of `apply`, as they know each other: neosetctl_apply_kinds.c finds out what the objects are,
- * neosetctl_apply_live.c what is there of them, neosetctl_apply_trial.c tries them, neosetctl_apply_grow.c
- * knows what is to be converged, neosetctl_apply.c writes and tells. Only these include this. */
+ * The parts of `apply`, as they know each other: apply_kinds.c finds out what the objects are,
+ * apply_live.c what is there of them, apply_trial.c tries them, apply_grow.c
+ * knows what is to be converged, apply.c writes and tells. Only these include this. */
 #pragma once
 
 #include "cmd/neosetctl/apply.h"

@@ -63,8 +63,8 @@ static bool has_cause(const struct kube_answer *answer, const char *reason, cons
     return false;
 }
 
-/* The two generations of the refusal of another volumeClaimTemplate (volume.md, Converge 2). Which field it
- * is the older one does not tell: converging finds out. */
+/* The two generations of the refusal of another volumeClaimTemplate (src/volume/README.md, Converge 2). Which
+ * field it is the older one does not tell: converging finds out. */
 static bool says_immutable(const struct apply_item *item, const struct kube_answer *answer)
 {
     return item->resource == KUBE_STATEFULSET && answer->http == 422 &&
@@ -79,11 +79,11 @@ static char *refusal_text(const struct apply_item *item, const struct kube_answe
     if (answer->http == 409 && has_cause(answer, "FieldManagerConflict", NULL))
         return xasprintf("%s; leave these fields out, or take them over with --force-conflicts", words);
     if (answer->http == 404 && item->namespace)
-        return xasprintf("%s: create the namespace first, or put it into -f", words);
+        return xasprintf("%s: create the namespace first, or include it in -f", words);
     if (answer->http == 403 && has_cause(answer, "NamespaceTerminating", NULL))
-        return xasprintf("%s: once it is gone, create it anew (put it into -f), and run this again", words);
+        return xasprintf("%s: wait until the namespace is deleted, then include it in -f and rerun", words);
     if (answer->http == 403)
-        return xasprintf("%s: you need the permission; `kubectl auth can-i patch %s%s%s` tells", words,
+        return xasprintf("%s: check your permissions with `kubectl auth can-i patch %s%s%s`", words,
                          kube_resource_info(item->resource)->plural, item->namespace ? " -n " : "",
                          item->namespace ? item->namespace : "");
     return STEAL(words);
@@ -109,7 +109,7 @@ static void refuse(struct apply_item *item, char *problem)
 /* An apply to it answers 200, and is lost with it. */
 static void refuse_leaving(struct apply_item *item)
 {
-    refuse(item, xstrdup("it is being deleted: wait until it is gone"));
+    refuse(item, xstrdup("the object is being deleted: wait until it is gone, then rerun"));
 }
 
 /* It moved between the look and the trial: their difference is not what the apply would make. A dry run

@@ -16,7 +16,7 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
         return r;
     const char *namespace = option_text(options, "namespace");
     if (namespace && *namespace == '\0')
-        return error_set(err, ERROR_USAGE, "--namespace is empty: -A is for all namespaces");
+        return error_set(err, ERROR_USAGE, "--namespace is empty: use -A for all namespaces");
     ret->all_namespaces = option_flag(options, "all-namespaces");
     if (namespace && ret->all_namespaces)
         return error_set(err, ERROR_USAGE,
@@ -186,10 +186,9 @@ static void listed(void *context, cJSON *items, const struct kube_answer *answer
     question->is_answered = true;
     question->answer = items;
     if (!items)
-        question->result = error_set(&question->err, ERROR_INVALID,
-                                     "%s: the answer is no list, so it is hardly an API server's; check "
-                                     "`server` in the kubeconfig",
-                                     question->what);
+        question->result = error_set(
+            &question->err, ERROR_INVALID,
+            "%s: the response is not a Kubernetes list; check `server` in the kubeconfig", question->what);
     env_stop(question->env);
 }
 
@@ -255,24 +254,24 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
     CLEANUP_JSON cJSON *everywhere = NULL;
     if (is_on_its_way_back(server, name))
         return error_set(err, ERROR_NOT_FOUND,
-                         "no NeoSet %s in namespace %s any more: its way back to a StatefulSet is not "
-                         "finished: `neosetctl continue -n %s` shows how to go on",
+                         "no NeoSet %s in namespace %s: its conversion back to a StatefulSet was "
+                         "interrupted; run `neosetctl continue -n %s`",
                          name, server->namespace, server->namespace);
     (void)ctl_list(server, KUBE_NEOSET, server->namespace, NULL, "NeoSets", &here, NULL);
     if (here && cJSON_GetArraySize(here) > 0) {
         CLEANUP_FREE char *names = names_of(here, false);
-        return error_set(err, ERROR_NOT_FOUND, "no NeoSet %s in namespace %s: there is %s", name,
+        return error_set(err, ERROR_NOT_FOUND, "no NeoSet %s in namespace %s; found: %s", name,
                          server->namespace, names);
     }
     (void)ctl_list(server, KUBE_NEOSET, NULL, NULL, "NeoSets", &everywhere, NULL);
     if (everywhere && cJSON_GetArraySize(everywhere) > 0) {
         CLEANUP_FREE char *names = names_of(everywhere, true);
         return error_set(err, ERROR_NOT_FOUND,
-                         "no NeoSet %s in namespace %s, nor any other; elsewhere there is %s (-n NAMESPACE)",
+                         "no NeoSet %s in namespace %s; found in other namespaces: %s (use -n NAMESPACE)",
                          name, server->namespace, names);
     }
     return error_set(err, ERROR_NOT_FOUND,
-                     "no NeoSet %s in namespace %s: `neosetctl get -A` lists all that you may see", name,
+                     "no NeoSet %s in namespace %s: run `neosetctl get -A` to list all NeoSets", name,
                      server->namespace);
 }
 

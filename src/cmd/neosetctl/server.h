@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The API server for a command-line program: one question at a time, waiting for each answer. Reads only;
- * what is written goes through neosetctl_write.h. Errors name the thing and the way out. */
+ * what is written goes through write.h. Errors name the thing and the way out. */
 #pragma once
 
 #include "cmd/neosetctl/options.h"

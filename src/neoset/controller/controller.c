@@ -91,7 +91,7 @@ static void note_reading(struct refresh *refresh, struct set_group *group, const
 static void report_unread(struct refresh *refresh, const struct kube_answer *answer)
 {
     CLEANUP_FREE char *object = kube_object_ref_text(refresh->resource, refresh->namespace, refresh->name);
-    CLEANUP_FREE char *sentence = kube_answer_sentence(answer, "cannot read it");
+    CLEANUP_FREE char *sentence = kube_answer_sentence(answer, "cannot get the object");
     manager_report(refresh->controller->manager, REPORT_WARNING, object, "%s", sentence);
 }
 
@@ -185,7 +185,7 @@ static void on_lost_lead(void *context)
     struct controller *controller = context;
     for (struct set_group *group = controller->store->groups; group; group = group->hh.next)
         if (group->turn) {
-            follow_stand_still(controller, group, "this controller does not lead");
+            follow_stand_still(controller, group, "this controller is not the leader");
             controller_turn_of(group)->looked = false;
         }
 }
@@ -206,7 +206,7 @@ static bool is_ready(void *context, const char **ret_why)
     const char *why = NULL;
     if (controller_is_fresh(context, &why))
         return true;
-    *ret_why = why ? why : "still listing";
+    *ret_why = why ? why : "waiting for the initial list of objects";
     return false;
 }
 
@@ -229,7 +229,7 @@ static char *first_failure(void *context)
     for (const struct set_group *group = controller->store->groups; group; group = group->hh.next) {
         const struct turn *turn = group->turn;
         if (group->set && turn->stuck)
-            return xasprintf("NeoSet %s stands still: %s", group->key,
+            return xasprintf("NeoSet %s is stalled: %s", group->key,
                              turn->message ? turn->message : "see its status");
     }
     return NULL;

@@ -69,7 +69,7 @@ static void drop_orphaned_prefetches(struct controller *controller, const struct
         step->uid = xstrdup(pod->uid);
         step->version = xstrdup(pod->version);
         step->fingerprint = xstrdup("prefetch/done");
-        step->reason = xasprintf("%s: its NeoSet is gone", pod->name);
+        step->reason = xasprintf("%s: its NeoSet was deleted", pod->name);
         step->operation_kind = xstrdup("cleanup");
         step->operation_resource = KUBE_NEOSET;
         step->operation_namespace = xstrdup(group->namespace);

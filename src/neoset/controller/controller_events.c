@@ -55,8 +55,8 @@ void follow_events(struct controller *controller, struct set_group *group,
     if (manager_journal_went_back(controller->manager) && !turn->told_went_back) {
         turn->told_went_back = true;
         emit(controller, group, true, "JournalWentBack",
-             "the controller's journal went back or forked: its open steps were closed, the cluster alone is "
-             "believed",
+             "The controller's journal is an older or forked copy. Its open steps were closed, and the "
+             "controller continues from the cluster's state.",
              KUBE_NEOSET, group->name, group->set->uid);
     }
 }

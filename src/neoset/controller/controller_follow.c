@@ -234,7 +234,7 @@ void follow_probe(struct controller *controller, struct set_group *group, const 
     if (now_us < turn->probe_not_before_boot_us) {
         /* Repair waits for a first answer, and this one is not even asked for. */
         if (neoset_memory_probe(group->memory, revision).state == PROBE_UNKNOWN) {
-            neoset_note_probe(group->memory, revision, PROBE_UNANSWERED, "the dry run before this one failed",
+            neoset_note_probe(group->memory, revision, PROBE_UNANSWERED, "the previous dry run failed",
                               now_us);
             loop_wake(controller->loop, group->key);
         }

@@ -31,7 +31,7 @@ void controller_write_metrics(void *context, struct buf *text)
     metrics_write(text, "neoset_watch_went_back_total", "counter",
                   "Lists that were older than what was seen before: the server's storage was restored.",
                   went_back);
-    metrics_write(text, "neoset_turns_total", "counter", "Turns planned.", controller->turns);
-    metrics_write(text, "neoset_queue_length", "gauge", "Keys that wait for a turn.",
+    metrics_write(text, "neoset_turns_total", "counter", "NeoSet reconciles.", controller->turns);
+    metrics_write(text, "neoset_queue_length", "gauge", "NeoSets in the work queue.",
                   (int64_t)loop_waiting(controller->loop));
 }

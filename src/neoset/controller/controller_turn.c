@@ -246,7 +246,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
     }
     const char *not_fresh = NULL;
     if (!controller_is_fresh(controller, &not_fresh)) {
-        follow_stand_still(controller, group, "no watch that tells what becomes of it");
+        follow_stand_still(controller, group, "a watch is disconnected");
         return; /* woken when the watches stream again */
     }
     struct neoset_decision decision = {0};
@@ -259,7 +259,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
         submit_step(controller, group, &decision, i);
     gateway_settle_unwanted(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     if (group->set->problem)
-        follow_stand_still(controller, group, "its spec cannot be used");
+        follow_stand_still(controller, group, "the NeoSet's spec is invalid");
     else
         follow_waits(controller, group, &decision);
     follow_ends(controller, group, &decision, false);

@@ -91,8 +91,8 @@ static void watch_went_back(void *context)
     watched->listed = false;
     watched->went_back++;
     manager_report(controller->manager, REPORT_WARNING, NULL,
-                   "the resourceVersions of the %s went back (the server's storage was restored from a "
-                   "backup?): what was known of them is forgotten, and they are listed anew",
+                   "the resourceVersions of %s went back, as after an etcd restore; dropping the cache and "
+                   "listing again",
                    kube_resource_info(watched->resource)->plural);
     fact_store_forget(controller->store, watched->resource);
 }

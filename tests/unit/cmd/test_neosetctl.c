@@ -64,9 +64,10 @@ static void errors_name_the_thing_and_the_way_out(void **state)
     struct stage *stage = *state;
     start_server(stage, NULL, true);
     make_set(stage, "default", "mysql");
-    expect_run(stage, "get mysq", 1, NULL, "no NeoSet mysq in namespace default: there is mysql");
-    expect_run(stage, "status mysql -n empty", 1, NULL, "elsewhere there is default/mysql (-n NAMESPACE)");
-    expect_run(stage, "pause nobody", 1, NULL, "there is mysql");
+    expect_run(stage, "get mysq", 1, NULL, "no NeoSet mysq in namespace default; found: mysql");
+    expect_run(stage, "status mysql -n empty", 1, NULL,
+               "found in other namespaces: default/mysql (use -n NAMESPACE)");
+    expect_run(stage, "pause nobody", 1, NULL, "found: mysql");
     expect_run(stage, "get --context nope", 1, NULL, "nope");
     expect_run(stage, "why mysql --journal /nowhere/x.db", 1, NULL, "/nowhere");
     expect_run(stage, "get mysql -A", 64, NULL, "give -n instead of -A");
@@ -87,11 +88,12 @@ static void a_missing_definition_and_missing_permissions_are_told(void **state)
 {
     struct stage *stage = *state;
     start_server(stage, NULL, false);
-    expect_run(stage, "get", 1, NULL,
-               "the server does not know neosets (apps.neo.io/v1alpha1): kubectl apply -f deploy/crd.yaml");
-    expect_run(stage, "status mysql", 1, NULL, "the server does not know neosets");
-    expect_run(stage, "undo mysql", 1, NULL, "the server does not know neosets");
-    expect_run(stage, "pause mysql", 1, NULL, "the server does not know neosets");
+    expect_run(
+        stage, "get", 1, NULL,
+        "the NeoSet CRD is not installed (apps.neo.io/v1alpha1); run: kubectl apply -f deploy/crd.yaml");
+    expect_run(stage, "status mysql", 1, NULL, "the NeoSet CRD is not installed");
+    expect_run(stage, "undo mysql", 1, NULL, "the NeoSet CRD is not installed");
+    expect_run(stage, "pause mysql", 1, NULL, "the NeoSet CRD is not installed");
     stage_end(&stage->server);
     start_server(stage, "403,verb=list,resource=neosets,times=0;403,verb=patch,resource=neosets,times=0",
                  true);
@@ -146,7 +148,8 @@ static void a_server_that_is_no_api_server_is_told_from_one(void **state)
         {"HTTP/1.1 400 Bad Request\r\nContent-Length: 48\r\n\r\nClient sent an HTTP request to an HTTPS "
          "server.\n",
          "use https:// instead of http://"},
-        {"HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{\"hello\": \"a\"}", "the answer is no list"},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{\"hello\": \"a\"}",
+         "the response is not a Kubernetes list"},
     };
     struct stage *stage = *state;
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -428,7 +431,7 @@ static void undo_refuses_and_writes_nothing(void **state)
     expect_run(stage, "undo mysql", 2, "", "NeoSet mysql has no earlier revision");
     expect_run(stage, "undo mysql --to-revision 7", 2, "", "NeoSet mysql has no revision 7: there is only 1");
     expect_run(stage, "undo mysql --to-revision x", 64, "", "--to-revision");
-    expect_run(stage, "undo nobody", 1, "", "there is mysql");
+    expect_run(stage, "undo nobody", 1, "", "found: mysql");
     struct stat status;
     assert_int_not_equal(stat(stage->journal, &status), 0);
 }
@@ -594,7 +597,7 @@ static void what_cannot_be_settled_is_refused_with_the_way_out(void **state)
         {"settle neo/mysql --step " KEY " --as done --reason x", 64, "applied (it was done) or absent"},
         {"settle neo/mysql --step " KEY " --reason x", 64, "applied (it was done) or absent"},
         {"settle neo/mysql --step " KEY " --as absent", 64, "say how you know"},
-        {"settle neo/mysq --step " KEY " --as absent --reason x", 1, "there is mysql"},
+        {"settle neo/mysq --step " KEY " --as absent --reason x", 1, "found: mysql"},
         {"settle pod/mysql-2 --step " KEY " --as absent --reason x", 1, "Pod mysql-2 in namespace default"},
         {"pause mysql --step " KEY, 64, "--step is not an option of pause"},
     };

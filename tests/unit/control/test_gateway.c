@@ -210,7 +210,7 @@ static void what_was_decided_too_long_ago_is_not_sent(void **state)
     assert_told(scene, 0, JOURNAL_NOT_SENT);
     assert_history(scene, "begin intent not_sent");
     assert_string_equal(scene_sql(scene, "SELECT reason FROM entry WHERE kind = 'not_sent'"),
-                        "decided too long ago");
+                        "the step expired while waiting for the journal");
     (void)scene_send(scene, scene_create("mysql-4", "a"));
 }
 

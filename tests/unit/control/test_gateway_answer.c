@@ -2,7 +2,8 @@
 #define WORDS_500(words) "{\"kind\":\"Status\",\"status\":\"Failure\",\"message\":\"" words "\",\"code\":500}"
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What the gateway makes of each answer (journal.md, "In doubt", rule 3) and of what is read afterwards. */
+ * What the gateway makes of each answer (src/control/README.md, "In doubt", rule 3) and of what is read
+ * afterwards. */
 #include "scene.h"
 
 /* --- rule 3 --------------------------------------------------------------------------------------------- */
@@ -155,8 +156,8 @@ static void a_yes_that_is_not_the_servers_is_resolved_by_reading(void **state)
     assert_told(scene, 1, JOURNAL_APPLIED);
     assert_history(scene, "begin intent unknown applied");
     assert_string_equal(scene_sql(scene, "SELECT http || ' ' || reason FROM entry WHERE kind = 'unknown'"),
-                        "200 200, but the answer is not Pod/db/mysql-4 as the API server would send it: "
-                        "something else answers in its place (a proxy?)");
+                        "200 200, but the response is not Pod/db/mysql-4; "
+                        "check for a proxy in front of the API server");
 }
 
 static void a_lost_answer_is_unknown_and_read(void **state)

@@ -114,7 +114,7 @@ static void close_step(struct scene *scene, const char *pod, int status, const c
     scene_answer(scene, call, status, body);
 }
 
-/* journal.md, In doubt, rule 6: whichever run closed it. */
+/* src/control/README.md, In doubt, rule 6: whichever run closed it. */
 static void a_step_that_an_ended_run_closed_is_late_too(void **state)
 {
     struct scene *scene = *state;

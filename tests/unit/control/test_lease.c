@@ -344,9 +344,9 @@ static void a_page_that_says_yes_gives_no_lease(void **state)
     static const char *const pages[] = {"<html>Please log in</html>", "{}", "", OTHER_LEASE};
     static const char *const says[] = {
         "the response is a web page",
-        "the answer is not Lease/neo/neoset as the API server would send it",
+        "the response is not Lease/neo/neoset; check for a proxy",
         "the response is not JSON",
-        "the answer is not Lease/neo/neoset as the API server would send it",
+        "the response is not Lease/neo/neoset; check for a proxy",
     };
     start(world);
     for (size_t i = 0; i < ARRAY_SIZE(pages); i++) {

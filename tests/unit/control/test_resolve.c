@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The resolvers, row by row as the table of journal.md has them; the stamps that they look for; the
- * preconditions. */
+ * The resolvers, row by row as the table of src/control/README.md has them; the stamps that they look for;
+ * the preconditions. */
 #include "control/answer.h"
 #include "control/preconditions.h"
 #include "control/resolve.h"

@@ -277,7 +277,7 @@ static void discovery_tells_a_missing_definition(void **state)
         {KUBE_NEOSET, 404, "404 page not found", KUBE_NOT_SERVED, "deploy/crd.yaml"},
         {KUBE_LEASE, 404, "404 page not found", KUBE_NOT_SERVED, "leases (coordination.k8s.io/v1)"},
         {KUBE_NEOSET, 404, "<html>", KUBE_SERVED_UNKNOWN, "a web page"},
-        {KUBE_NEOSET, 503, "", KUBE_SERVED_UNKNOWN, "cannot ask"},
+        {KUBE_NEOSET, 503, "", KUBE_SERVED_UNKNOWN, "API discovery failed"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct discovered seen = {0};

@@ -128,7 +128,7 @@ static void a_list_without_an_end_is_not_taken_for_a_whole_one(void **state)
     struct scene scene = {.chunks = INT32_MAX};
     read_list(&scene);
     assert_int_equal(scene.count, -1);
-    assert_string_equal(scene.problem, "the list has no end");
+    assert_string_equal(scene.problem, "the list has too many pages");
     assert_in_range(scene.asked, 1000, 100000);
 }
 

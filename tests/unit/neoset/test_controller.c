@@ -231,7 +231,7 @@ static void who_does_not_lead_lets_its_deadlines_stand_still(void **state)
     pass(scene, 6 * US_PER_S);
     kill_program(&scene->program);
     assert_string_equal(sql(scene, "SELECT reason FROM entry WHERE kind = 'wait_hold'"),
-                        "this controller does not lead");
+                        "this controller is not the leader");
 }
 
 static void copy_file(const char *from, const char *to)
@@ -329,7 +329,7 @@ static void once_does_not_wait_for_a_server_for_ever(void **state)
     pass(scene, 30 * US_PER_S);
     assert_int_equal(scene->program.ended, 1);
     assert_int_equal(scene->program.exit_code, 1);
-    assert_non_null(strstr(scene->program.said, "--once gives up"));
+    assert_non_null(strstr(scene->program.said, "--once gave up"));
     assert_non_null(strstr(scene->program.said, "cannot list"));
 }
 
@@ -340,7 +340,7 @@ static void expect_once_gave_up(struct scene *scene, const char *words)
     pass(scene, 30 * US_PER_S);
     assert_int_equal(scene->program.ended, 1);
     assert_int_equal(scene->program.exit_code, 1);
-    assert_non_null(strstr(scene->program.said, "--once gives up"));
+    assert_non_null(strstr(scene->program.said, "--once gave up"));
     assert_non_null(strstr(scene->program.said, words));
 }
 

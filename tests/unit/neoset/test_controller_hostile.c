@@ -60,7 +60,7 @@ static void a_set_goes_on_without_what_cannot_be_read(void **state)
     /* An orphan asks for the set to be read before it is adopted. */
     merge(scene, PODS_PATH "/mysql-1", "{\"metadata\":{\"ownerReferences\":null}}");
     pass(scene, 30 * US_PER_S);
-    assert_non_null(strstr(scene->program.said, "cannot read it"));
+    assert_non_null(strstr(scene->program.said, "cannot get the object"));
     patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":true}}}");
     pass(scene, 10 * US_PER_S);
     CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);

@@ -166,7 +166,7 @@ static void assert_nobody_is_missed(struct scene *scene)
 {
     pass(scene, 300 * US_PER_S);
     assert_null(statefulset(scene));
-    if (strstr(scene->program.said, "made it again"))
+    if (strstr(scene->program.said, "recreating the StatefulSet"))
         fail_msg("%s", scene->program.said);
 }
 
@@ -330,7 +330,7 @@ static void a_lost_lease_is_no_failure(void **state)
     assert_string_equal(journal_fixture_sql(scene->files.path, "SELECT outcome FROM operation"), "cancelled");
     assert_non_null(
         strstr(journal_fixture_sql(scene->files.path, "SELECT reason FROM entry WHERE kind='end'"),
-               "whoever leads goes on"));
+               "the next leader resumes the resize"));
     manager->leads = true;
     pass(scene, 150 * US_PER_S);
     assert_made_again(scene, pods);
