@@ -54,6 +54,15 @@ static bool is_label_name(const char *text)
     return *word && is_label_word(word) && (!slash || is_name(prefix, true, SUBDOMAIN_MAX));
 }
 
+/* An image reference is printable ASCII without spaces. The kubelet checks the rest. */
+static bool is_image(const char *text)
+{
+    for (const char *at = text; *at; at++)
+        if (*at <= ' ' || *at > '~')
+            return false;
+    return *text != '\0';
+}
+
 static int check_labels(const cJSON *labels, struct error **err)
 {
     const cJSON *label = NULL;
@@ -81,7 +90,7 @@ static int check(const struct volume_job *job, const char *base, struct error **
             err, ERROR_USAGE,
             "--unit %.80s cannot be a part of names: small letters, digits and dashes, at most %zu",
             job->unit, LABEL_MAX - HASH_DIGITS - 2 - strlen(VOLUME_JOB_NAME));
-    if (job->image && (!*job->image || strpbrk(job->image, " \t\r\n")))
+    if (job->image && !is_image(job->image))
         return error_set(err, ERROR_USAGE, "--image \"%.80s\" cannot be an image", job->image);
     cJSON_ArrayForEach (secret, job->secrets)
         if (!cJSON_IsString(secret) || !is_name(secret->valuestring, true, SUBDOMAIN_MAX))

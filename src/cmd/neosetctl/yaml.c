@@ -3,118 +3,84 @@
 
 #include <ctype.h>
 #include <strings.h>
+#include <yaml.h>
 
-enum { INDENT = 2 };
-
-/* Letters, digits and a few signs, beginning with a letter or a slash, and no word that means something: no
- * reader takes it for anything but text. Everything else is quoted as JSON is, which YAML reads too. */
-static bool is_plain(const char *text)
+/* libyaml quotes only where the syntax needs it: it would write the strings "yes" and "1e3" bare. Every YAML
+ * 1.1 value that is not a string either starts with a digit or punctuation, or is one of these words. */
+static bool may_read_as_another_type(const char *text)
 {
     static const char *const words[] = {"true", "false", "yes", "no",  "on", "off",
                                         "null", "y",     "n",   "nan", "inf"};
-    if (!isalpha((unsigned char)*text) && *text != '/')
-        return false;
-    for (const char *at = text; *at; at++)
-        if (!isalnum((unsigned char)*at) && !strchr("-_./", *at) && !(*at == ':' && at[1] && at[1] != ' '))
-            return false;
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         if (strcasecmp(text, words[i]) == 0)
-            return false;
-    return true;
+            return true;
+    return !isalpha((unsigned char)*text) && *text != '/';
 }
 
-/* Lines that a literal block gives back as they are: more than one, the last one ended, none of blanks alone,
- * the first without an indentation of its own, and nothing in them that YAML does not print. */
-static bool is_lines(const char *text)
+/* NEL, LS and PS are line breaks in YAML 1.1 but not in 1.2. They are safe only when escaped. */
+static bool has_unicode_line_break(const char *text)
 {
-    size_t length = strlen(text);
-    const char *first_end = strchr(text, '\n');
-    if (!first_end || first_end == text + length - 1 || !str_ends_with(text, "\n") ||
-        strchr(" \t\n", *text) || text[length - 2] == '\n')
-        return false;
-    for (const char *at = text; *at; at++)
-        if ((*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f)
-            return false;
-    return true;
+    return strstr(text, "\xc2\x85") || strstr(text, "\xe2\x80\xa8") || strstr(text, "\xe2\x80\xa9");
 }
 
-static void add_indent(struct buf *out, int depth)
+/* A preference: libyaml falls back to quotes when the style cannot hold the string. */
+static yaml_scalar_style_t style_of(const char *text)
 {
-    for (int i = 0; i < depth * INDENT; i++)
-        buf_add_char(out, ' ');
+    if (has_unicode_line_break(text))
+        return YAML_DOUBLE_QUOTED_SCALAR_STYLE;
+    if (strchr(text, '\n'))
+        return YAML_LITERAL_SCALAR_STYLE;
+    return may_read_as_another_type(text) ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE;
 }
 
-static void add_lines(struct buf *out, const char *text, int depth)
+static int add_scalar(yaml_document_t *document, const char *text, yaml_scalar_style_t style)
 {
-    buf_add_text(out, "|\n");
-    while (*text) {
-        size_t length = strcspn(text, "\n");
-        if (length > 0)
-            add_indent(out, depth);
-        buf_add(out, text, length + 1);
-        text += length + 1;
+    int id = yaml_document_add_scalar(document, NULL, (const yaml_char_t *)text, -1, style);
+    ENSURE(id != 0);
+    return id;
+}
+
+/* Returns the node's id in document. The parser that built the tree has bounded its depth. */
+static int add_node(yaml_document_t *document, const cJSON *node)
+{
+    if (cJSON_IsString(node))
+        return add_scalar(document, node->valuestring, style_of(node->valuestring));
+    bool is_list = cJSON_IsArray(node);
+    if (!is_list && !cJSON_IsObject(node)) {
+        CLEANUP_FREE char *text = json_print(node);
+        return add_scalar(document, text, YAML_PLAIN_SCALAR_STYLE);
     }
-}
-
-static void add_text(struct buf *out, const char *text)
-{
-    if (is_plain(text)) {
-        buf_add_text(out, text);
-        return;
-    }
-    CLEANUP_JSON cJSON *node = json_new_str(text);
-    CLEANUP_FREE char *quoted = json_print(node);
-    buf_add_text(out, quoted);
-}
-
-static bool is_block(const cJSON *node)
-{
-    return (cJSON_IsObject(node) || cJSON_IsArray(node)) && node->child;
-}
-
-/* The parser bounds the depth. in_line: the first key stands behind a dash. */
-static void add_block(struct buf *out, const cJSON *tree, int depth, bool in_line)
-{
-    bool is_list = cJSON_IsArray(tree);
+    int id = is_list ? yaml_document_add_sequence(document, NULL, YAML_BLOCK_SEQUENCE_STYLE)
+                     : yaml_document_add_mapping(document, NULL, YAML_BLOCK_MAPPING_STYLE);
+    ENSURE(id != 0);
     const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, tree) {
-        if (!in_line)
-            add_indent(out, depth);
-        in_line = false;
-        if (is_list)
-            buf_add_char(out, '-');
-        else
-            add_text(out, item->string);
-        if (!is_list)
-            buf_add_char(out, ':');
-        if (is_block(item)) {
-            /* A list may stand at its key's own depth; one deeper reads better. */
-            buf_add_char(out, is_list ? ' ' : '\n');
-            add_block(out, item, depth + 1, is_list);
-            continue;
-        }
-        buf_add_char(out, ' ');
-        if (cJSON_IsString(item) && is_lines(item->valuestring)) {
-            add_lines(out, item->valuestring, depth + 1);
-            continue;
-        }
-        if (cJSON_IsString(item)) {
-            add_text(out, item->valuestring);
-        } else {
-            CLEANUP_FREE char *text = json_print(item);
-            buf_add_text(out, text);
-        }
-        buf_add_char(out, '\n');
+    cJSON_ArrayForEach (item, node) {
+        int key = is_list ? 0 : add_scalar(document, item->string, style_of(item->string));
+        int value = add_node(document, item);
+        ENSURE(is_list ? yaml_document_append_sequence_item(document, id, value)
+                       : yaml_document_append_mapping_pair(document, id, key, value));
     }
+    return id;
+}
+
+static int append_output(void *context, unsigned char *bytes, size_t size)
+{
+    buf_add(context, bytes, size);
+    return 1; /* the buffer records an overflow for its owner */
 }
 
 void ctl_yaml_print(struct buf *out, const cJSON *tree)
 {
-    if (is_block(tree)) {
-        add_block(out, tree, 0, false);
-        return;
-    }
-    CLEANUP_FREE char *text = json_print(tree);
-    buf_add_text(out, text);
-    buf_add_char(out, '\n');
+    yaml_document_t document;
+    ENSURE(yaml_document_initialize(&document, NULL, NULL, NULL, true, true));
+    add_node(&document, tree);
+
+    yaml_emitter_t emitter;
+    ENSURE(yaml_emitter_initialize(&emitter));
+    yaml_emitter_set_output(&emitter, append_output, out);
+    yaml_emitter_set_unicode(&emitter, true);
+    yaml_emitter_set_width(&emitter, -1);
+    /* This flushes, and frees the document. The stream is left open, so no "..." follows. */
+    ENSURE(yaml_emitter_dump(&emitter, &document));
+    yaml_emitter_delete(&emitter);
 }

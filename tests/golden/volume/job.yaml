@@ -8,8 +8,8 @@ metadata:
     team: data
     example.com/env: prod
 imagePullSecrets:
-  - name: registry
-  - name: other.registry
+- name: registry
+- name: other.registry
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -20,24 +20,24 @@ metadata:
     team: data
     example.com/env: prod
 rules:
-  - apiGroups:
-      - apps
-    resources:
-      - statefulsets
-    resourceNames:
-      - db
-      - queue
-    verbs:
-      - get
-      - delete
-  - apiGroups:
-      - ""
-    resources:
-      - persistentvolumeclaims
-    verbs:
-      - get
-      - list
-      - patch
+- apiGroups:
+  - apps
+  resources:
+  - statefulsets
+  resourceNames:
+  - db
+  - queue
+  verbs:
+  - get
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - persistentvolumeclaims
+  verbs:
+  - get
+  - list
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -52,9 +52,9 @@ roleRef:
   kind: Role
   name: sts-volume-resize-eu
 subjects:
-  - kind: ServiceAccount
-    name: sts-volume-resize-eu
-    namespace: prod
+- kind: ServiceAccount
+  name: sts-volume-resize-eu
+  namespace: prod
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -69,18 +69,18 @@ spec:
     matchLabels:
       forge.dev/job-name: sts-volume-resize-eu
   policyTypes:
-    - Egress
+  - Egress
   egress:
-    - ports:
-        - protocol: UDP
-          port: 53
-        - protocol: TCP
-          port: 53
-    - ports:
-        - protocol: TCP
-          port: 443
-        - protocol: TCP
-          port: 6443
+  - ports:
+    - protocol: UDP
+      port: 53
+    - protocol: TCP
+      port: 53
+  - ports:
+    - protocol: TCP
+      port: 443
+    - protocol: TCP
+      port: 6443
 ---
 apiVersion: batch/v1
 kind: Job
@@ -95,16 +95,16 @@ spec:
   backoffLimit: 6
   podFailurePolicy:
     rules:
-      - action: FailJob
-        onExitCodes:
-          containerName: resize
-          operator: In
-          values:
-            - 2
-      - action: Ignore
-        onPodConditions:
-          - type: DisruptionTarget
-            status: "True"
+    - action: FailJob
+      onExitCodes:
+        containerName: resize
+        operator: In
+        values:
+        - 2
+    - action: Ignore
+      onPodConditions:
+      - type: DisruptionTarget
+        status: "True"
   template:
     metadata:
       labels:
@@ -119,28 +119,28 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       containers:
-        - name: resize
-          image: "docker.io/alpine/k8s:1.34.12@sha256:d50424976a0a888d2531f13035dce45c004ec2b6f877f233005ba35c0d61be5d"
-          command:
-            - sh
-            - "-c"
-            - "THE SCRIPT"
-          env:
-            - name: HOME
-              value: /tmp
-            - name: RESIZE_NAMESPACE
-              value: prod
-            - name: RESIZE_DECLARED
-              value: "[{\"name\":\"db\",\"replicas\":3,\"selector\":{\"matchLabels\":{\"app\":\"db\"}},\"serviceName\":\"db\",\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"2Gi\"}},\"storageClassName\":\"std\"}}]},{\"name\":\"queue\",\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"log\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"10G\"}}}}]}]"
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
-          volumeMounts:
-            - name: tmp
-              mountPath: /tmp
-      volumes:
+      - name: resize
+        image: docker.io/alpine/k8s:1.34.12@sha256:d50424976a0a888d2531f13035dce45c004ec2b6f877f233005ba35c0d61be5d
+        command:
+        - sh
+        - "-c"
+        - THE SCRIPT
+        env:
+        - name: HOME
+          value: /tmp
+        - name: RESIZE_NAMESPACE
+          value: prod
+        - name: RESIZE_DECLARED
+          value: "[{\"name\":\"db\",\"replicas\":3,\"selector\":{\"matchLabels\":{\"app\":\"db\"}},\"serviceName\":\"db\",\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"2Gi\"}},\"storageClassName\":\"std\"}}]},{\"name\":\"queue\",\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"log\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"10G\"}}}}]}]"
+        securityContext:
+          allowPrivilegeEscalation: false
+          readOnlyRootFilesystem: true
+          capabilities:
+            drop:
+            - ALL
+        volumeMounts:
         - name: tmp
-          emptyDir: {}
+          mountPath: /tmp
+      volumes:
+      - name: tmp
+        emptyDir: {}

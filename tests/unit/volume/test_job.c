@@ -200,6 +200,8 @@ static void what_cannot_be_a_name_is_refused(void **state)
     setting->job.unit = NULL;
     setting->job.image = "two words";
     expect_refusal(setting, ERROR_USAGE, "--image");
+    setting->job.image = "not-utf8-\xff";
+    expect_refusal(setting, ERROR_USAGE, "--image");
     setting->job.image = NULL;
     json_append_str(setting->secrets, "Not A Name");
     expect_refusal(setting, ERROR_USAGE, "--pull-secret Not A Name");
