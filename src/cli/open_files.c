@@ -28,9 +28,8 @@ int open_files_ensure(const char *program, struct error **err)
         limit = raised;
     if (limit.rlim_cur >= LEAST)
         return 0;
-    return error_set(
-        err, ERROR_REFUSED,
-        "only %llu files may be open at a time, and %s needs %d: raise the limit (ulimit -n 1024; "
-        "LimitNOFILE= of a systemd unit)",
-        (unsigned long long)limit.rlim_cur, program, LEAST);
+    return error_set(err, ERROR_REFUSED,
+                     "the open file limit is %llu, but %s needs %d: raise the limit (ulimit -n 1024, or "
+                     "LimitNOFILE= in a systemd unit)",
+                     (unsigned long long)limit.rlim_cur, program, LEAST);
 }

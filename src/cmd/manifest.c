@@ -52,13 +52,13 @@ static int check(const struct manifest *manifest, struct error **err)
     const cJSON *object = manifest->object;
     const char *origin = manifest->origin;
     if (!cJSON_IsObject(object))
-        return error_set(err, ERROR_INVALID, "%s: not an object, but %s: each document is one object", origin,
+        return error_set(err, ERROR_INVALID,
+                         "%s: not an object, but %s: each YAML document must be one object", origin,
                          cJSON_IsArray(object) ? "a list" : "a single value");
     const char *kind = json_str(object, "kind");
     const char *version = json_str(object, "apiVersion");
     if (!kind || !*kind || !version || !*version)
-        return error_set(err, ERROR_INVALID,
-                         "%s: the object has no %s (it says what the object is, as in %s)", origin,
+        return error_set(err, ERROR_INVALID, "%s: the object has no %s (for example, %s)", origin,
                          kind && *kind ? "apiVersion" : "kind",
                          kind && *kind ? "apiVersion: apps/v1" : "kind: StatefulSet");
     return 0;
@@ -71,9 +71,9 @@ static int check_is_text(const struct manifest *manifest, const char *field, str
     if (!value || cJSON_IsString(value) || cJSON_IsNull(value))
         return 0;
     CLEANUP_FREE char *text = json_print(value);
-    return error_set(err, ERROR_INVALID, "%s: the %s has a metadata.%s that is no text: %.40s%s",
+    return error_set(err, ERROR_INVALID, "%s: the %s has a metadata.%s that is not a string: %.40s%s",
                      manifest->origin, json_str(manifest->object, "kind"), field, text,
-                     cJSON_IsNumber(value) || cJSON_IsBool(value) ? ": put it into quotes" : "");
+                     cJSON_IsNumber(value) || cJSON_IsBool(value) ? ": quote it" : "");
 }
 
 static int check_name(const struct manifest *manifest, struct error **err)
@@ -88,8 +88,8 @@ static int check_name(const struct manifest *manifest, struct error **err)
         return 0;
     if (json_path(manifest->object, "metadata", "generateName", NULL))
         return error_set(err, ERROR_INVALID,
-                         "%s: the %s has generateName, so each time it would be another object: give it "
-                         "metadata.name, or use `kubectl create`",
+                         "%s: the %s has generateName, which apply does not support: set metadata.name, or "
+                         "use `kubectl create`",
                          manifest->origin, kind);
     return error_set(err, ERROR_INVALID, "%s: the %s has no metadata.name: give it one", manifest->origin,
                      kind);
@@ -99,8 +99,9 @@ static int keep(struct reading *reading, struct manifest *manifest)
 {
     struct manifests *manifests = reading->manifests;
     if (manifests->count == OBJECTS_MAX)
-        return error_set(reading->err, ERROR_TOO_LARGE, "%s: more than %d objects: give them in several runs",
-                         manifest->origin, OBJECTS_MAX);
+        return error_set(reading->err, ERROR_TOO_LARGE,
+                         "%s: more than %d objects: split the input across several runs", manifest->origin,
+                         OBJECTS_MAX);
     if (manifests->count == manifests->room) {
         manifests->room = MAX(16, manifests->room * 2);
         manifests->items = xreallocarray(manifests->items, manifests->room, sizeof(*manifests->items));
@@ -130,8 +131,8 @@ static int add(struct reading *reading, struct manifest manifest, int depth)
         int64_t number = 0;
         if (!cJSON_IsArray(items) || depth == LISTS_MAX)
             r = error_set(reading->err, ERROR_INVALID, "%s: %s", manifest.origin,
-                          depth == LISTS_MAX ? "lists in lists in lists: too deep"
-                                             : "the items of a List are a list");
+                          depth == LISTS_MAX ? "Lists are nested too deeply"
+                                             : "the items field of a List must be a list");
         while (r == 0 && items->child) {
             cJSON *item = cJSON_DetachItemViaPointer(items, items->child);
             char *origin = xasprintf("%s, item %d", manifest.origin, (int)++number);
@@ -162,14 +163,14 @@ static int add_file(struct reading *reading, const char *path, const char *name)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(INPUT_MAX - reading->bytes);
     if (++reading->files > FILES_MAX)
-        return error_set(reading->err, ERROR_TOO_LARGE, "%s: more than %d files: give them in several runs",
-                         name, FILES_MAX);
+        return error_set(reading->err, ERROR_TOO_LARGE,
+                         "%s: more than %d files: split the input across several runs", name, FILES_MAX);
     int r = real_read_file(NULL, path, &text, reading->err);
     if (r == -ERROR_TOO_LARGE) {
         if (reading->err)
             error_free(STEAL(*reading->err));
         return error_set(reading->err, ERROR_TOO_LARGE,
-                         "%s: more than %d MiB of manifests: give them in several runs", name,
+                         "%s: more than %d MiB of manifests: split the input across several runs", name,
                          INPUT_MAX >> 20);
     }
     reading->bytes += text.length;
@@ -193,11 +194,11 @@ static int add_folder(struct reading *reading, const char *path)
     struct dirent **entries = NULL;
     int count = scandir(path, &entries, is_manifest_file, by_bytes);
     if (count < 0)
-        return error_set_errno(reading->err, errno, "cannot read the folder %s", path);
+        return error_set_errno(reading->err, errno, "cannot read directory %s", path);
     int r = 0;
     if (count == 0)
         r = error_set(reading->err, ERROR_INVALID,
-                      "the folder %s has no *.yaml, *.yml or *.json (folders in it are not looked into)",
+                      "directory %s has no *.yaml, *.yml or *.json files (subdirectories are not read)",
                       path);
     for (int i = 0; i < count; i++) {
         CLEANUP_FREE char *file =
@@ -215,14 +216,15 @@ static int add_path(struct reading *reading, const char *path)
     struct stat about;
     if (str_equal(path, "-")) {
         if (reading->had_stdin)
-            return error_set(reading->err, ERROR_USAGE, "-f - is given twice: there is one standard input");
+            return error_set(reading->err, ERROR_USAGE,
+                             "-f - is given twice: standard input can be read only once");
         reading->had_stdin = true;
         return add_file(reading, "/dev/stdin", "standard input");
     }
     if (str_starts_with(path, "http://") || str_starts_with(path, "https://"))
-        return error_set(reading->err, ERROR_USAGE,
-                         "-f %s: no address is fetched; fetch it and look at it first, then give the file",
-                         path);
+        return error_set(
+            reading->err, ERROR_USAGE,
+            "-f %s: URLs are not supported; download and review the manifest, then pass the file", path);
     if (stat(path, &about) < 0)
         return error_set_errno(reading->err, errno, "cannot open %s", path);
     return S_ISDIR(about.st_mode) ? add_folder(reading, path) : add_file(reading, path, path);
@@ -234,7 +236,7 @@ int manifests_read(const struct options *options, struct manifests *ret, struct 
     struct reading reading = {.manifests = &manifests, .err = err};
     int count = option_count(options, "filename");
     if (count == 0)
-        return error_set(err, ERROR_USAGE, "%s needs -f FILE (a folder is fine, - is the standard input)",
+        return error_set(err, ERROR_USAGE, "%s needs -f FILE (or a directory, or - for standard input)",
                          option_command_name(options));
     int r = 0;
     for (int i = 0; r == 0 && i < count; i++)
@@ -281,10 +283,8 @@ int manifests_check_unique(const struct manifests *manifests, struct error **err
         HASH_FIND_STR(all, named->key, other);
         if (other) {
             CLEANUP_FREE char *second = manifest_text(named->manifest);
-            r = error_set(
-                err, ERROR_INVALID,
-                "%s is there twice, first in %s: one of the two would undo the other, so remove one", second,
-                other->manifest->origin);
+            r = error_set(err, ERROR_INVALID, "%s is defined twice, first in %s: remove one definition",
+                          second, other->manifest->origin);
             free(named);
         } else {
             HASH_ADD_STR(all, key, named);

@@ -78,7 +78,9 @@ static int run_get(struct program *program, struct error **err)
     const char *name = set_name(program);
     CLEANUP_JSON cJSON *objects = NULL;
     if (name && server->all_namespaces)
-        return error_set(err, ERROR_USAGE, "a name is in one namespace: give -n instead of -A, or no name");
+        return error_set(err, ERROR_USAGE,
+                         "a NeoSet cannot be looked up by name across all namespaces: use -n instead of -A, "
+                         "or omit the name");
     if (name) {
         cJSON *object = NULL;
         int r = ctl_get_set(server, name, &object, err);
@@ -101,7 +103,7 @@ static int run_get(struct program *program, struct error **err)
         say(program, "there are no NeoSets");
     else if (rows == 0) {
         CLEANUP_FREE char *sentence =
-            xasprintf("there are no NeoSets in namespace %s: -A looks everywhere", server->namespace);
+            xasprintf("there are no NeoSets in namespace %s: use -A for all namespaces", server->namespace);
         say(program, sentence);
     }
     return 0;
@@ -138,7 +140,7 @@ static int open_optional_journals(struct program *program, struct audit *audit, 
     int r = open_journals(program, audit, &own);
     if (r == -ERROR_NOT_FOUND && !option_is_given(program->options, "journal")) {
         CLEANUP_FREE char *sentence =
-            xasprintf("NEOSET_JOURNAL names no file (%s): told is what the cluster knows",
+            xasprintf("the file in NEOSET_JOURNAL does not exist (%s): showing cluster state only",
                       option_text(program->options, "journal"));
         say(program, sentence);
         return 0;
@@ -157,8 +159,7 @@ static struct audit *some_journals(struct audit *audit)
 static int follow_status(struct program *program, struct audit *audit, struct error **err)
 {
     if (!ctl_is_text(&program->look))
-        return error_set(err, ERROR_USAGE,
-                         "-w shows the picture again and again: it goes with -o table or wide");
+        return error_set(err, ERROR_USAGE, "-w works only with -o table or wide");
     struct ctl_follow follow = {.server = &program->server,
                                 .name = set_name(program),
                                 .out = &program->out,
@@ -237,7 +238,7 @@ static int run_history(struct program *program, struct error **err)
         revision_views_make(&picture.set, objects, &picture.pods, &revisions);
         ctl_report_history(&program->out, &program->look, &picture.set, &revisions, env_wall_us(server->env));
         if (revisions.count == 0)
-            say(program, "the set has no revisions yet: is neoset-controller running?");
+            say(program, "the NeoSet has no revisions yet: check that neoset-controller is running");
         revision_views_done(&revisions);
         r = report_rollouts(program, &picture.set, err);
     }
@@ -261,7 +262,7 @@ static int run_pause(struct program *program, bool is_paused, struct error **err
     if (written == CTL_WRITTEN)
         buf_add_text(text, is_paused ? " paused\n" : " resumed\n");
     else
-        buf_add_text(text, is_paused ? " is paused already\n" : " is not paused\n");
+        buf_add_text(text, is_paused ? " is already paused\n" : " is not paused\n");
     return 0;
 }
 
@@ -290,27 +291,28 @@ static void tell_undo(struct program *program, const struct ctl_undo *undo, bool
                                                     : xstrdup(" from a template that has no revision");
     CLEANUP_FREE char *done =
         xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s%s", name,
-                  is_dry ? "would go back to" : "goes back to", undo->number, undo->name, undo->choice, from,
-                  undo->change, undo->recreates ? "; its pods are made anew for it" : "");
+                  is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
+                  undo->choice, from, undo->change, undo->recreates ? "; its pods will be recreated" : "");
     escape_plain(text, done);
     buf_add_char(text, '\n');
     if (undo->is_unproven)
         buf_addf(text,
                  "revision %" PRId64
-                 " was not seen stable, with all pods on it and available, as far as the status knows\n",
+                 " is not recorded as fully rolled out, with all pods updated and available\n",
                  undo->number);
     if (is_dry) {
         buf_add_text(text, "nothing was written (--dry-run)\n");
         return;
     }
     CLEANUP_FREE char *next =
-        undo->is_paused ? xasprintf("it is paused, let it go: neosetctl resume %s -n %s", name, namespace)
-                        : xasprintf("follow it: neosetctl status %s -n %s -w", name, namespace);
+        undo->is_paused
+            ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
+            : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
     escape_plain(text, next);
     buf_add_char(text, '\n');
     if (undo->from_number > 0)
-        buf_addf(text, "take that back: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name, namespace,
-                 undo->from_number);
+        buf_addf(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name,
+                 namespace, undo->from_number);
 }
 
 static int run_undo(struct program *program, struct error **err)
@@ -325,12 +327,13 @@ static int run_undo(struct program *program, struct error **err)
     if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
         tell_undo(program, &undo, is_dry);
     } else if (r == 0) {
-        CLEANUP_FREE char *there = xasprintf("neoset/%s has the template of revision %" PRId64
-                                             " (%s) already: nothing was written\n",
+        CLEANUP_FREE char *there = xasprintf("neoset/%s already has the template of revision %" PRId64
+                                             " (%s): nothing was written\n",
                                              name, undo.number, undo.name);
         buf_add_text(&program->out.text, there);
         if (!option_text(program->options, "to-revision"))
-            buf_addf(&program->out.text, "another one: neosetctl undo %s -n %s --to-revision NUMBER\n", name,
+            buf_addf(&program->out.text,
+                     "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER\n", name,
                      program->server.namespace);
     }
     ctl_undo_done(&undo);
@@ -362,9 +365,8 @@ static int name_to_adopt(const struct program *program, const char **ret, struct
     if (ctl_object_parse(argument, &resource, ret, NULL) == 0 && resource == wanted)
         return 0;
     return error_set(err, ERROR_USAGE,
-                     goes_back
-                         ? "--undo takes the name of a NeoSet, not %.80s: neosetctl adopt --undo NAME"
-                         : "what is adopted is a StatefulSet, not %.80s: neosetctl adopt statefulset/NAME",
+                     goes_back ? "--undo takes the name of a NeoSet, not %.80s: neosetctl adopt --undo NAME"
+                               : "adopt takes a StatefulSet, not %.80s: neosetctl adopt statefulset/NAME",
                      argument);
 }
 
@@ -380,7 +382,7 @@ static int run_adopt(struct program *program, struct error **err)
                               .context = program};
     int r = name_to_adopt(program, &adopt.name, err);
     if (r == 0 && adopt.is_yaml && !adopt.is_dry)
-        r = error_set(err, ERROR_USAGE, "-o yaml shows what would be created: it goes with --dry-run");
+        r = error_set(err, ERROR_USAGE, "-o yaml shows what would be created and requires --dry-run");
     if (r == 0)
         r = read_limit(program, &adopt.limit_us, err);
     return r < 0 ? r : ctl_adopt(&adopt, err);
@@ -420,14 +422,13 @@ static int run_continue(struct program *program, struct error **err)
         r = ctl_continue(&program->server, &program->out, &program->look, only_shows, &count, err);
     if (r == 0 && count == 0 && !ended)
         say(program, program->server.all_namespaces
-                         ? "nothing is half done, as the cluster and your own journal tell it"
-                         : "nothing is half done here, as the cluster and your own journal tell it: -A "
-                           "looks everywhere");
+                         ? "no unfinished operations found in the cluster or your journal"
+                         : "no unfinished operations found for this namespace in the cluster or your "
+                           "journal: use -A for all namespaces");
     if (r == 0 && count > 0 && !only_shows)
         return error_set(err, ERROR_FAILED,
-                         "%" PRId64
-                         " adoption%s not gone on with: on or back is yours to say, by the commands above",
-                         count, count == 1 ? " is" : "s are");
+                         "%" PRId64 " adoption%s unfinished: resume or undo with the commands above", count,
+                         count == 1 ? " is" : "s are");
     return r;
 }
 
@@ -474,15 +475,14 @@ static int run_settle(struct program *program, struct error **err)
     if (r < 0)
         return r;
     CLEANUP_FREE char *done = xasprintf("%s: step %s is %s%s", settle.object, settle.key, settle.as,
-                                        written == CTL_WRITTEN ? "" : ": that was said already");
+                                        written == CTL_WRITTEN ? "" : " (already recorded)");
     escape_plain(&program->out.text, done);
     buf_add_text(&program->out.text,
-                 "\nneoset-controller takes your word when it reads the object next (within "
-                 "30 s)\n");
+                 "\nneoset-controller journals this outcome when it next reads the object (within 30 s)\n");
     if (!is_looked_up)
-        buf_add_text(&program->out.text,
-                     "whether there is such a step was not looked up: --journal names the "
-                     "controller's journal\n");
+        buf_add_text(
+            &program->out.text,
+            "the step key was not checked: pass the controller's journal with --journal to check it\n");
     return 0;
 }
 

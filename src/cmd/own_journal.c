@@ -14,7 +14,7 @@ int own_journal_make_folders(const char *path, const char *purpose, struct error
     for (char *slash = strchr(folder + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         if (mkdir(folder, 0700) < 0 && errno != EEXIST)
-            return error_set_errno(err, errno, "cannot make the folder %s for %s", folder, purpose);
+            return error_set_errno(err, errno, "cannot create directory %s for %s", folder, purpose);
         *slash = '/';
     }
     return 0;

@@ -72,11 +72,11 @@ static void add_items(struct buf *text, const struct volume_items *items, const 
 static void add_count(struct buf *text, size_t count, const char *one, const char *many)
 {
     if (count == 1)
-        buf_addf(text, "1 claim %s", one);
+        buf_addf(text, "1 PVC %s", one);
     else if (count == 0)
-        buf_addf(text, "no claim %s", one);
+        buf_addf(text, "no PVC %s", one);
     else
-        buf_addf(text, "%zu claims %s", count, many);
+        buf_addf(text, "%zu PVCs %s", count, many);
 }
 
 static void add_plan(struct buf *text, const struct volume_decision *decision)
@@ -84,21 +84,21 @@ static void add_plan(struct buf *text, const struct volume_decision *decision)
     if (decision->outcome == VOLUME_GROW) {
         add_items(text, &decision->grown, ", ", false);
         buf_add_text(text, decision->grown.count > 0 ? "; " : "");
-        add_count(text, decision->claims.count, "grows", "grow");
+        add_count(text, decision->claims.count, "to expand", "to expand");
         if (decision->recreate)
-            buf_add_text(text, ", then the StatefulSet is re-created around its pods");
+            buf_add_text(text, ", then the StatefulSet is recreated without restarting its pods");
     } else {
         buf_add_text(text, volume_outcome_reason(decision->outcome));
     }
     if (decision->terminating.count > 0) {
         buf_add_text(text, "; ");
-        add_count(text, decision->terminating.count, "is being deleted and left alone",
-                  "are being deleted and left alone");
+        add_count(text, decision->terminating.count, "is terminating and skipped",
+                  "are terminating and skipped");
     }
     if (decision->lagging.count > 0) {
         buf_add_text(text, "; ");
         add_count(text, decision->lagging.count,
-                  "is smaller than its template says: ", "are smaller than their templates say: ");
+                  "is smaller than its template: ", "are smaller than their templates: ");
         add_items(text, &decision->lagging, ", ", false);
     }
 }
@@ -108,9 +108,8 @@ static void add_refusal(struct buf *text, const struct volume_decision *decision
     buf_addf(text, "%s: ", volume_outcome_reason(decision->outcome));
     add_items(text, &decision->refused, "; ", decision->outcome == VOLUME_SHRINK);
     if (decision->recoverable)
-        buf_add_text(text,
-                     "; no volume has reached the smaller size yet: if a growth failed, `neosetctl resize "
-                     "recover` leads back");
+        buf_add_text(text, "; no volume has reached the smaller size yet: if an expansion failed, run "
+                           "`neosetctl resize recover`");
 }
 
 /* Names and values are other people's: a line break in one would make two lines of the account. */

@@ -238,9 +238,9 @@ static enum ownership whose(const struct survey *survey, const struct candidate 
 static char *class_problem(const struct survey *survey, const char *class)
 {
     if (!class)
-        return xstrdup("names no StorageClass");
+        return xstrdup("has no StorageClass");
     if (!*class)
-        return xstrdup("is of no StorageClass (\"\")");
+        return xstrdup("has an empty storageClassName (\"\")");
     if (!survey->input->classes)
         return NULL;
     struct named *known;
@@ -259,9 +259,10 @@ static char *phase_problem(const struct candidate *claim)
     if (str_equal(phase, "Bound"))
         return NULL;
     if (str_equal(phase, "Lost"))
-        return xstrdup("is Lost: its volume is gone, restore it or delete the claim");
-    return xasprintf("is %s: it has no volume and holds no data, let a pod use it or delete it",
-                     phase ? phase : "not bound");
+        return xstrdup("is Lost: its PersistentVolume is gone; restore the volume or delete the PVC");
+    return xasprintf(
+        "is %s: it has no volume and holds no data; start a pod that uses the PVC, or delete the PVC",
+        phase ? phase : "not bound");
 }
 
 /* --- the survey ----------------------------------------------------------------------------------------- */
@@ -291,10 +292,10 @@ static void add_problem(const struct survey *survey, struct volume_items *items,
 static char *rivals_text(const struct rivals *rivals)
 {
     struct buf text = BUF_INIT(SIZE_MAX);
-    buf_add_text(&text, "can belong to StatefulSet ");
+    buf_add_text(&text, "may also belong to StatefulSet ");
     for (size_t i = 0; i < rivals->count; i++)
         buf_addf(&text, "%s%s", i ? ", " : "", rivals->names[i]);
-    buf_add_text(&text, ", too: neither an owner nor a pod that mounts it decides");
+    buf_add_text(&text, ": ownerReferences and pod volumes do not identify a single owner");
     return buf_take(&text);
 }
 

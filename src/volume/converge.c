@@ -218,15 +218,33 @@ void converge_take_look(struct converge *converge, const struct converge_look *l
 
 /* --- steps ---------------------------------------------------------------------------------------------- */
 
+/* These are stored keys, not messages: never reword them. After a restart, a step in doubt is resent only if
+ * its fingerprint in the journal matches. */
+static const char *const fingerprints[CONVERGE_STAGE_COUNT] = {
+    [CONVERGE_GROW] = "grows claims",
+    [CONVERGE_KEEP] = "keeps its manifest",
+    [CONVERGE_DELETE] = "deletes it, its pods left behind",
+    [CONVERGE_FORESTALL] = "makes a delete that may still arrive impossible",
+    [CONVERGE_NOTE] = "notes what changed on its way out",
+    [CONVERGE_RELEASE] = "lets pods go that name a set that is gone",
+    [CONVERGE_MAKE] = "makes it again",
+    [CONVERGE_SECOND] = "gives the canary its template back",
+    [CONVERGE_MANAGERS] = "gives its fields back to whom they belonged",
+    [CONVERGE_CATCH_UP] = "grows a claim that was made meanwhile",
+    [CONVERGE_DROP] = "drops the kept manifest",
+    [CONVERGE_CLEAN] = "takes its own mark off",
+};
+
 struct step_request *converge_step(const struct converge *converge, enum step_kind kind,
                                    enum kube_resource resource, const char *name, const cJSON *object,
                                    char *reason)
 {
+    PRE(fingerprints[converge->stage]);
     const struct converge_options *options = &converge->options;
     struct step_request *request = step_request_make(kind, resource, converge->namespace, name);
     request->uid = xstrdup_or_null(object ? kube_object_uid(object) : NULL);
     request->version = xstrdup_or_null(object ? kube_object_version(object) : NULL);
-    request->fingerprint = xstrdup(stages[converge->stage].text);
+    request->fingerprint = xstrdup(fingerprints[converge->stage]);
     request->reason = reason;
     request->operation_kind = xstrdup(CONVERGE_OPERATION);
     request->operation_resource = KUBE_STATEFULSET;
@@ -260,7 +278,7 @@ char *converge_permission_hint(const struct converge *converge, int http)
     const char *permission =
         converge->stage == CONVERGE_PROVE_RIGHTS ? right_permission(converge) : permissions[converge->stage];
     return http == 403 && permission
-               ? xasprintf("; you need the permission: `kubectl auth can-i %s -n %s` tells", permission,
+               ? xasprintf("; check your RBAC permissions with `kubectl auth can-i %s -n %s`", permission,
                            converge->namespace)
                : xstrdup("");
 }
@@ -275,19 +293,18 @@ static void take_rejected(struct converge *converge, const struct converge_outco
         claim_rejected(converge, outcome);
         return;
     case CONVERGE_DELETE:
-        converge_end_after_drop(
-            converge, ERROR_FAILED,
-            xasprintf("the server does not delete StatefulSet %s: %s; its claims are grown, "
-                      "it is as it was",
-                      converge->name, words));
+        converge_end_after_drop(converge, ERROR_FAILED,
+                                xasprintf("cannot delete StatefulSet %s: %s; its PVCs keep their new "
+                                          "requests and the StatefulSet is unchanged",
+                                          converge->name, words));
         return;
     default:
         hint = converge_permission_hint(converge, outcome->http);
-        converge_end(
-            converge, outcome->http == 403 ? ERROR_FORBIDDEN : ERROR_FAILED,
-            xasprintf("StatefulSet %s: the server refuses (\"%s\"): %s%s; nothing is lost: when that is "
-                      "mended, `neosetctl continue -n %s` goes on",
-                      converge->name, stages[converge->stage].text, words, hint, converge->namespace));
+        converge_end(converge, outcome->http == 403 ? ERROR_FORBIDDEN : ERROR_FAILED,
+                     xasprintf("StatefulSet %s: request rejected while %s: %s%s; nothing is lost: fix the "
+                               "cause, then run `neosetctl continue -n %s`",
+                               converge->name, stages[converge->stage].text, words, hint,
+                               converge->namespace));
     }
 }
 
@@ -335,8 +352,9 @@ static void take_unclear(struct converge *converge)
         converge_wait(converge, 0, NULL);
         return;
     }
-    char *why = xasprintf("StatefulSet %s keeps changing: it was looked at anew %d times; who writes to it?",
-                          converge->name, CONFLICTS_MAX);
+    char *why =
+        xasprintf("StatefulSet %s keeps changing: gave up after %d attempts; check for another writer",
+                  converge->name, CONFLICTS_MAX);
     if (converge->stage == CONVERGE_DELETE)
         converge_end_after_drop(converge, ERROR_FAILED, why);
     else
@@ -346,11 +364,11 @@ static void take_unclear(struct converge *converge)
 static void take_not_sent(struct converge *converge, const struct converge_outcome *outcome)
 {
     if (++converge->later < LATER_MAX)
-        converge_wait(converge, LATER_US, xstrdup("the server cannot be reached"));
+        converge_wait(converge, LATER_US, xstrdup("the API server cannot be reached"));
     else
         converge_end(converge, ERROR_UNREACHABLE,
-                     xasprintf("StatefulSet %s: nothing leaves: %s", converge->name,
-                               outcome->summary ? outcome->summary : "the server cannot be reached"));
+                     xasprintf("StatefulSet %s: cannot send the request: %s", converge->name,
+                               outcome->summary ? outcome->summary : "the API server cannot be reached"));
 }
 
 void converge_look_again(struct converge *converge)
@@ -399,11 +417,11 @@ void converge_ask_later(struct converge *converge, const struct kube_answer *ans
 {
     if (++converge->later < LATER_MAX)
         converge_wait(converge, MAX(LATER_US, MIN(answer->retry_after_us, KUBE_ASKED_MAX_US)),
-                      xasprintf("the server cannot say now: %s", answer->summary));
+                      xasprintf("the API server is temporarily unavailable: %s", answer->summary));
     else
         converge_end(
             converge, answer->code != ERROR_NONE ? answer->code : ERROR_FAILED,
-            xasprintf("StatefulSet %s: a dry run gets no answer: %s", converge->name, answer->summary));
+            xasprintf("StatefulSet %s: a dry run failed repeatedly: %s", converge->name, answer->summary));
 }
 
 void converge_take_answer(struct converge *converge, const struct kube_answer *answer, int64_t boot_us)

@@ -20,26 +20,26 @@
 
 /* X(name, what it does, for people) */
 #define CONVERGE_STAGES(X)                                                                                   \
-    X(LOOK, "looks at the cluster")                                                                          \
-    X(PROVE_APPLY, "proves that the server takes the manifest")                                              \
-    X(PROVE_CREATE, "proves that it can be made again")                                                      \
-    X(PROVE_DELETE, "proves that its pods would stay")                                                       \
-    X(PROVE_RIGHTS, "asks whether all that comes then may be written")                                       \
-    X(PROVE_SIZES, "asks whose the sizes are")                                                               \
-    X(PROBE, "asks whether each claim may grow")                                                             \
-    X(GROW, "grows claims")                                                                                  \
-    X(KEEP, "keeps its manifest")                                                                            \
-    X(DELETE, "deletes it, its pods left behind")                                                            \
-    X(FORESTALL, "makes a delete that may still arrive impossible")                                          \
-    X(NOTE, "notes what changed on its way out")                                                             \
-    X(RELEASE, "lets pods go that name a set that is gone")                                                  \
-    X(MAKE, "makes it again")                                                                                \
-    X(SECOND, "gives the canary its template back")                                                          \
-    X(MANAGERS, "gives its fields back to whom they belonged")                                               \
-    X(CATCH_UP, "grows a claim that was made meanwhile")                                                     \
-    X(DROP, "drops the kept manifest")                                                                       \
-    X(CLEAN, "takes its own mark off")                                                                       \
-    X(END, "is over")
+    X(LOOK, "reading the cluster state")                                                                     \
+    X(PROVE_APPLY, "validating the manifest")                                                                \
+    X(PROVE_CREATE, "checking that the StatefulSet can be recreated")                                        \
+    X(PROVE_DELETE, "checking that the delete would orphan the pods")                                        \
+    X(PROVE_RIGHTS, "checking RBAC permissions")                                                             \
+    X(PROVE_SIZES, "checking the field manager of volumeClaimTemplates")                                     \
+    X(PROBE, "checking that each PVC can be expanded")                                                       \
+    X(GROW, "expanding PVCs")                                                                                \
+    X(KEEP, "backing up the manifest")                                                                       \
+    X(DELETE, "deleting the StatefulSet (cascade=orphan)")                                                   \
+    X(FORESTALL, "invalidating any in-flight delete")                                                        \
+    X(NOTE, "saving late changes to the manifest backup")                                                    \
+    X(RELEASE, "removing stale ownerReferences from pods")                                                   \
+    X(MAKE, "recreating the StatefulSet")                                                                    \
+    X(SECOND, "restoring the pod template and update strategy")                                              \
+    X(MANAGERS, "restoring managedFields")                                                                   \
+    X(CATCH_UP, "expanding a PVC created during the resize")                                                 \
+    X(DROP, "deleting the manifest backup")                                                                  \
+    X(CLEAN, "removing the step annotation")                                                                 \
+    X(END, "finished")
 
 enum converge_stage {
 #define X(name, text) CONVERGE_##name,

@@ -16,9 +16,9 @@ enum { NOTED_TEXT_MAX = 512 };
 
 static struct step_request *forestall_step(const struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_PATCH, KUBE_STATEFULSET, converge->name, converge->object,
-        xasprintf("a delete of StatefulSet %s that may be under way is made impossible", converge->name));
+    struct step_request *request =
+        converge_step(converge, STEP_PATCH, KUBE_STATEFULSET, converge->name, converge->object,
+                      xasprintf("StatefulSet %s patched to invalidate any in-flight delete", converge->name));
     request->body = json_new_object();
     return request;
 }
@@ -47,17 +47,16 @@ void choose_leaving(struct converge *converge)
     bool is_orphaning = kube_object_has_finalizer(set, "orphan");
     CLEANUP_FREE char *finalizers = kube_object_finalizers_text(set);
     if (!is_orphaning && anything_names(converge, kube_object_uid(set))) {
-        converge_end(
-            converge, ERROR_FAILED,
-            xasprintf("ALARM: StatefulSet %s is being deleted together with its pods, not by this command: "
-                      "they still name it and may die. %s%s",
-                      name, converge->kept ? "Its manifest is kept as ControllerRevision " : "",
-                      converge->kept ? kube_object_name(converge->kept) : ""));
+        converge_end(converge, ERROR_FAILED,
+                     xasprintf("ALARM: StatefulSet %s is being deleted together with its pods by another "
+                               "client. Pods that it still owns may be deleted. %s%s",
+                               name, converge->kept ? "Its manifest is backed up in ControllerRevision " : "",
+                               converge->kept ? kube_object_name(converge->kept) : ""));
         return;
     }
     if (converge->options.plans_only) {
         converge_end(converge, ERROR_FAILED,
-                     xasprintf("StatefulSet %s is on its way out (finalizers: %s)", name, finalizers));
+                     xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
         return;
     }
     if (converge->kept && keep_is_of(converge->kept, set) && is_changed_meanwhile(converge->kept, set)) {
@@ -66,7 +65,7 @@ void choose_leaving(struct converge *converge)
         return;
     }
     converge_wait(converge, LEAVING_POLL_US,
-                  xasprintf("StatefulSet %s is on its way out (finalizers: %s)", name, finalizers));
+                  xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
 }
 
 /* Its members by name, for a person; replicas with their number. The caller's. */
@@ -83,8 +82,8 @@ static char *noted_phrase(const struct converge *converge, const char *text)
             buf_addf(&names, " %" PRId64, number);
     }
     CLEANUP_FREE char *what = buf_take(&names);
-    return xasprintf("StatefulSet %s was changed on its way out (%s): noted", converge->name,
-                     *what ? what : "as it was before");
+    return xasprintf("StatefulSet %s changed while terminating (%s): manifest backup updated", converge->name,
+                     *what ? what : "change reverted");
 }
 
 static struct step_request *note_step(const struct converge *converge)
@@ -121,7 +120,7 @@ static struct step_request *release_step(const struct converge *converge)
     const char *name = kube_object_name(converge->object);
     struct step_request *request =
         converge_step(converge, STEP_RELEASE, KUBE_POD, name, converge->object,
-                      xasprintf("%s still named the StatefulSet that is gone: it names it no more", name));
+                      xasprintf("%s: removed the ownerReference to the deleted StatefulSet", name));
     request->body = verify_release_patch(converge->owner_uid);
     return request;
 }
@@ -138,24 +137,22 @@ static void take_kept(struct converge *converge)
 void choose_gap(struct converge *converge)
 {
     if (!converge->kept || (!converge->went && PLANT("a-gap-of-others-is-left"))) {
-        converge_end(
-            converge, converge->went ? ERROR_FAILED : ERROR_NONE,
-            converge->went
-                ? xasprintf("ALARM: StatefulSet %s is gone, and so is its kept manifest: somebody deleted "
-                            "it. Apply the manifest of StatefulSet %s again, with as many replicas as it has "
-                            "pods",
-                            converge->name, converge->name)
-                : xasprintf("there is no StatefulSet %s in namespace %s: nothing to converge", converge->name,
-                            converge->namespace));
+        converge_end(converge, converge->went ? ERROR_FAILED : ERROR_NONE,
+                     converge->went
+                         ? xasprintf("ALARM: StatefulSet %s is gone, and another client deleted its manifest "
+                                     "backup. Reapply the manifest of StatefulSet %s with replicas set to "
+                                     "its current number of pods",
+                                     converge->name, converge->name)
+                         : xasprintf("there is no StatefulSet %s in namespace %s: nothing to converge",
+                                     converge->name, converge->namespace));
         return;
     }
     take_kept(converge);
     if (converge->options.plans_only)
-        converge_end(
-            converge, ERROR_FAILED,
-            xasprintf(
-                "StatefulSet %s is gone and not made again yet: `neosetctl continue -n %s` goes on with it",
-                converge->name, converge->namespace));
+        converge_end(converge, ERROR_FAILED,
+                     xasprintf("StatefulSet %s was deleted by an unfinished resize: run `neosetctl continue "
+                               "-n %s` to recreate it",
+                               converge->name, converge->namespace));
     else if (!choose_release(converge))
         converge_go(converge, CONVERGE_MAKE);
 }
@@ -186,7 +183,8 @@ static struct step_request *make_step(struct converge *converge)
         /* Better a set that would update a pod that is lost below the partition than none. */
         body = keep_recreation(converge->kept);
         converge_note(converge,
-                      "revision %s is gone: pods that are lost below the partition come back on the newest",
+                      "revision %s is gone: pods below the partition will get the update revision if they "
+                      "are recreated",
                       missing);
     }
     drop_gone_owners(body, converge->look->gone_owners);
@@ -194,7 +192,7 @@ static struct step_request *make_step(struct converge *converge)
         recreate_raise_sizes(body, converge->desired);
     struct step_request *request =
         converge_step(converge, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, converge->name, NULL,
-                      xasprintf("StatefulSet %s made again", converge->name));
+                      xasprintf("StatefulSet %s recreated", converge->name));
     request->body = body;
     return request;
 }
@@ -205,23 +203,23 @@ static struct step_request *drop_step(const struct converge *converge)
 {
     return converge_step(converge, STEP_DELETE, KUBE_REVISION, kube_object_name(converge->object),
                          converge->object,
-                         xasprintf("kept manifest %s dropped", kube_object_name(converge->object)));
+                         xasprintf("manifest backup %s deleted", kube_object_name(converge->object)));
 }
 
 static struct step_request *second_step(const struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_RESTORE_TEMPLATE, KUBE_STATEFULSET, converge->name, converge->look->set,
-        xasprintf("StatefulSet %s: its newest template and its partition are back", converge->name));
+    struct step_request *request =
+        converge_step(converge, STEP_RESTORE_TEMPLATE, KUBE_STATEFULSET, converge->name, converge->look->set,
+                      xasprintf("StatefulSet %s: pod template and partition restored", converge->name));
     request->body = recreate_second(converge->look->set, converge->kept, converge->look->revisions);
     return request;
 }
 
 static struct step_request *managers_step(const struct converge *converge)
 {
-    struct step_request *request = converge_step(
-        converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->look->set,
-        xasprintf("StatefulSet %s: its fields belong to whom they belonged before", converge->name));
+    struct step_request *request =
+        converge_step(converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->look->set,
+                      xasprintf("StatefulSet %s: managedFields restored", converge->name));
     request->body = recreate_managers(converge->kept);
     return request;
 }
@@ -230,7 +228,7 @@ static struct step_request *clean_step(const struct converge *converge)
 {
     struct step_request *request =
         converge_step(converge, STEP_RESTORE_MANAGERS, KUBE_STATEFULSET, converge->name, converge->look->set,
-                      xasprintf("StatefulSet %s: the mark of a step is taken off", converge->name));
+                      xasprintf("StatefulSet %s: step annotation removed", converge->name));
     request->body = recreate_clean(converge->look->set);
     return request;
 }
@@ -265,15 +263,15 @@ static char *not_adopted(const struct converge *converge)
     if (PLANT("adoption-is-not-awaited"))
         return NULL;
     if (!is_seen(set))
-        return xasprintf("the controller of StatefulSets has not seen %s yet", converge->name);
+        return xasprintf("the StatefulSet controller has not observed %s yet", converge->name);
     if (stray)
-        return xasprintf("StatefulSet %s has not taken %s over yet", converge->name, kube_object_name(stray));
+        return xasprintf("StatefulSet %s has not adopted %s yet", converge->name, kube_object_name(stray));
     const char *revision = json_path_str(set, "status", "updateRevision", NULL);
     const cJSON *object = kube_object_find(converge->look->revisions, revision);
     if (object && !kube_object_is_controlled_by(object, kube_object_uid(set)))
-        return xasprintf("StatefulSet %s has not taken revision %s over yet", converge->name, revision);
+        return xasprintf("StatefulSet %s has not adopted revision %s yet", converge->name, revision);
     if (quiet_count_owned(converge->look->claims, kept_uid(converge)) > 0)
-        return xasprintf("claims still name the StatefulSet %s that is gone", converge->name);
+        return xasprintf("PVCs still have an ownerReference to the deleted StatefulSet %s", converge->name);
     return NULL;
 }
 
@@ -291,10 +289,11 @@ static struct step_request *catch_up_step(const struct converge *converge)
 {
     const struct volume_item *claim = find_lagging(converge);
     ENSURE(claim);
-    struct step_request *request = converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
-                                                 kube_object_find(converge->look->claims, claim->name),
-                                                 xasprintf("claim %s, made meanwhile: %s -> %s", claim->name,
-                                                           claim->from ? claim->from : "nothing", claim->to));
+    struct step_request *request =
+        converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
+                      kube_object_find(converge->look->claims, claim->name),
+                      xasprintf("PVC %s, created during the resize: %s -> %s", claim->name,
+                                claim->from ? claim->from : "none", claim->to));
     request->body = growth_patch(claim->to);
     return request;
 }
@@ -335,7 +334,8 @@ static char *lagging_text(const struct converge *converge)
     if (!first)
         return NULL;
     CLEANUP_FREE char *more = others > 0 ? xasprintf(" and %d more", others) : xstrdup("");
-    return xasprintf("claim %s%s may not grow: %s", first, more, json_str(converge->refused_claims, first));
+    return xasprintf("PVC %s%s cannot be expanded: %s", first, more,
+                     json_str(converge->refused_claims, first));
 }
 
 /* What is kept stays: it says to whoever comes next that this is not done. Whoever makes abandoned sets again
@@ -349,9 +349,9 @@ static bool is_refused_lagging(struct converge *converge)
         converge_note(converge, "%s", text);
         return false;
     }
-    converge_end(
-        converge, ERROR_FAILED,
-        xasprintf("StatefulSet %s has its sizes, and %s: mend that, and run it again", converge->name, text));
+    converge_end(converge, ERROR_FAILED,
+                 xasprintf("StatefulSet %s has the new sizes, but %s; fix the cause and rerun the command",
+                           converge->name, text));
     return true;
 }
 
@@ -365,7 +365,7 @@ static bool choose_restoring(struct converge *converge)
     converge->object = set;
     if (is_half && !(is_seen(set) && json_path_str(set, "status", "currentRevision", NULL)))
         converge_wait(converge, ADOPTION_POLL_US,
-                      xasprintf("the controller of StatefulSets has not seen %s yet", converge->name));
+                      xasprintf("the StatefulSet controller has not observed %s yet", converge->name));
     else if (is_half)
         converge_go(converge, CONVERGE_SECOND);
     else if (recreate_needs_managers(set, kept))
@@ -408,18 +408,17 @@ static void start_over(struct converge *converge)
     if (converge->options.never_deletes) {
         converge->object = converge->kept;
         converge->code = ERROR_NONE;
-        converge->why = xasprintf(
-            "StatefulSet %s was made again with its old sizes by somebody else: it stays so", converge->name);
+        converge->why =
+            xasprintf("another client recreated StatefulSet %s with the old sizes; leaving it unchanged",
+                      converge->name);
         converge_go(converge, CONVERGE_DROP);
         return;
     }
     if (++converge->restarts > RESTARTS_MAX) {
-        converge_end(
-            converge, ERROR_FAILED,
-            xasprintf(
-                "StatefulSet %s was made again with its old sizes %d times by somebody else (its uid is "
-                "now %s): who does that?",
-                converge->name, RESTARTS_MAX, kube_object_uid(converge->look->set)));
+        converge_end(converge, ERROR_FAILED,
+                     xasprintf("another client recreated StatefulSet %s with the old sizes %d times (its uid "
+                               "is now %s); check for a tool that applies an old manifest",
+                               converge->name, RESTARTS_MAX, kube_object_uid(converge->look->set)));
         return;
     }
     if (!converge->has_manifest && !converge->wanted_sizes)
@@ -432,10 +431,11 @@ void choose_after(struct converge *converge)
 {
     take_kept(converge);
     if (converge->options.plans_only) {
-        converge_end(converge, ERROR_FAILED,
-                     xasprintf("StatefulSet %s was made again and not looked after yet: `neosetctl continue "
-                               "-n %s` goes on with it",
-                               converge->name, converge->namespace));
+        converge_end(
+            converge, ERROR_FAILED,
+            xasprintf(
+                "StatefulSet %s was recreated, but its resize is unfinished: run `neosetctl continue -n %s`",
+                converge->name, converge->namespace));
         return;
     }
     /* A command made this set, be it from a manifest that was kept before this one (its create was long on

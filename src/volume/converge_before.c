@@ -28,8 +28,8 @@ static char *done_text(const struct converge *converge)
     if (!converge->has_written)
         return xasprintf("StatefulSet %s: nothing to converge%s%s", converge->name, colon, told);
     return xasprintf("StatefulSet %s converged to %s%s%s%s%s", converge->name,
-                     converge->sizes ? converge->sizes : "its sizes",
-                     converge->grown > 0 ? ", claims grown" : "", converge->was_made ? ", made again" : "",
+                     converge->sizes ? converge->sizes : "the requested sizes",
+                     converge->grown > 0 ? ", PVCs resized" : "", converge->was_made ? ", recreated" : "",
                      colon, told);
 }
 
@@ -51,8 +51,9 @@ static void wait_for_size(struct converge *converge, const cJSON *claim, int cou
     const char *name = kube_object_name(claim);
     CLEANUP_FREE char *state = growth_state(converge, claim, growth, since_us);
     converge_wait(converge, POLL_US,
-                  count == 1 ? xasprintf("claim %s does not have its size yet: %s", name, state)
-                             : xasprintf("%d claims do not have their size yet; %s: %s", count, name, state));
+                  count == 1
+                      ? xasprintf("PVC %s has not reached its size yet: %s", name, state)
+                      : xasprintf("%d PVCs have not reached their size yet; %s: %s", count, name, state));
 }
 
 void choose_done(struct converge *converge)
@@ -133,8 +134,10 @@ static void choose_quiet(struct converge *converge)
 static void refuse_shortage(struct converge *converge, const char *shortage)
 {
     converge_end(converge, ERROR_FAILED,
-                 xasprintf("StatefulSet %s: %s: make room, and run it again (%s)", converge->name, shortage,
-                           converge->has_written ? "what was grown stays grown" : "nothing was written"));
+                 xasprintf("StatefulSet %s: %s: raise the quota and rerun the command (%s)", converge->name,
+                           shortage,
+                           converge->has_written ? "PVCs already expanded keep their new size"
+                                                 : "nothing was written"));
 }
 
 void choose_growing(struct converge *converge)
@@ -203,9 +206,9 @@ static char *account_of(const struct converge *converge)
 {
     if (!converge->options.recovers)
         return volume_decision_text(&converge->decision);
-    return xasprintf("StatefulSet/%s/%s: back to %s; %zu claims change%s", converge->namespace,
+    return xasprintf("StatefulSet/%s/%s: recovering to %s; %zu PVCs change%s", converge->namespace,
                      converge->name, converge->sizes, converge->decision.claims.count,
-                     converge->decision.recreate ? ", then it is re-created" : "");
+                     converge->decision.recreate ? ", then the StatefulSet is recreated" : "");
 }
 
 void choose_before(struct converge *converge)
@@ -262,7 +265,7 @@ static struct step_request *keep_step(struct converge *converge)
     converge->picture = verify_picture(pods);
     struct step_request *request = converge_step(
         converge, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL,
-        xasprintf("manifest of StatefulSet %s kept as ControllerRevision %s", converge->name, name));
+        xasprintf("manifest of StatefulSet %s backed up in ControllerRevision %s", converge->name, name));
     request->body = keep_object(converge->manifest);
     keep_put_pods(request->body, converge->picture);
     return request;
@@ -274,7 +277,7 @@ static struct step_request *delete_step(const struct converge *converge)
 {
     struct step_request *request =
         converge_step(converge, STEP_ORPHAN_DELETE, KUBE_STATEFULSET, converge->name, NULL,
-                      xasprintf("StatefulSet %s deleted, its pods left behind", converge->name));
+                      xasprintf("StatefulSet %s deleted (cascade=orphan)", converge->name));
     request->uid = xstrdup(converge->proof_uid);
     request->version = xstrdup(converge->proof_version);
     return request;

@@ -58,11 +58,12 @@ static void refuse_probe(struct converge *converge, enum probe_verdict verdict, 
     enum error_code code = verdict == PROBE_PERMISSION ? ERROR_FORBIDDEN
                            : verdict == PROBE_BAD_SIZE ? ERROR_INVALID
                                                        : ERROR_FAILED;
-    const char *written = converge->has_written ? "what was grown stays grown" : "nothing was written";
+    const char *written =
+        converge->has_written ? "PVCs already expanded keep their new size" : "nothing was written";
     converge_end(converge, code,
-                 xasprintf("StatefulSet %s: claim %s cannot grow from %s to %s: %s: %s (%s)", converge->name,
-                           claim->name, claim->from ? claim->from : "nothing", claim->to, probe_text(verdict),
-                           words, written));
+                 xasprintf("StatefulSet %s: PVC %s cannot be expanded from %s to %s: %s: %s (%s)",
+                           converge->name, claim->name, claim->from ? claim->from : "none", claim->to,
+                           probe_text(verdict), words, written));
 }
 
 void take_probe(struct converge *converge, const struct kube_answer *answer)
@@ -115,10 +116,8 @@ static bool is_contested(const struct converge *converge, const struct volume_it
 
 static char *contested_text(const struct volume_item *claim)
 {
-    return xasprintf(
-        "this command has set it to %s, and somebody has set it to %s since: another command, or "
-        "another tool, is at the same claims",
-        claim->to, claim->from ? claim->from : "nothing");
+    return xasprintf("this resize requested %s, and another client then changed the request to %s", claim->to,
+                     claim->from ? claim->from : "none");
 }
 
 const struct volume_item *find_contested(const struct converge *converge)
@@ -133,11 +132,10 @@ const struct volume_item *find_contested(const struct converge *converge)
 void refuse_contested(struct converge *converge, const struct volume_item *claim)
 {
     CLEANUP_FREE char *text = contested_text(claim);
-    converge_end(
-        converge, ERROR_FAILED,
-        xasprintf("StatefulSet %s: claim %s is left to others: %s. StatefulSet %s is as it was: agree on "
-                  "the sizes, and run it again",
-                  converge->name, claim->name, text, converge->name));
+    converge_end(converge, ERROR_FAILED,
+                 xasprintf("StatefulSet %s: PVC %s has a competing writer: %s. StatefulSet %s is unchanged. "
+                           "Make both use the same size, then rerun the command",
+                           converge->name, claim->name, text, converge->name));
 }
 
 bool yields_lagging(struct converge *converge, const struct volume_item *claim)
@@ -183,14 +181,13 @@ void claim_rejected(struct converge *converge, const struct converge_outcome *ou
         return;
     }
     const struct volume_item *claim = claim_now(converge);
-    converge_end(
-        converge, ERROR_FAILED,
-        xasprintf(
-            "StatefulSet %s: claim %s may not grow from %s to %s although its dry run was well: %s. A "
-            "quota may have no room for all of them, or its storage class lets no volume grow any more. %d "
-            "claims are grown and stay so; StatefulSet %s is as it was: mend that, and run it again",
-            converge->name, claim->name, claim->from ? claim->from : "nothing", claim->to, words,
-            converge->grown, converge->name));
+    converge_end(converge, ERROR_FAILED,
+                 xasprintf("StatefulSet %s: PVC %s cannot be expanded from %s to %s although its dry run "
+                           "passed: %s. The PVCs together may exceed a ResourceQuota, or the StorageClass "
+                           "may no longer allow expansion. %d PVCs already expanded keep their new size. "
+                           "StatefulSet %s is unchanged. Fix the cause and rerun the command",
+                           converge->name, claim->name, claim->from ? claim->from : "none", claim->to, words,
+                           converge->grown, converge->name));
 }
 
 struct step_request *grow_step(const struct converge *converge)
@@ -199,7 +196,7 @@ struct step_request *grow_step(const struct converge *converge)
     struct step_request *request = converge_step(
         converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
         kube_object_find(converge->look->claims, claim->name),
-        xasprintf("claim %s: %s -> %s", claim->name, claim->from ? claim->from : "nothing", claim->to));
+        xasprintf("PVC %s: %s -> %s", claim->name, claim->from ? claim->from : "none", claim->to));
     free(request->fingerprint);
     request->fingerprint = xasprintf("grow %s", claim->to);
     request->body = growth_patch(claim->to);
@@ -250,13 +247,12 @@ char *infeasible_text(const struct converge *converge, const cJSON *claim)
 {
     const char *capacity = json_path_str(claim, "status", "capacity", "storage", NULL);
     CLEANUP_FREE char *said = growth_said(claim, NULL, 0);
-    return xasprintf(
-        "infeasible: claim %s asks for %s and has %s: its storage cannot become that large%s%s. StatefulSet "
-        "%s is as it was. Declare a size that is possible, above %s, and lead the claims back with: "
-        "neosetctl resize recover -n %s -f FILE",
-        kube_object_name(claim), growth_request(claim), capacity ? capacity : "less",
-        said ? ", it says: " : "", said ? said : "", converge->name, capacity ? capacity : "what it has",
-        converge->namespace);
+    return xasprintf("infeasible: PVC %s requests %s and has %s: the storage driver cannot provide that "
+                     "size%s%s. StatefulSet %s is unchanged. Set a feasible size above %s in the manifest, "
+                     "then run: neosetctl resize recover -n %s -f FILE",
+                     kube_object_name(claim), growth_request(claim), capacity ? capacity : "less",
+                     said ? "; driver message: " : "", said ? said : "", converge->name,
+                     capacity ? capacity : "the current capacity", converge->namespace);
 }
 
 char *growth_state(struct converge *converge, const cJSON *claim, enum growth growth, int64_t since_us)
@@ -265,7 +261,8 @@ char *growth_state(struct converge *converge, const cJSON *claim, enum growth gr
     if (since_us >= ASKS_AFTER_US)
         str_replace(&converge->asks_about, kube_object_name(claim));
     CLEANUP_FREE char *said = growth_said(claim, converge->look->events, converge_server_us(converge));
-    return said ? xasprintf("%s; it said: %s", growth_text(growth), said) : xstrdup(growth_text(growth));
+    return said ? xasprintf("%s; driver message: %s", growth_text(growth), said)
+                : xstrdup(growth_text(growth));
 }
 
 static const char *class_of(const cJSON *claim)
@@ -303,7 +300,7 @@ bool first_is_awaited(struct converge *converge)
     if (!growth_is_answered(growth) && waited_us < FIRST_ANSWER_US) {
         CLEANUP_FREE char *state = growth_state(converge, claim, growth, waited_us);
         converge_wait(converge, POLL_US,
-                      xasprintf("claim %s, the first of its class: %s", converge->first_claim, state));
+                      xasprintf("PVC %s, the first of its StorageClass: %s", converge->first_claim, state));
         return true;
     }
     json_set_item(converge->answered, converge->first_class, json_new_int64(1));

@@ -146,7 +146,7 @@ static void refuse_proof(struct converge *converge, enum prove_verdict verdict,
     const char *hint = verdict == PROVE_MANAGERS ? " (--force-conflicts takes them over)" : "";
     CLEANUP_FREE char *permission = converge_permission_hint(converge, answer->http);
     converge_end(converge, code,
-                 xasprintf("StatefulSet %s, a dry run (it %s): %s%s%s%s: %s%s", converge->name,
+                 xasprintf("StatefulSet %s: dry run failed while %s: %s%s%s%s: %s%s", converge->name,
                            converge_stage_text(converge->stage), prove_text(verdict), *fields ? ": " : "",
                            fields, hint, answer->summary, permission));
 }

@@ -35,7 +35,7 @@ static void add_identity(const struct volume_decision *decision, struct volume_i
     if (!decision->namespace) {
         struct volume_item *item = volume_items_add(bad, decision->name ? decision->name : "StatefulSet");
         item->field = xstrdup("metadata.namespace");
-        item->problem = xstrdup("the namespace is missing: a claim of the same name may exist in any");
+        item->problem = xstrdup("the namespace is missing: it is needed to find the PVCs");
     }
 }
 

@@ -24,18 +24,17 @@ static int check_size(const char *set, const char *name, const cJSON *spec, stru
     CLEANUP_ERROR struct error *own = NULL;
     struct quantity quantity;
     if (!size || cJSON_IsNull(size))
-        return error_set(err, ERROR_INVALID,
-                         "StatefulSet %s: volumeClaimTemplate %s has no spec.resources.requests.storage: say "
-                         "how large it is",
-                         set, name);
+        return error_set(
+            err, ERROR_INVALID,
+            "StatefulSet %s: volumeClaimTemplate %s has no spec.resources.requests.storage: set a size", set,
+            name);
     if (quantity_read(size, &quantity, &text, &own) < 0)
         return error_set(err, ERROR_INVALID, "StatefulSet %s: volumeClaimTemplate %s: %s", set, name,
                          error_text(own));
     if (quantity_sign(&quantity) <= 0)
-        return error_set(
-            err, ERROR_INVALID,
-            "StatefulSet %s: volumeClaimTemplate %s: a volume of %s is none: a size is above zero", set, name,
-            text);
+        return error_set(err, ERROR_INVALID,
+                         "StatefulSet %s: volumeClaimTemplate %s: the size %s is not greater than 0", set,
+                         name, text);
     return 0;
 }
 
@@ -75,9 +74,10 @@ int volume_declared_add(cJSON *array, const cJSON *set, struct error **err)
     if (r < 0)
         return r;
     if (cJSON_GetArraySize(templates) == 0)
-        return error_set(
-            err, ERROR_INVALID,
-            "StatefulSet %s has no volumeClaimTemplates: nothing of it can grow, so leave it out", name);
+        return error_set(err, ERROR_INVALID,
+                         "StatefulSet %s has no volumeClaimTemplates: there is nothing to expand; remove it "
+                         "from the input",
+                         name);
     CLEANUP_JSON cJSON *declared = json_new_object();
     json_add_str(declared, "name", name);
     copy_member(declared, spec, "serviceName");

@@ -69,7 +69,7 @@ static bool is_of_type(const cJSON *node, enum type type)
 
 static const char *type_text(enum type type)
 {
-    return type == TEXT                    ? "text"
+    return type == TEXT                    ? "a string"
            : type == COUNT                 ? "a whole number"
            : type == LIST || type == TEXTS ? "a list"
                                            : "a map";
@@ -77,11 +77,11 @@ static const char *type_text(enum type type)
 
 static const char *kind_text(const cJSON *node)
 {
-    return cJSON_IsString(node)   ? "text"
+    return cJSON_IsString(node)   ? "a string"
            : cJSON_IsArray(node)  ? "a list"
            : cJSON_IsObject(node) ? "a map"
-           : cJSON_IsBool(node)   ? "true or false"
-           : cJSON_IsNull(node)   ? "nothing"
+           : cJSON_IsBool(node)   ? "a boolean"
+           : cJSON_IsNull(node)   ? "null"
                                   : "a number";
 }
 

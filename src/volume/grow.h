@@ -9,13 +9,14 @@
 /* X(name, for people, it will not come by itself) */
 #define GROWTHS(X)                                                                                           \
     X(DONE, "done", false)                                                                                   \
-    X(UNANSWERED, "no storage controller has taken it up yet", false)                                        \
-    X(CONTROLLER, "its storage controller resizes it", false)                                                \
-    X(NODE, "its node resizes the file system (when a pod uses it)", false)                                  \
-    X(STUCK, "its storage controller does not get on (`kubectl describe pvc` shows why)", false)             \
-    X(NOBODY, "nobody takes it up: is the external-resizer of its driver running?", false)                   \
-    X(NODE_FAILED, "its node cannot resize it for now", false)                                               \
-    X(INFEASIBLE, "its storage cannot become that large", true)
+    X(UNANSWERED, "the storage driver has not started the expansion yet", false)                             \
+    X(CONTROLLER, "the storage driver is expanding the volume", false)                                       \
+    X(NODE, "file system resize is pending on the node (a pod must mount the volume)", false)                \
+    X(STUCK, "the expansion has stalled (see `kubectl describe pvc`)", false)                                \
+    X(NOBODY, "the expansion has not started: check that the CSI driver's external-resizer is running",      \
+      false)                                                                                                 \
+    X(NODE_FAILED, "file system resize failed on the node", false)                                           \
+    X(INFEASIBLE, "the storage driver cannot provide that size", true)
 
 enum growth {
 #define X(name, text, is_final) GROWTH_##name,

@@ -70,11 +70,12 @@ static int check_labels(const cJSON *labels, struct error **err)
         if (!is_label_name(label->string) || !cJSON_IsString(label) || !is_label_word(label->valuestring))
             return error_set(
                 err, ERROR_USAGE,
-                "--label %.80s=%.80s cannot be a label: letters, digits and -_. inside of them, at "
-                "most %d, the name perhaps behind a domain and a slash",
+                "--label %.80s=%.80s is not a valid label: name and value take at most %d letters, digits "
+                "and -_. and start and end with a letter or digit; the name may have a DOMAIN/ prefix",
                 label->string, cJSON_IsString(label) ? label->valuestring : "", LABEL_MAX);
         if (str_equal(label->string, VOLUME_JOB_LABEL))
-            return error_set(err, ERROR_USAGE, "--label %s is the Job's own: leave it out", VOLUME_JOB_LABEL);
+            return error_set(err, ERROR_USAGE, "--label %s is reserved for the Job: remove it",
+                             VOLUME_JOB_LABEL);
     }
     return 0;
 }
@@ -83,22 +84,22 @@ static int check(const struct volume_job *job, const char *base, struct error **
 {
     const cJSON *secret = NULL, *set = NULL;
     if (!job->namespace || !is_name(job->namespace, false, LABEL_MAX))
-        return error_set(err, ERROR_INVALID, "%.80s cannot be a namespace's name",
+        return error_set(err, ERROR_INVALID, "%.80s is not a valid namespace name",
                          job->namespace && *job->namespace ? job->namespace : "an empty name");
     if (!is_name(base, false, LABEL_MAX - HASH_DIGITS - 1))
         return error_set(
             err, ERROR_USAGE,
-            "--unit %.80s cannot be a part of names: small letters, digits and dashes, at most %zu",
+            "--unit %.80s is not valid in a name: use at most %zu lowercase letters, digits and dashes",
             job->unit, LABEL_MAX - HASH_DIGITS - 2 - strlen(VOLUME_JOB_NAME));
     if (job->image && !is_image(job->image))
-        return error_set(err, ERROR_USAGE, "--image \"%.80s\" cannot be an image", job->image);
+        return error_set(err, ERROR_USAGE, "--image \"%.80s\" is not a valid image reference", job->image);
     cJSON_ArrayForEach (secret, job->secrets)
         if (!cJSON_IsString(secret) || !is_name(secret->valuestring, true, SUBDOMAIN_MAX))
-            return error_set(err, ERROR_USAGE, "--pull-secret %.80s cannot be the name of a Secret",
+            return error_set(err, ERROR_USAGE, "--pull-secret %.80s is not a valid Secret name",
                              cJSON_IsString(secret) ? secret->valuestring : "");
     cJSON_ArrayForEach (set, job->declared)
         if (!is_name(json_str(set, "name"), true, SUBDOMAIN_MAX))
-            return error_set(err, ERROR_INVALID, "%.80s cannot be the name of a StatefulSet",
+            return error_set(err, ERROR_INVALID, "%.80s is not a valid StatefulSet name",
                              json_str(set, "name"));
     return check_labels(job->labels, err);
 }
@@ -310,8 +311,7 @@ int volume_job_build(const struct volume_job *job, cJSON **ret, struct error **e
     if (strlen(declared) > DECLARED_MAX)
         return error_set(
             err, ERROR_TOO_LARGE,
-            "%d StatefulSets are too many for one Job: give them to several, each with a --unit of "
-            "its own",
+            "%d StatefulSets are too many for one Job: split them across Jobs with different --unit names",
             cJSON_GetArraySize(job->declared));
     cJSON *objects = json_new_array();
     add_account(objects, job, base);

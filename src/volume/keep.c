@@ -65,14 +65,12 @@ const cJSON *keep_find_growing(const cJSON *revisions, const char *namespace, co
 const char *keep_leaving_phrase(const cJSON *statefulset, const cJSON *kept)
 {
     if (kube_object_has_finalizer(statefulset, "orphan"))
-        return kept ? "the StatefulSet is on its way out, its pods left behind; its manifest is kept"
-                    : "the StatefulSet is on its way out, its pods left behind; nobody kept its manifest";
-    return kept ? "ALARM: the StatefulSet is being deleted together with its pods: those that still name it "
-                  "may "
-                  "die; its manifest is kept"
-                : "ALARM: the StatefulSet is being deleted together with its pods: those that still name it "
-                  "may "
-                  "die; nobody kept its manifest";
+        return kept ? "the StatefulSet is terminating (cascade=orphan); a manifest backup exists"
+                    : "the StatefulSet is terminating (cascade=orphan); there is no manifest backup";
+    return kept ? "ALARM: the StatefulSet is being deleted together with its pods: pods that it still owns "
+                  "may be deleted; a manifest backup exists"
+                : "ALARM: the StatefulSet is being deleted together with its pods: pods that it still owns "
+                  "may be deleted; there is no manifest backup";
 }
 
 void keep_put_pods(cJSON *kept, const cJSON *picture)

@@ -38,25 +38,24 @@ const char *probe_text(enum probe_verdict verdict)
 {
     switch (verdict) {
     case PROBE_WELL:
-        return "it may grow";
+        return "the PVC can be expanded";
     case PROBE_REFUSED:
-        return "the server refuses";
+        return "the API server rejected the patch";
     case PROBE_MOVED:
-        return "it changed meanwhile";
+        return "the PVC was modified concurrently";
     case PROBE_LATER:
-        return "the server cannot say now";
+        return "the API server is temporarily unavailable";
     case PROBE_NOT_BOUND:
-        return "it is not bound, and only a bound claim can grow";
+        return "only a Bound PVC can be expanded";
     case PROBE_BAD_SIZE:
-        return "the server does not take its size";
+        return "the API server rejected the size";
     case PROBE_PERMISSION:
-        return "you may not patch it: you need `patch persistentvolumeclaims`";
+        return "you need the RBAC permission `patch persistentvolumeclaims`";
     case PROBE_QUOTA:
-        return "a quota or a limit range has no room for it: make room, and run it again";
+        return "the size exceeds a ResourceQuota or LimitRange; raise the limit and rerun the command";
     case PROBE_EITHER:
-        return "its storage class lets no volume grow, or a quota is used up (you may not read storage "
-               "classes, "
-               "so that nobody can tell)";
+        return "its StorageClass does not allow expansion, or a ResourceQuota is exhausted (permission to "
+               "list StorageClasses is needed to tell which)";
     }
     UNREACHABLE();
 }

@@ -10,17 +10,17 @@
 
 /* X(name, for people, is refused for good) */
 #define PROVE_VERDICTS(X)                                                                                    \
-    X(WELL, "the server would take it", false)                                                               \
-    X(MOVED, "it changed meanwhile", false) /* read and decide anew */                                       \
-    X(LATER, "the server cannot say now", false)                                                             \
-    X(UNREADABLE, "the server cannot read the manifest", false) /* once more, not for ever */                \
-    X(TAKEN, "the name of the trial is taken", false)                                                        \
+    X(WELL, "the API server accepts the request", false)                                                     \
+    X(MOVED, "the StatefulSet was modified concurrently", false) /* read and decide anew */                  \
+    X(LATER, "the API server is temporarily unavailable", false)                                             \
+    X(UNREADABLE, "the API server cannot parse the manifest", false) /* once more, not for ever */           \
+    X(TAKEN, "the temporary name for the dry run is already in use", false)                                  \
     X(OTHER_IMMUTABLE, "the StatefulSet changes an immutable field other than its volume sizes", true)       \
-    X(BAD_MANIFEST, "the manifest is not accepted", true)                                                    \
-    X(ANOTHER, "somebody made the StatefulSet anew", false)                                                  \
+    X(BAD_MANIFEST, "the manifest is invalid", true)                                                         \
+    X(ANOTHER, "another client recreated the StatefulSet", false)                                            \
     X(MANAGERS, "fields belong to another field manager", true)                                              \
-    X(FORBIDDEN, "you may not", true)                                                                        \
-    X(NOT_ORPHANED, "the delete would not leave the pods behind", true)
+    X(FORBIDDEN, "the request is forbidden", true)                                                           \
+    X(NOT_ORPHANED, "the delete would not orphan the pods", true)
 
 enum prove_verdict {
 #define X(name, text, refused) PROVE_##name,

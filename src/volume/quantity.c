@@ -174,19 +174,18 @@ int quantity_parse(const char *text, size_t length, struct quantity *ret, struct
     struct parts parts;
     if (!take_apart(text, length, &parts)) {
         CLEANUP_FREE char *wrong = shown(text, length);
-        return error_set(
-            err, ERROR_INVALID,
-            "\"%s\" is no size: it must be a number with one of the suffixes Ki, Mi, Gi, Ti, Pi, "
-            "Ei, k, M, G, T, P, E or none, as in 10Gi",
-            wrong);
+        return error_set(err, ERROR_INVALID,
+                         "\"%s\" is not a valid size: use a number with one of the suffixes Ki, Mi, Gi, Ti, "
+                         "Pi, Ei, k, M, G, T, P, E or none, as in 10Gi",
+                         wrong);
     }
     nano value = 0;
     if (parts.format == QUANTITY_BINARY) {
         value = binary_nano(&parts);
     } else if (!decimal_nano(&parts, &value)) {
         CLEANUP_FREE char *wrong = shown(text, length);
-        return error_set(err, ERROR_TOO_LARGE,
-                         "the size %s is too large: no volume has more than 3.4e29 bytes", wrong);
+        return error_set(err, ERROR_TOO_LARGE, "the size %s is too large: the maximum is 3.4e29 bytes",
+                         wrong);
     }
     *ret = (struct quantity){value, parts.negative && value != 0, parts.format};
     return 0;
@@ -207,7 +206,7 @@ int quantity_read(const cJSON *node, struct quantity *ret, char **ret_text, stru
 {
     *ret_text = NULL;
     if (!cJSON_IsString(node) && !cJSON_IsNumber(node) && !cJSON_IsRaw(node))
-        return error_set(err, ERROR_INVALID, "a size must be a text or a number");
+        return error_set(err, ERROR_INVALID, "a size must be a string or a number");
     *ret_text = cJSON_IsString(node) ? xstrdup(node->valuestring) : json_print(node);
     size_t length;
     const char *begin = without_blanks(*ret_text, &length);

@@ -36,7 +36,7 @@ static char *pod_phrase(const struct quiet_wish *wish, const cJSON *pod)
         return xasprintf("%s is terminating", name);
     const char *carries = kube_object_label(pod, KUBE_REVISION_LABEL);
     if (runs_another(wish, pod))
-        return xasprintf("%s runs %s, not %s: let the rollout end first", name,
+        return xasprintf("%s runs %s, not %s: wait for the rollout to finish", name,
                          carries ? carries : "no revision", wish->revision);
     if (!wish->unready_will_do && !kube_object_condition_is_true(pod, "Ready"))
         return xasprintf("%s is not ready", name);
@@ -44,7 +44,7 @@ static char *pod_phrase(const struct quiet_wish *wish, const cJSON *pod)
         return NULL;
     int64_t created_us = kube_object_created_us(pod);
     if (created_us < 0 || wish->now_us - created_us < YOUNGEST_US)
-        return xasprintf("%s is younger than five seconds", name);
+        return xasprintf("%s is less than five seconds old", name);
     return NULL;
 }
 
@@ -54,7 +54,8 @@ char *quiet_phrase(const struct quiet_wish *wish)
     const char *kind = json_str(wish->set, "kind");
     int64_t generation = kube_object_generation(wish->set);
     if (json_int64_or(json_get(wish->set, "status"), "observedGeneration", 0) < generation)
-        return xasprintf("its controller has not seen the newest %s yet", kind ? kind : "set");
+        return xasprintf("the controller has not observed the latest generation of the %s yet",
+                         kind ? kind : "set");
     int64_t wanted = json_int64_or(json_get(wish->set, "spec"), "replicas", 1);
     int64_t there = 0;
     const cJSON *pod = NULL;
@@ -66,7 +67,7 @@ char *quiet_phrase(const struct quiet_wish *wish)
         if (phrase)
             return phrase;
     }
-    return there == wanted ? NULL : xasprintf("%" PRId64 " of %" PRId64 " pods are there", there, wanted);
+    return there == wanted ? NULL : xasprintf("%" PRId64 " of %" PRId64 " pods exist", there, wanted);
 }
 
 bool quiet_is_outdated(int64_t asked_us, int64_t now_us, int *times)

@@ -43,7 +43,7 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
         return;
     CLEANUP_FREE char *left_text = quantity_exact_text(&left);
     CLEANUP_FREE char *needed_text = quantity_exact_text(needed);
-    buf_addf(text, "%squota %s has %s bytes of %s left, the claims need %s more",
+    buf_addf(text, "%sResourceQuota %s has %s bytes of %s left, but the PVCs need %s more",
              text->length > 0 ? "; " : "", kube_object_name(quota), left_text, name, needed_text);
 }
 

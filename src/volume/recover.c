@@ -81,7 +81,7 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
         bool is_ours = look_at(set, desired, claim, &candidate);
         int above = is_ours ? quantity_compare(&candidate.request, &candidate.declared) : 0;
         if (above > 0 && quantity_compare(&candidate.capacity, &candidate.declared) >= 0)
-            buf_addf(&refusal, "%s%s has %s and asks for %s", refusal.length > 0 ? "; " : "",
+            buf_addf(&refusal, "%s%s has %s and requests %s", refusal.length > 0 ? "; " : "",
                      kube_object_name(claim), candidate.capacity_text, candidate.request_text);
         else if (above > 0 || (above < 0 && shrinks))
             add_claim(&candidate, &decision->claims);
@@ -89,8 +89,9 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
     }
     volume_items_sort(&decision->claims);
     if (refusal.length > 0) {
-        *ret_refusal = xasprintf("no way back to smaller volumes: %s; declare more than any of them has",
-                                 buf_text(&refusal));
+        *ret_refusal =
+            xasprintf("cannot lower the storage requests: %s; choose a size above the capacity of these PVCs",
+                      buf_text(&refusal));
         return;
     }
     decision->recreate |= shrinks;

@@ -43,7 +43,7 @@ static void read_template(const cJSON *node, size_t place, bool declared, struct
                           struct volume_items *bad)
 {
     struct volume_template template = {.node = node, .name = kube_object_name(node)};
-    const char *whose = declared ? "" : "of the live set, ";
+    const char *whose = declared ? "" : "in the live StatefulSet, ";
     if (!template.name) {
         CLEANUP_FREE char *name = xasprintf("volumeClaimTemplates[%zu]", place);
         add_bad(bad, declared, name, "metadata.name", NULL, xasprintf("%sthe name is missing", whose));
@@ -51,7 +51,7 @@ static void read_template(const cJSON *node, size_t place, bool declared, struct
     }
     if (is_there_before(ret, template.name))
         add_bad(bad, declared, template.name, "metadata.name", template.name,
-                xasprintf("%sthe template is there twice", whose));
+                xasprintf("%sthe template name is used twice", whose));
     CLEANUP_FREE char *problem =
         read_size(json_path(node, "spec", "resources", "requests", "storage", NULL), &template);
     if (problem)
@@ -110,14 +110,14 @@ static const char *next_common(const struct volume_templates *of, const struct v
 void volume_templates_compare_names(const struct volume_templates *live,
                                     const struct volume_templates *declared, struct volume_items *changed)
 {
-    add_missing(live, declared, "is not declared any more", changed);
-    add_missing(declared, live, "is new", changed);
+    add_missing(live, declared, "was removed", changed);
+    add_missing(declared, live, "was added", changed);
     size_t live_place = 0, declared_place = 0;
     const char *was, *is;
     while ((was = next_common(live, declared, &live_place)) &&
            (is = next_common(declared, live, &declared_place)))
         if (strcmp(was, is) != 0)
-            volume_items_add(changed, is)->problem = xasprintf("stands where %s was", was);
+            volume_items_add(changed, is)->problem = xasprintf("was moved to the position of %s", was);
 }
 
 /* --- comparing fields ----------------------------------------------------------------------------------- */

@@ -38,7 +38,7 @@ char *verify_compare(const cJSON *picture, const cJSON *pods)
         const char *name = kube_object_name(pod);
         const cJSON *seen = name ? json_get(picture, name) : NULL;
         if (seen && !str_equal(json_str(seen, "uid"), kube_object_uid(pod)))
-            buf_addf(&others, "; %s was made anew meanwhile", name);
+            buf_addf(&others, "; %s was recreated meanwhile", name);
         else if (seen && restarts_of(pod) != json_int64_or(seen, "restarts", 0))
             buf_addf(&others, "; a container of %s restarted meanwhile", name);
         else

@@ -12,7 +12,7 @@ Then the set is Failed, and names it
 wait_until phase_is db Failed
 check message_says db 'unknown field .*anotations'
 check is 1 "$(neosetctl history db | grep -cE 'app:v2 +target +1 ')"
-check is 0 "$(neosetctl undo db --dry-run | grep -cE 'made anew|recreated')"
+check is 0 "$(neosetctl undo db --dry-run | grep -c recreated)"
 When the canary is lost
 uid=$(get pod db-2 .metadata.uid)
 delete pod db-2

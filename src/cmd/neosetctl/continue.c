@@ -97,17 +97,17 @@ static void add_adoption(struct halves *halves, const cJSON *object, const char 
                          char *next, char *back_does)
 {
     const char *namespace = kube_object_namespace(object);
-    add(halves, (struct half){
-                    .namespace = namespace,
-                    .name = name,
-                    .what = "the adoption of StatefulSet",
-                    .stands = stands,
-                    .next = next,
-                    .on = xasprintf("neosetctl adopt statefulset/%s -n %s", name, namespace),
-                    .back = back_does ? xasprintf("neosetctl adopt --undo %s -n %s", name, namespace) : NULL,
-                    .back_does = back_does ? back_does
-                                           : xstrdup("none: nobody kept the StatefulSet's "
-                                                     "manifest")});
+    add(halves,
+        (struct half){
+            .namespace = namespace,
+            .name = name,
+            .what = "the adoption of StatefulSet",
+            .stands = stands,
+            .next = next,
+            .on = xasprintf("neosetctl adopt statefulset/%s -n %s", name, namespace),
+            .back = back_does ? xasprintf("neosetctl adopt --undo %s -n %s", name, namespace) : NULL,
+            .back_does =
+                back_does ? back_does : xstrdup("not possible: the StatefulSet has no manifest backup")});
 }
 
 static int64_t pods_of(const cJSON *set)
@@ -120,10 +120,9 @@ static char *back_to_set(const char *name, const cJSON *kept)
 {
     if (!kept)
         return NULL;
-    return xasprintf(
-        "NeoSet %s goes, its pods left behind; StatefulSet %s is made again, as it was, and takes "
-        "them over; none is restarted",
-        name, name);
+    return xasprintf("deletes NeoSet %s (cascade=orphan) and recreates StatefulSet %s, which adopts the pods "
+                     "without restarting them",
+                     name, name);
 }
 
 /* --- adoptions ------------------------------------------------------------------------------------------ */
@@ -135,12 +134,14 @@ static void add_waiting(struct halves *halves, const cJSON *neoset, const cJSON 
         json_int64_or(json_get(neoset, "status"), "observedGeneration", 0) >= kube_object_generation(neoset);
     add_adoption(
         halves, neoset, name,
-        xasprintf("NeoSet %s is made, and paused; the StatefulSet still has its pods (%" PRId64 ")", name,
+        xasprintf("NeoSet %s exists and is paused; the StatefulSet still owns its pods (%" PRId64 ")", name,
                   pods_of(set)),
-        xasprintf("%sthe StatefulSet's manifest is kept in the cluster, then it is deleted with its "
-                  "pods left behind, and neoset-controller takes them over",
-                  is_seen ? "" : "neoset-controller must have seen the NeoSet (is it running?); then "),
-        xasprintf("NeoSet %s is deleted; the StatefulSet and its pods are not touched", name));
+        xasprintf(
+            "%sbacks up the StatefulSet's manifest and deletes the StatefulSet (cascade=orphan); "
+            "neoset-controller then adopts the pods",
+            is_seen ? ""
+                    : "waits for neoset-controller to observe the NeoSet (check that it is running), then "),
+        xasprintf("deletes NeoSet %s; the StatefulSet and its pods are not touched", name));
 }
 
 /* It went with its pods, or leaves them behind: somebody else may have deleted it. */
@@ -149,9 +150,9 @@ static void add_leaving(struct halves *halves, const cJSON *neoset, const cJSON 
     const char *name = kube_object_name(neoset);
     add_adoption(halves, neoset, name, xstrdup(keep_leaving_phrase(set, kept)),
                  xstrdup(kube_object_has_finalizer(set, "orphan")
-                             ? "when it is gone, neoset-controller takes its pods over"
-                             : "when it is gone, neoset-controller takes over the pods that are left, and "
-                               "makes those that are not"),
+                             ? "once the StatefulSet is gone, neoset-controller adopts its pods"
+                             : "once the StatefulSet is gone, neoset-controller adopts the remaining pods "
+                               "and creates the missing ones"),
                  back_to_set(name, kept));
 }
 
@@ -162,14 +163,13 @@ static void add_taken_over(struct halves *halves, const cJSON *neoset, const cJS
     const char *says = cJSON_IsString(message) ? message->valuestring : "";
     add_adoption(
         halves, neoset, name,
-        xasprintf("the StatefulSet is gone, its pods run on; the pods are being taken over: NeoSet %s "
-                  "has %" PRId64 " of %" PRId64 "%s%s",
+        xasprintf("the StatefulSet is gone and its pods are being adopted: NeoSet %s has %" PRId64
+                  " of %" PRId64 "%s%s",
                   name, pods_of(neoset), json_int64_or(json_get(neoset, "spec"), "replicas", 1),
-                  *says ? "; it says: " : "", says),
-        xstrdup(is_gone ? "neoset-controller takes over what is missing; then the NeoSet is let go (it "
-                          "is paused until then)"
-                        : "it is noted that the StatefulSet is gone, so that neoset-controller may "
-                          "take its pods; then the NeoSet is let go (it is paused until then)"),
+                  *says ? "; status: " : "", says),
+        xstrdup(is_gone ? "waits for neoset-controller to adopt the remaining pods, then unpauses the NeoSet"
+                        : "records that the StatefulSet is gone so that neoset-controller can adopt its "
+                          "pods, then unpauses the NeoSet"),
         back_to_set(name, kept));
 }
 
@@ -186,12 +186,10 @@ static void add_neosets(struct halves *halves, const struct half_done *all)
         if (kube_object_is_deleting(neoset) && kept)
             add_adoption(
                 halves, neoset, name,
-                xstrdup("it goes back: the NeoSet is on its way out, its manifest as a StatefulSet is "
-                        "kept"),
-                xstrdup("only back: the NeoSet cannot be kept any more"),
-                xasprintf("when the NeoSet is gone, StatefulSet %s is made again, as it was, and takes "
-                          "its pods over",
-                          name));
+                xstrdup("undo in progress: the NeoSet is terminating and the StatefulSet's manifest backup "
+                        "exists"),
+                xstrdup("only undo is possible: the NeoSet is already terminating"),
+                xasprintf("once the NeoSet is gone, recreates StatefulSet %s, which adopts the pods", name));
         else if (adopts && set && kube_object_is_deleting(set))
             add_leaving(halves, neoset, set, kept);
         else if (adopts && set)
@@ -212,23 +210,23 @@ static void add_kept(struct halves *halves, const struct half_done *all)
             continue;
         const char *object = kube_object_name(kept);
         if (find(all->sets, namespace, name))
-            add_adoption(
-                halves, kept, name,
-                xasprintf("it goes back: the StatefulSet is there again, its manifest is still kept "
-                          "(ControllerRevision %s)",
-                          object),
-                xstrdup("only if you want the NeoSet after all: the adoption begins anew"),
-                xstrdup("when the StatefulSet has its pods, the kept manifest is deleted; that is all"));
+            add_adoption(halves, kept, name,
+                         xasprintf("undo in progress: the StatefulSet was recreated and its manifest backup "
+                                   "still exists (ControllerRevision %s)",
+                                   object),
+                         xstrdup("restarts the adoption; use this only if you still want the NeoSet"),
+                         xstrdup("deletes the manifest backup once the StatefulSet has adopted its pods"));
         else
             add_adoption(
                 halves, kept, name,
-                xasprintf("the pods belong to nobody, and run on: neither set is there; the manifest is kept "
-                          "(ControllerRevision %s)",
+                xasprintf("the pods are orphaned: neither the StatefulSet nor the NeoSet exists; a manifest "
+                          "backup exists (ControllerRevision %s)",
                           object),
                 xasprintf(
-                    "NeoSet %s is made from the kept manifest, and neoset-controller takes the pods over",
+                    "creates NeoSet %s from the manifest backup; neoset-controller then adopts the pods",
                     name),
-                xasprintf("StatefulSet %s is made again from it, and takes the pods over", name));
+                xasprintf("recreates StatefulSet %s from the manifest backup; it then adopts the pods",
+                          name));
     }
 }
 
@@ -253,35 +251,36 @@ static bool has_sizes_of(const cJSON *set, const cJSON *kept)
 static struct phase phase_of_gone(const cJSON *kept, bool recovers)
 {
     if (!kept)
-        return (struct phase){xstrdup("the StatefulSet is not there, and nobody kept its manifest"),
-                              xstrdup("there is nothing to go on with: it is only closed")};
+        return (struct phase){xstrdup("the StatefulSet does not exist and has no manifest backup"),
+                              xstrdup("closes the operation in your journal; there is nothing to resume")};
     return (struct phase){
-        xasprintf("its claims are asked %s; the StatefulSet is deleted, its pods run on and are nobody's",
-                  recovers ? "for less" : "to grow"),
-        xasprintf("it is made again from the kept manifest with the %s sizes, and takes its pods over",
-                  recovers ? "smaller" : "larger")};
+        xasprintf("the PVC requests were %s; the StatefulSet is deleted and its pods are orphaned",
+                  recovers ? "lowered" : "raised"),
+        xasprintf(
+            "recreates the StatefulSet from its manifest backup with the %s sizes; it then adopts the pods",
+            recovers ? "smaller" : "larger")};
 }
 
 static struct phase phase_of_leaving(const cJSON *set, const cJSON *kept, bool recovers)
 {
     return (struct phase){
-        xasprintf("its claims are asked %s; %s", recovers ? "for less" : "to grow",
+        xasprintf("the PVC requests were %s; %s", recovers ? "lowered" : "raised",
                   keep_leaving_phrase(set, kept)),
-        kept ? xasprintf("it is made again from the kept manifest with the %s sizes, and takes over the pods "
-                         "that it left behind",
+        kept ? xasprintf("recreates the StatefulSet from its manifest backup with the %s sizes; it then "
+                         "adopts the remaining pods",
                          recovers ? "smaller" : "larger")
-             : xstrdup("when it is gone, there is nothing to go on with: it is only closed")};
+             : xstrdup("closes the operation once the StatefulSet is gone; there is nothing to resume")};
 }
 
 static struct phase phase_of_made_again(const cJSON *set, const cJSON *kept, const char *begins)
 {
     if (has_sizes_of(set, kept))
         return (struct phase){
-            xstrdup("the StatefulSet is made again with its new sizes, its manifest is still kept"),
-            xstrdup("it is seen that it has its pods, then the kept manifest is deleted")};
-    return (struct phase){
-        xstrdup("somebody made the StatefulSet again without its new sizes, its manifest is still kept"),
-        xasprintf("the kept manifest is deleted, and it begins anew: %s", begins)};
+            xstrdup("the StatefulSet was recreated with the new sizes; its manifest backup still exists"),
+            xstrdup("verifies that the StatefulSet has adopted its pods, then deletes the manifest backup")};
+    return (struct phase){xstrdup("another client recreated the StatefulSet without the new sizes; its "
+                                  "manifest backup still exists"),
+                          xasprintf("deletes the manifest backup and starts over: %s", begins)};
 }
 
 static struct phase phase_of(const struct half_done *all, const struct half_resized *one)
@@ -289,19 +288,17 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
     const cJSON *set = find(all->sets, one->namespace, one->name);
     const cJSON *kept = keep_find_growing(all->kept, one->namespace, one->name, set);
     bool recovers = one->goal.recovers;
-    const char *begins =
-        recovers
-            ? "claims that ask for too much are asked for less, then the StatefulSet is deleted with its "
-              "pods left behind and made again with these sizes, if it has not got them yet"
-            : "claims that are too small grow, then the StatefulSet is deleted with its pods left behind "
-              "and made again with the larger sizes, if it has not got them yet";
+    const char *begins = recovers ? "lowers the PVC requests that are too large, then, if needed, deletes "
+                                    "the StatefulSet (cascade=orphan) and recreates it with these sizes"
+                                  : "expands the PVCs that are too small, then, if needed, deletes the "
+                                    "StatefulSet (cascade=orphan) and recreates it with the larger sizes";
     if (!set)
         return phase_of_gone(kept, recovers);
     if (kube_object_is_deleting(set))
         return phase_of_leaving(set, kept, recovers);
     if (kept && !keep_is_of(kept, set))
         return phase_of_made_again(set, kept, begins);
-    return (struct phase){xstrdup("the StatefulSet is there, and has its pods"), xstrdup(begins)};
+    return (struct phase){xstrdup("the StatefulSet exists and owns its pods"), xstrdup(begins)};
 }
 
 /* There is one way only. */
@@ -312,18 +309,17 @@ static void add_resizes(struct halves *halves, const struct half_done *all,
         const struct half_resized *one = &resizes->items[i];
         struct phase phase = phase_of(all, one);
         CLEANUP_FREE char *half = half_resized_text(one);
-        add(halves,
-            (struct half){.namespace = one->namespace,
-                          .name = one->name,
-                          .what = "growing the volumes of StatefulSet",
-                          .stands = xasprintf("%s: %s", half, phase.stands),
-                          .next = phase.next,
-                          .on = xasprintf("neosetctl continue -n %s", one->namespace),
-                          .back_does = xstrdup(
-                              one->goal.recovers
-                                  ? "none: this is the way back already"
-                                  : "none: a volume never shrinks (`neosetctl resize recover -f FILE` asks "
-                                    "for less where the storage cannot give as much)")});
+        add(halves, (struct half){.namespace = one->namespace,
+                                  .name = one->name,
+                                  .what = "the resize of StatefulSet",
+                                  .stands = xasprintf("%s: %s", half, phase.stands),
+                                  .next = phase.next,
+                                  .on = xasprintf("neosetctl continue -n %s", one->namespace),
+                                  .back_does = xstrdup(
+                                      one->goal.recovers
+                                          ? "not possible: this is already a recovery"
+                                          : "not possible: a volume cannot shrink (if the expansion failed, "
+                                            "`neosetctl resize recover -f FILE` requests a smaller size)")});
         free(phase.stands);
     }
 }
@@ -340,12 +336,12 @@ static void show_for_people(struct out *out, const struct sheet_look *look, cons
             buf_add_char(&out->text, '\n');
         escape_plain(&out->text, title);
         buf_add_char(&out->text, '\n');
-        ctl_add_field(&out->text, look, "stands", half->stands);
-        ctl_add_command(&out->text, "go on", half->on);
+        ctl_add_field(&out->text, look, "state", half->stands);
+        ctl_add_command(&out->text, "resume", half->on);
         ctl_add_field(&out->text, look, "", half->next);
         if (half->back)
-            ctl_add_command(&out->text, "go back", half->back);
-        ctl_add_field(&out->text, look, half->back ? "" : "go back", half->back_does);
+            ctl_add_command(&out->text, "undo", half->back);
+        ctl_add_field(&out->text, look, half->back ? "" : "undo", half->back_does);
     }
 }
 

@@ -96,7 +96,7 @@ int half_resizes_find(struct ctl_server *server, struct half_resizes *ret, struc
 char *half_resized_text(const struct half_resized *one)
 {
     const char *sizes = one->goal.sizes;
-    return xasprintf("its volumes are half %s%s%s", one->goal.recovers ? "led back" : "grown",
+    return xasprintf("unfinished volume %s%s%s", one->goal.recovers ? "recovery" : "expansion",
                      sizes ? " to " : "", sizes ? sizes : "");
 }
 
@@ -104,7 +104,7 @@ static void say(struct out *out, const struct half_resized *one)
 {
     CLEANUP_FREE char *half = half_resized_text(one);
     CLEANUP_FREE char *line =
-        xasprintf("StatefulSet %s in namespace %s: %s, it is gone on with", one->name, one->namespace, half);
+        xasprintf("StatefulSet %s in namespace %s: resuming %s", one->name, one->namespace, half);
     out_say(out, line);
 }
 
@@ -129,7 +129,7 @@ static int end_one(const struct half_resized *one, const struct half_resizes_end
 static void count_rest(size_t rest, struct error **err)
 {
     CLEANUP_ERROR struct error *first = STEAL(*err);
-    error_set(err, ERROR_TIMED_OUT, "%s (%zu other%s not begun)", error_text(first), rest,
+    error_set(err, ERROR_TIMED_OUT, "%s (%zu other%s not started)", error_text(first), rest,
               rest == 1 ? " was" : "s were");
 }
 

@@ -79,27 +79,27 @@ static bool has_written(const struct run *run)
 static int out_of_time(const struct run *run, struct error **err)
 {
     const struct ctl_converge *wanted = run->wanted;
-    const char *why = run->session.is_interrupted ? "interrupted" : "out of time";
+    const char *why = run->session.is_interrupted ? "interrupted" : "timed out";
     const char *trouble = journal_trouble(run);
     const char *what = trouble          ? trouble
                        : run->waits_for ? run->waits_for
-                                        : "nothing is known to be in the way";
+                                        : "no blocking condition was reported";
     if (!has_written(run))
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
-    return error_set(err, ERROR_TIMED_OUT, "%s: %s; nothing is lost: `neosetctl continue -n %s` goes on", why,
-                     what, wanted->namespace);
+    return error_set(err, ERROR_TIMED_OUT,
+                     "%s: %s; nothing is lost: run `neosetctl continue -n %s` to resume", why, what,
+                     wanted->namespace);
 }
 
 /* A full disk is waited for, a dead journal is not: it takes nothing any more. Where it was deleted, and
  * nothing is kept in the cluster yet, only the command that began it knows what was wanted. */
 static int journal_died(const struct run *run, struct error **err)
 {
-    return error_set(
-        err, ERROR_FAILED,
-        "StatefulSet %s in namespace %s: your journal takes nothing any more, so nothing more is "
-        "written: %s; then `neosetctl continue -n %s`, or the command that began it, goes on",
-        run->wanted->name, run->wanted->namespace, journal_problem(run->session.journal),
-        run->wanted->namespace);
+    return error_set(err, ERROR_FAILED,
+                     "StatefulSet %s in namespace %s: the resize stopped because your journal cannot be "
+                     "written: %s; then run `neosetctl continue -n %s` or rerun the original command",
+                     run->wanted->name, run->wanted->namespace, journal_problem(run->session.journal),
+                     run->wanted->namespace);
 }
 
 /* --- what the drive says -------------------------------------------------------------------------------- */
@@ -145,8 +145,8 @@ static void note_other(void *context, const struct journal_open_operation *opera
         str_equal(operation->namespace, wanted->namespace) && !str_equal(operation->name, wanted->name);
     if (str_equal(operation->action, CONVERGE_OPERATION) && is_beside)
         say(run,
-            "note: growing the volumes of StatefulSet %s in namespace %s was begun and not ended: `neosetctl "
-            "continue -n %s` goes on",
+            "note: StatefulSet %s in namespace %s has an unfinished resize: run `neosetctl continue -n %s` "
+            "to resume",
             operation->name, operation->namespace, operation->namespace);
 }
 
@@ -271,11 +271,10 @@ static int check_namespace(const struct run *run, struct error **err)
     if (!run->wanted->desired || has_written(run) ||
         ctl_get(run->wanted->server, path, what, &namespace, NULL) != -ERROR_NOT_FOUND)
         return 0;
-    return error_set(
-        err, ERROR_REFUSED,
-        "StatefulSet %s: there is no namespace %s: name the set's own, or make it (kubectl create "
-        "namespace %s)",
-        run->wanted->name, name, name);
+    return error_set(err, ERROR_REFUSED,
+                     "StatefulSet %s: there is no namespace %s: check the name, or create it (kubectl create "
+                     "namespace %s)",
+                     run->wanted->name, name, name);
 }
 
 int ctl_converge(const struct ctl_converge *wanted, struct error **err)

@@ -52,9 +52,10 @@ static int read_sets(const struct ctl_resize *run, struct sets *ret, struct erro
     }
     r = manifests_check_unique(&ret->manifests, err);
     if (r == 0 && ret->count == 0)
-        return error_set(err, ERROR_INVALID,
-                         "no StatefulSet (apps/v1) is among the %zu object%s of -f: there is nothing to grow",
-                         ret->manifests.count, ret->manifests.count == 1 ? "" : "s");
+        return error_set(
+            err, ERROR_INVALID,
+            "no StatefulSet (apps/v1) is among the %zu object%s in -f: there is nothing to expand",
+            ret->manifests.count, ret->manifests.count == 1 ? "" : "s");
     return r;
 }
 

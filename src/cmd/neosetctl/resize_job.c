@@ -34,8 +34,7 @@ static int declare(const struct ctl_resize *run, const struct manifests *manifes
             continue;
         if (!has_templates(manifest->object)) {
             CLEANUP_FREE char *text = manifest_text(manifest);
-            CLEANUP_FREE char *sentence =
-                xasprintf("%s has no volumeClaimTemplates: nothing of it can grow, it is left out", text);
+            CLEANUP_FREE char *sentence = xasprintf("%s has no volumeClaimTemplates: skipped", text);
             run->say(run->context, sentence);
             continue;
         }
@@ -45,11 +44,10 @@ static int declare(const struct ctl_resize *run, const struct manifests *manifes
     }
     if (cJSON_GetArraySize(ret_array) > 0)
         return 0;
-    return error_set(
-        err, ERROR_INVALID,
-        "no StatefulSet with volumeClaimTemplates is among the %zu object%s of -f: there is nothing "
-        "to grow",
-        manifests->count, manifests->count == 1 ? "" : "s");
+    return error_set(err, ERROR_INVALID,
+                     "no StatefulSet with volumeClaimTemplates is among the %zu object%s in -f: there is "
+                     "nothing to expand",
+                     manifests->count, manifests->count == 1 ? "" : "s");
 }
 
 static int read_declared(const struct ctl_resize *run, struct manifests *ret_manifests, cJSON *ret_array,
@@ -98,11 +96,11 @@ static int find_namespace(const struct ctl_resize *run, const struct manifests *
             continue;
         CLEANUP_FREE char *text = manifest_text(manifest);
         if (!own && !given)
-            return error_set(err, ERROR_INVALID, "%s names no namespace: say it with -n", text);
+            return error_set(err, ERROR_INVALID, "%s has no namespace: pass -n NAMESPACE", text);
         if (own && *ret && !str_equal(own, *ret))
             return error_set(err, ERROR_INVALID,
-                             "%s is not in namespace %s%s%s: one Job is for one namespace", text, *ret,
-                             first ? ", as is the one of " : "", first ? first->origin : "");
+                             "%s is not in namespace %s%s%s: generate one Job for each namespace", text, *ret,
+                             first ? ", unlike the StatefulSet in " : "", first ? first->origin : "");
         if (own && !*ret)
             first = manifest;
         *ret = own ? own : *ret;

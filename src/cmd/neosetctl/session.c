@@ -126,10 +126,10 @@ int ctl_session_journal_unusable(const struct error *why, struct error **err)
     const char *rest =
         why->code == ERROR_LOCKED
             ? ""
-            : ". To go on without it: move it away with its -wal and -shm, or let "
-              "XDG_STATE_HOME name another place. The command that began something goes on with it by "
-              "what the cluster shows; `neosetctl continue` knows of volumes that grow only from this "
-              "journal, until the manifest of their StatefulSet is kept in the cluster";
+            : ". To start a new journal, move this one away with its -wal and -shm files, or set "
+              "XDG_STATE_HOME to another directory. Then rerun any interrupted command: it resumes from the "
+              "cluster state. Without this journal, `neosetctl continue` finds a resize only if the "
+              "StatefulSet's manifest is already backed up in the cluster";
     return error_set(err, is_refusal ? ERROR_FAILED : why->code,
                      "your journal cannot be used, so nothing is written: %s%s", error_text(why), rest);
 }
@@ -145,10 +145,9 @@ static int open_journal(struct ctl_session *session, struct error **err)
 {
     CLEANUP_FREE char *path = state_path_user(NULL, "neosetctl.db");
     if (!path)
-        return error_set(
-            err, ERROR_FAILED,
-            "there is no place for your journal: set HOME or XDG_STATE_HOME (what neosetctl writes is "
-            "journaled first)");
+        return error_set(err, ERROR_FAILED,
+                         "cannot locate your journal: set HOME or XDG_STATE_HOME (neosetctl journals every "
+                         "write before sending it)");
     CLEANUP_FREE char *who = ctl_identity();
     struct journal_options options = {.path = path,
                                       .identity = who,
@@ -245,21 +244,21 @@ void ctl_session_close(struct ctl_session *session, const char *kind, const char
 int ctl_session_over(const struct ctl_session *session, struct error **err)
 {
     const struct kube_ref *object = &session->object;
-    const char *why = session->is_interrupted ? "interrupted" : "out of time";
+    const char *why = session->is_interrupted ? "interrupted" : "timed out";
     const char *problem = session->journal ? journal_problem(session->journal) : NULL;
     if (problem && journal_health(session->journal) != JOURNAL_WELL)
         return error_set(err, ERROR_FAILED, "nothing was written: %s", problem);
     bool is_open = session->gateway &&
                    gateway_is_open(session->gateway, object->resource, object->namespace, object->name);
     if (!is_open && !session->was_in_doubt)
-        return error_set(err, ERROR_TIMED_OUT, "%s: nothing was written (%s is how long to wait)", why,
+        return error_set(err, ERROR_TIMED_OUT, "%s: nothing was written (%s sets how long to wait)", why,
                          session->limit_option);
     CLEANUP_FREE char *look =
         object->resource == KUBE_NEOSET
-            ? xasprintf("`neosetctl status %s -n %s` tells, and ", object->name, object->namespace)
+            ? xasprintf("check with `neosetctl status %s -n %s`, or ", object->name, object->namespace)
             : xstrdup("");
     return error_set(err, ERROR_TIMED_OUT,
-                     "%s: nobody knows yet whether %s %s was changed; %sthe same command again settles it",
+                     "%s: it is not yet known whether %s %s was changed; %srerun the command to resolve this",
                      why, kube_resource_info(object->resource)->kind, object->name, look);
 }
 
@@ -279,14 +278,15 @@ static int refused(const struct ctl_session *session, const struct kube_ref *obj
     const char *kind = kube_resource_info(object->resource)->kind;
     const char *namespace = object->namespace ? object->namespace : "";
     if (session->refusal != ERROR_FORBIDDEN)
-        return error_set(err, session->refusal, "%s %s in namespace %s: the server refuses: %s", kind,
-                         object->name, namespace, session->summary);
+        return error_set(err, session->refusal,
+                         "%s %s in namespace %s: the API server rejected the request: %s", kind, object->name,
+                         namespace, session->summary);
     CLEANUP_FREE char *what = permission(object, method);
-    return error_set(
-        err, ERROR_FORBIDDEN,
-        "%s %s in namespace %s: you may not %.*s it (%s): you need the permission; `kubectl auth can-i "
-        "%s -n %s` tells",
-        kind, object->name, namespace, (int)strcspn(what, " "), what, session->summary, what, namespace);
+    return error_set(err, ERROR_FORBIDDEN,
+                     "%s %s in namespace %s: you may not %.*s it (%s): check your RBAC permissions with "
+                     "`kubectl auth can-i %s -n %s`",
+                     kind, object->name, namespace, (int)strcspn(what, " "), what, session->summary, what,
+                     namespace);
 }
 
 /* What an outcome means for the command. *ret_again: the object moved, look again. */
@@ -300,7 +300,7 @@ static int judge(const struct ctl_session *session, const struct kube_ref *objec
         return refused(session, object, method, err);
     case JOURNAL_NOT_SENT:
         return error_set(err, ERROR_UNREACHABLE, "nothing was written: %s",
-                         *session->summary ? session->summary : "the server cannot be reached");
+                         *session->summary ? session->summary : "the API server cannot be reached");
     default:
         *ret_again = true;
         return 0;

@@ -14,14 +14,14 @@ int ctl_object_parse(const char *text, enum kube_resource *ret_resource, const c
 {
     const char *slash = strchr(text, '/');
     if (!slash || slash == text || slash[1] == '\0' || strchr(slash + 1, '/'))
-        return error_set(err, ERROR_USAGE, "%s is not KIND/NAME: say pod/mysql-2, or neoset/mysql", text);
+        return error_set(err, ERROR_USAGE, "%s is not KIND/NAME: for example, pod/mysql-2 or neoset/mysql",
+                         text);
     CLEANUP_FREE char *kind = xstrndup(text, (size_t)(slash - text));
     if (kube_resource_by_name(kind, ret_resource) < 0 || *ret_resource == KUBE_SELF_REVIEW)
-        return error_set(
-            err, ERROR_USAGE,
-            "no steps are written to %s: it is one of pod, neoset, statefulset, persistentvolumeclaim, "
-            "controllerrevision, lease",
-            kind);
+        return error_set(err, ERROR_USAGE,
+                         "unsupported kind %s: use one of pod, neoset, statefulset, persistentvolumeclaim, "
+                         "controllerrevision, lease",
+                         kind);
     *ret_name = slash + 1;
     return 0;
 }
@@ -39,18 +39,19 @@ static bool is_key(const char *text)
 int ctl_settle_check(const struct ctl_settle *settle, struct error **err)
 {
     if (!settle->key || !is_key(settle->key))
-        return error_set(
-            err, ERROR_USAGE,
-            "%s is not the key of a step: the condition Stalled of the set names it, and `neosetctl "
-            "why`, and neoset-audit in-doubt",
-            settle->key ? settle->key : "--step");
+        return error_set(err, ERROR_USAGE,
+                         "%s is not a step key: find the key in the NeoSet's Stalled condition, `neosetctl "
+                         "why` or `neoset-audit in-doubt`",
+                         settle->key ? settle->key : "--step");
     if (!str_equal(settle->as, "applied") && !str_equal(settle->as, "absent"))
         return error_set(err, ERROR_USAGE,
-                         "--as says what became of the step: applied (it was done) or absent (it never was)");
+                         "--as must be applied (the write took effect) or absent (it did not)");
     if (!settle->reason || settle->reason[strspn(settle->reason, " \t")] == '\0')
-        return error_set(err, ERROR_USAGE, "--reason is missing: say how you know; it stays in the journal");
+        return error_set(
+            err, ERROR_USAGE,
+            "--reason is missing: describe how you determined the outcome; the journal records it");
     if (str_has_control_character(settle->reason))
-        return error_set(err, ERROR_USAGE, "--reason is one line of text");
+        return error_set(err, ERROR_USAGE, "--reason must be one line of text");
     if (strlen(settle->reason) > REASON_BYTES_MAX)
         return error_set(err, ERROR_USAGE, "--reason is too long: at most %d bytes", REASON_BYTES_MAX);
     return 0;
@@ -103,12 +104,11 @@ static int check_object(const struct step_search *search, const char *namespace,
         str_equal(search->namespace, namespace))
         return 0;
     CLEANUP_FREE char *reason = shell_word(settle->reason);
-    return error_set(
-        err, ERROR_REFUSED,
-        "step %s was not written to %s in namespace %s: say `neosetctl settle %s/%s -n %s --step %s "
-        "--as %s --reason %s`",
-        settle->key, settle->object, namespace, search->object, search->name, search->namespace, settle->key,
-        settle->as, reason);
+    return error_set(err, ERROR_REFUSED,
+                     "step %s was not written to %s in namespace %s: run `neosetctl settle %s/%s -n %s "
+                     "--step %s --as %s --reason %s`",
+                     settle->key, settle->object, namespace, search->object, search->name, search->namespace,
+                     settle->key, settle->as, reason);
 }
 
 int ctl_settle_find(struct audit *journals, const char *namespace, const struct ctl_settle *settle,
@@ -121,12 +121,11 @@ int ctl_settle_find(struct audit *journals, const char *namespace, const struct 
     if (r == 0 && search.is_found)
         r = check_object(&search, namespace, settle, err);
     else if (r == 0 && journals->count > 0)
-        r = error_set(
-            err, ERROR_REFUSED,
-            "no open step of %s%s has the key %s: it was settled already, or is of another journal. "
-            "What is in doubt: `neoset-audit in-doubt --journal %s`",
-            journals->journals[0].meta->path, journals->count > 1 ? " or the others" : "", settle->key,
-            journals->journals[0].meta->path);
+        r = error_set(err, ERROR_REFUSED,
+                      "no open step of %s%s has the key %s: the step already has an outcome or belongs to "
+                      "another journal. List the steps in doubt with `neoset-audit in-doubt --journal %s`",
+                      journals->journals[0].meta->path, journals->count > 1 ? " or the others" : "",
+                      settle->key, journals->journals[0].meta->path);
     free(search.object);
     free(search.namespace);
     free(search.name);

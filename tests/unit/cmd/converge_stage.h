@@ -140,7 +140,7 @@ static inline void release_pod(const struct stage *stage)
 static inline void converge_halfway(struct stage *stage)
 {
     hold_pod(stage);
-    expect_resize(stage, "converge", IN_VAIN, 1, WAITS_FOR_A_POD, "goes on");
+    expect_resize(stage, "converge", IN_VAIN, 1, WAITS_FOR_A_POD, "to resume");
     release_pod(stage);
 }
 

@@ -48,7 +48,7 @@ controller=("$build/neoset-controller" --once --no-lease --listen none --kubecon
 for few in 12 63; do
     (ulimit -n "$few" && exec "${controller[@]}" --journal "$scratch/few.db") >"$scratch/log" 2>&1
     is "neoset-controller with $few files" 1 $?
-    says "neoset-controller with $few files" "only $few files may be open at a time, and neoset-controller needs 64: raise the limit (ulimit -n 1024" "$scratch/log"
+    says "neoset-controller with $few files" "the open file limit is $few, but neoset-controller needs 64: raise the limit (ulimit -n 1024" "$scratch/log"
     is "and says no more" 1 "$(wc -l <"$scratch/log")"
 done
 (ulimit -n 12 && exec "$build/neosetctl" get --kubeconfig "$scratch/kubeconfig") >"$scratch/log" 2>&1

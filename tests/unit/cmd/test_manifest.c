@@ -110,16 +110,16 @@ static void what_is_wrong_is_a_sentence_with_the_place(void **state)
         {"kind: A\nmetadata: {name: a}", "the object has no apiVersion", ERROR_INVALID},
         {"kind: A\napiVersion: v1", "the A has no metadata.name", ERROR_INVALID},
         {"kind: A\napiVersion: v1\nmetadata: {generateName: a-}", "the A has generateName", ERROR_INVALID},
-        {"kind: A\napiVersion: v1\nmetadata: {name: 5}",
-         "metadata.name that is no text: 5: put it into quotes", ERROR_INVALID},
+        {"kind: A\napiVersion: v1\nmetadata: {name: 5}", "metadata.name that is not a string: 5: quote it",
+         ERROR_INVALID},
         {"kind: A\napiVersion: v1\nmetadata: {name: a, namespace: 2024}",
-         "metadata.namespace that is no text: 2024: put it into quotes", ERROR_INVALID},
+         "metadata.namespace that is not a string: 2024: quote it", ERROR_INVALID},
         {"kind: A\napiVersion: v1\nmetadata: {name: a, namespace: {}}",
-         "metadata.namespace that is no text: {}", ERROR_INVALID},
-        {"kind: List\napiVersion: v1", "the items of a List are a list", ERROR_INVALID},
+         "metadata.namespace that is not a string: {}", ERROR_INVALID},
+        {"kind: List\napiVersion: v1", "the items field of a List must be a list", ERROR_INVALID},
         {"kind: List\napiVersion: v1\nitems: [{kind: B}]", "line 1, item 1: the object has no apiVersion",
          ERROR_INVALID},
-        {"kind: List\napiVersion: v1\nitems: 3", "the items of a List are a list", ERROR_INVALID},
+        {"kind: List\napiVersion: v1\nitems: 3", "the items field of a List must be a list", ERROR_INVALID},
         {"# nothing\n", "there is no object in", ERROR_INVALID},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -141,7 +141,7 @@ static void what_cannot_be_read_is_said(void **state)
     } table[] = {
         {NULL, "read needs -f FILE", ERROR_USAGE},
         {"/nowhere/at/all.yaml", "cannot open /nowhere/at/all.yaml", ERROR_NOT_FOUND},
-        {"https://example.com/a.yaml", "no address is fetched", ERROR_USAGE},
+        {"https://example.com/a.yaml", "URLs are not supported", ERROR_USAGE},
         {"", "cannot open", ERROR_NOT_FOUND},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {

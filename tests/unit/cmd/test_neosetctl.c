@@ -70,7 +70,7 @@ static void errors_name_the_thing_and_the_way_out(void **state)
     expect_run(stage, "pause nobody", 1, NULL, "found: mysql");
     expect_run(stage, "get --context nope", 1, NULL, "nope");
     expect_run(stage, "why mysql --journal /nowhere/x.db", 1, NULL, "/nowhere");
-    expect_run(stage, "get mysql -A", 64, NULL, "give -n instead of -A");
+    expect_run(stage, "get mysql -A", 64, NULL, "use -n instead of -A");
     expect_run(stage, "get -A -n default", 64, NULL, "contradict");
     expect_run(stage, "get --request-timeout soon", 64, NULL, "--request-timeout");
     expect_run(stage, "pause", 64, NULL, "needs NAME");
@@ -188,7 +188,7 @@ static void pauses_and_resumes_and_journals_it_first(void **state)
     assert_int_not_equal(stat(stage->journal, &status), 0);
     expect_run(stage, "pause mysql", 0, "neoset/mysql paused\n", NULL);
     expect_run(stage, "get mysql -o json", 0, "\"paused\":true", NULL);
-    expect_run(stage, "pause mysql", 0, "neoset/mysql is paused already\n", NULL);
+    expect_run(stage, "pause mysql", 0, "neoset/mysql is already paused\n", NULL);
     expect_run(stage, "resume mysql", 0, "neoset/mysql resumed\n", NULL);
     expect_run(stage, "get mysql -o json", 0, "\"paused\":false", NULL);
     expect_journaled(stage, "\"patch\" \"applied\" 1\n\"patch\" \"applied\" 1\n");
@@ -214,7 +214,7 @@ static void survives_what_happens_to_a_write(void **state)
         {"503,verb=patch,resource=neosets,nth=1", 0, "paused", NULL, "\"patch\" \"applied\" 2\n",
          "\"paused\":true"},
         {"429,verb=patch,resource=neosets,nth=1,retry=1", 0, "paused", NULL, NULL, "\"paused\":true"},
-        {"422,verb=patch,resource=neosets,times=0", 2, "", "the server refuses: 422",
+        {"422,verb=patch,resource=neosets,times=0", 2, "", "the API server rejected the request: 422",
          "\"patch\" \"rejected\" 1\n", "\"paused\":false"},
     };
     struct stage *stage = *state;
@@ -290,7 +290,7 @@ static void a_write_without_an_answer_in_time_is_settled_by_the_next(void **stat
     /* Seconds to spare on both sides: for the requests before it, and for noticing that the time is over. */
     start_server(stage, "late=8s,verb=patch,resource=neosets,nth=1", true);
     make_set(stage, "default", "mysql");
-    expect_run(stage, "pause mysql --request-timeout 4s", 1, "", "nobody knows yet");
+    expect_run(stage, "pause mysql --request-timeout 4s", 1, "", "it is not yet known");
     expect_run(stage, "pause mysql", 0, "neoset/mysql", NULL);
     expect_run(stage, "get mysql -o json", 0, "\"paused\":true", NULL);
     CLEANUP_FREE char *steps = journaled_steps(stage);
@@ -381,28 +381,28 @@ static void undo_writes_the_template_of_the_revision_back(void **state)
     expect_run(stage, "history mysql", 0, first, NULL);
     /* As if its pods had been there. */
     stage_write(stage, "PATCH", SETS "/mysql/status", "{'status':{'currentRevisionProven':true}}");
-    expect_run(stage, "undo mysql --dry-run", 0, "would go back to revision 1", NULL);
+    expect_run(stage, "undo mysql --dry-run", 0, "would roll back to revision 1", NULL);
     assert_non_null(strstr(stage->run.output, "nothing was written (--dry-run)\n"));
-    assert_null(strstr(stage->run.output, "follow it"));
-    assert_null(strstr(stage->run.output, "take that back"));
+    assert_null(strstr(stage->run.output, "to watch"));
+    assert_null(strstr(stage->run.output, "to revert this rollback"));
     struct stat status;
     assert_int_not_equal(stat(stage->journal, &status), 0);
     expect_template_of(stage, second);
 
-    expect_run(stage, "undo mysql", 0, "neoset/mysql goes back to revision 1", NULL);
+    expect_run(stage, "undo mysql", 0, "neoset/mysql is rolling back to revision 1", NULL);
     assert_non_null(
         strstr(stage->run.output, "the last completed revision) from revision 2: image i:2 -> i:1\n"));
-    assert_non_null(
-        strstr(stage->run.output, "take that back: neosetctl undo mysql -n default --to-revision 2\n"));
-    assert_non_null(strstr(stage->run.output, "follow it: neosetctl status mysql -n default -w\n"));
+    assert_non_null(strstr(stage->run.output,
+                           "to revert this rollback: neosetctl undo mysql -n default --to-revision 2\n"));
+    assert_non_null(strstr(stage->run.output, "to watch: neosetctl status mysql -n default -w\n"));
     expect_template_of(stage, first);
     expect_journaled(stage, "\"patch\" \"applied\" 1\n");
     expect_run(stage, "undo mysql", 0,
-               "already: nothing was written\nanother one: neosetctl undo mysql -n default "
+               "): nothing was written\nto choose another revision: neosetctl undo mysql -n default "
                "--to-revision NUMBER\n",
                NULL);
     expect_run(stage, "undo mysql --to-revision 1", 0, "has the template of revision 1", NULL);
-    assert_null(strstr(stage->run.output, "another one"));
+    assert_null(strstr(stage->run.output, "to choose another revision"));
     expect_journaled(stage, "\"patch\" \"applied\" 1\n");
 
     converge(stage);
@@ -414,9 +414,9 @@ static void undo_writes_the_template_of_the_revision_back(void **state)
     expect_run(stage, "undo mysql", 2, "", "neosetctl undo mysql -n default --to-revision 2");
     expect_template_of(stage, first);
     stage_write(stage, "PATCH", SETS "/mysql", "{'spec':{'updateStrategy':{'pause':true}}}");
-    expect_run(stage, "undo mysql --to-revision 2", 0, "goes back to revision 2", NULL);
-    assert_non_null(strstr(stage->run.output, "revision 2 was not seen stable"));
-    assert_non_null(strstr(stage->run.output, "let it go: neosetctl resume mysql -n default\n"));
+    expect_run(stage, "undo mysql --to-revision 2", 0, "is rolling back to revision 2", NULL);
+    assert_non_null(strstr(stage->run.output, "revision 2 is not recorded as fully rolled out"));
+    assert_non_null(strstr(stage->run.output, "to resume: neosetctl resume mysql -n default\n"));
     expect_template_of(stage, second);
 }
 
@@ -469,11 +469,11 @@ static void undo_survives_what_happens_to_a_write(void **state)
         const char *output, *errors;
         const char *image; /* of the set afterwards */
     } table[] = {
-        {"409,verb=patch,resource=neosets,nth=1", 0, "goes back to revision 1", NULL, "i:0"},
-        {"lost,verb=patch,resource=neosets,nth=1", 0, "goes back to revision 1", NULL, "i:0"},
-        {"drop,verb=patch,resource=neosets,nth=1", 0, "goes back to revision 1", NULL, "i:0"},
+        {"409,verb=patch,resource=neosets,nth=1", 0, "is rolling back to revision 1", NULL, "i:0"},
+        {"lost,verb=patch,resource=neosets,nth=1", 0, "is rolling back to revision 1", NULL, "i:0"},
+        {"drop,verb=patch,resource=neosets,nth=1", 0, "is rolling back to revision 1", NULL, "i:0"},
         {"403,verb=patch,resource=neosets,times=0", 2, "", "kubectl auth can-i patch", "i:1"},
-        {"422,verb=patch,resource=neosets,times=0", 2, "", "the server refuses: 422", "i:1"},
+        {"422,verb=patch,resource=neosets,times=0", 2, "", "the API server rejected the request: 422", "i:1"},
     };
     struct stage *stage = *state;
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -505,14 +505,16 @@ static void a_word_is_written_on_the_object_with_who_and_why(void **state)
     start_server(stage, NULL, true);
     make_set(stage, "default", "mysql");
     expect_run(stage, "settle neo/mysql --step " KEY " --as absent --reason gone", 0,
-               "whether there is such a step was not looked up: --journal", NULL);
+               "the step key was not checked: pass the controller's journal with --journal", NULL);
     expect_said(stage, KEY " is absent\n");
-    expect_run(stage, "settle neo/mysql --step " KEY " --as absent --reason gone", 0, "said already", NULL);
+    expect_run(stage, "settle neo/mysql --step " KEY " --as absent --reason gone", 0, "already recorded",
+               NULL);
     CLEANUP_JSON cJSON *there = stage_get(stage, SETS "/mysql");
     const char *word = json_path_str(there, "metadata", "annotations", "apps.neo.io/settle", NULL);
     assert_non_null(word);
     assert_true(str_starts_with(word, KEY "=absent; ") && strchr(word, '@') && str_ends_with(word, ": gone"));
-    expect_run(stage, "settle neo/mysql --step " KEY " --as absent --reason gone", 0, "said already", NULL);
+    expect_run(stage, "settle neo/mysql --step " KEY " --as absent --reason gone", 0, "already recorded",
+               NULL);
     expect_journaled(stage, "\"patch\" \"applied\" 1\n");
 }
 
@@ -552,12 +554,13 @@ static void a_key_that_no_open_step_of_the_journal_has_is_refused(void **state)
     CLEANUP_FREE char *key = make_doubt(path);
     CLEANUP_FREE char *unknown =
         xasprintf("settle neo/mysql --step " KEY " --as absent --reason gone --journal %s", path);
-    CLEANUP_FREE char *next = xasprintf("What is in doubt: `neoset-audit in-doubt --journal %s`\n", path);
+    CLEANUP_FREE char *next =
+        xasprintf("List the steps in doubt with `neoset-audit in-doubt --journal %s`\n", path);
     expect_run(stage, unknown, 2, "", next);
     CLEANUP_FREE char *other =
         xasprintf("settle neo/mysql --step %s --as absent --reason it's --journal %s", key, path);
     CLEANUP_FREE char *right = xasprintf(
-        "say `neosetctl settle Pod/mysql-3 -n prod --step %s --as absent --reason 'it'\\''s'`\n", key);
+        "run `neosetctl settle Pod/mysql-3 -n prod --step %s --as absent --reason 'it'\\''s'`\n", key);
     expect_run(stage, other, 2, "", right);
     CLEANUP_JSON cJSON *there = stage_get(stage, SETS "/mysql");
     assert_null(json_path(there, "metadata", "annotations", "apps.neo.io/settle", NULL));
@@ -578,7 +581,7 @@ static void a_journal_that_is_none_is_a_failure_and_no_refusal(void **state)
     expect_run(stage, settle, 1, "", "is not a journal");
     /* Nobody can make a folder there. */
     stage->run.environment[0] = "XDG_STATE_HOME=/sys";
-    expect_run(stage, "pause mysql", 1, "", "cannot make the folder /sys/neoset for your journal");
+    expect_run(stage, "pause mysql", 1, "", "cannot create directory /sys/neoset for your journal");
     stage->run.environment[0] = stage->state_variable;
 }
 
@@ -589,14 +592,15 @@ static void what_cannot_be_settled_is_refused_with_the_way_out(void **state)
         int exit_code;
         const char *errors;
     } table[] = {
-        {"settle mysql --step " KEY " --as absent --reason x", 64, "say pod/mysql-2"},
-        {"settle thing/x --step " KEY " --as absent --reason x", 64, "it is one of pod, neoset"},
+        {"settle mysql --step " KEY " --as absent --reason x", 64, "for example, pod/mysql-2"},
+        {"settle thing/x --step " KEY " --as absent --reason x", 64, "use one of pod, neoset"},
         {"settle neo/mysql --step 12 --as absent --reason x", 64, "neosetctl why"},
-        {"settle neo/mysql --step " KEY "x --as absent --reason x", 64, "not the key of a step"},
+        {"settle neo/mysql --step " KEY "x --as absent --reason x", 64, "not a step key"},
         {"settle neo/mysql --as absent --reason x", 64, "--step"},
-        {"settle neo/mysql --step " KEY " --as done --reason x", 64, "applied (it was done) or absent"},
-        {"settle neo/mysql --step " KEY " --reason x", 64, "applied (it was done) or absent"},
-        {"settle neo/mysql --step " KEY " --as absent", 64, "say how you know"},
+        {"settle neo/mysql --step " KEY " --as done --reason x", 64,
+         "applied (the write took effect) or absent"},
+        {"settle neo/mysql --step " KEY " --reason x", 64, "applied (the write took effect) or absent"},
+        {"settle neo/mysql --step " KEY " --as absent", 64, "describe how you determined the outcome"},
         {"settle neo/mysq --step " KEY " --as absent --reason x", 1, "found: mysql"},
         {"settle pod/mysql-2 --step " KEY " --as absent --reason x", 1, "Pod mysql-2 in namespace default"},
         {"pause mysql --step " KEY, 64, "--step is not an option of pause"},

@@ -112,7 +112,7 @@ static void a_statefulset_becomes_a_neoset_and_back_without_a_restart(void **sta
     expect_run(stage, "adopt --undo db --dry-run", 0, "there is no NeoSet db: nothing to undo\n", NULL);
     expect_run(stage, "adopt --undo other", 1, NULL,
                "no NeoSet other in namespace default, and no manifest backup");
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
     assert_history(stage);
 }
 
@@ -195,8 +195,8 @@ static void wrong_words_name_the_right_ones(void **state)
 {
     struct stage *stage = *state;
     expect_run(stage, "adopt db", 64, NULL, "neosetctl adopt statefulset/NAME");
-    expect_run(stage, "adopt pod/db-0", 64, NULL, "what is adopted is a StatefulSet");
-    expect_run(stage, "adopt statefulset/db -o yaml", 64, NULL, "goes with --dry-run");
+    expect_run(stage, "adopt pod/db-0", 64, NULL, "adopt takes a StatefulSet");
+    expect_run(stage, "adopt statefulset/db -o yaml", 64, NULL, "requires --dry-run");
     expect_run(stage, "adopt statefulset/db --timeout soon", 64, NULL, "--timeout");
     expect_run(stage, "adopt statefulset/nobody --dry-run", 1, NULL, "no StatefulSet nobody");
     expect_run(stage, "adopt --undo nobody --yes", 1, NULL, "no NeoSet nobody");
@@ -208,7 +208,7 @@ static void who_gives_too_little_time_is_told_which_option_it_was(void **state)
 {
     struct stage *stage = *state;
     expect_run(stage, "adopt statefulset/db --yes --timeout 1ms", 1, NULL,
-               "nothing was written (--timeout is how long to wait)");
+               "nothing was written (--timeout sets how long to wait)");
 }
 
 static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
@@ -224,15 +224,15 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
                            "-n default` shows the progress and how to undo"));
     assert_pods(stage, before, "StatefulSet");
     expect_run(stage, "continue", 1, "db in namespace default: the adoption of StatefulSet is not finished\n",
-               "1 adoption is not gone on with: on or back is yours to say");
+               "1 adoption is unfinished: resume or undo with the commands above");
     expect_said(stage,
-                "  stands     NeoSet db is made, and paused; the StatefulSet still has its pods (3)\n");
-    expect_said(stage,
-                "  go on      neosetctl adopt statefulset/db -n default\n             neoset-controller "
-                "must have seen the NeoSet (is it running?); then the StatefulSet's manifest is kept");
-    expect_said(stage,
-                "  go back    neosetctl adopt --undo db -n default\n             NeoSet db is deleted; the "
-                "StatefulSet and its pods are not touched\n");
+                "  state      NeoSet db exists and is paused; the StatefulSet still owns its pods (3)\n");
+    expect_said(
+        stage,
+        "  resume     neosetctl adopt statefulset/db -n default\n             waits for neoset-controller to "
+        "observe the NeoSet (check that it is running), then backs up the StatefulSet's manifest");
+    expect_said(stage, "  undo       neosetctl adopt --undo db -n default\n             deletes NeoSet db; "
+                       "the StatefulSet and its pods are not touched\n");
     expect_run(stage, "status db", 0, "db-2  other  not taken over", NULL);
     assert_non_null(strstr(stage->run.output, "  still owned by StatefulSet db\n"));
     expect_run(stage, "continue --dry-run", 0, "db in namespace default: the adoption of StatefulSet", NULL);
@@ -267,15 +267,14 @@ static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(voi
     struct stage *stage = *state;
     keep(stage, "gap", "'apps.neo.io/adopted-by':'gap'");
     expect_run(stage, "continue", 1,
-               "gap in namespace default: the adoption of StatefulSet is not finished\n",
-               "is not gone on with");
+               "gap in namespace default: the adoption of StatefulSet is not finished\n", "is unfinished");
+    expect_said(stage, "  state      the pods are orphaned: neither the StatefulSet nor the NeoSet exists; a "
+                       "manifest backup exists (ControllerRevision gap-kept)\n");
+    expect_said(
+        stage,
+        "             creates NeoSet gap from the manifest backup; neoset-controller then adopts the pods\n");
     expect_said(stage,
-                "  stands     the pods belong to nobody, and run on: neither set is there; the manifest is "
-                "kept (ControllerRevision gap-kept)\n");
-    expect_said(stage,
-                "             NeoSet gap is made from the kept manifest, and neoset-controller takes the "
-                "pods over\n");
-    expect_said(stage, "             StatefulSet gap is made again from it, and takes the pods over\n");
+                "             recreates StatefulSet gap from the manifest backup; it then adopts the pods\n");
     expect_run(
         stage, "adopt statefulset/gap --dry-run", 0,
         "is unfinished and can be resumed\n  the StatefulSet is gone and its orphaned pods keep running",
@@ -288,14 +287,12 @@ static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(voi
     expect_run(stage, "adopt statefulset/grown --yes", 2, "",
                "by an unfinished resize: run `neosetctl continue -n default`, then");
     expect_run(stage, "continue --dry-run", 0,
-               "grown in namespace default: growing the volumes of StatefulSet is not finished\n", NULL);
-    expect_said(stage,
-                "  stands     its volumes are half grown: its claims are asked to grow; the StatefulSet is "
-                "deleted, its pods run on and are nobody's\n");
-    expect_said(stage,
-                "  go on      neosetctl continue -n default\n             it is made again from the kept "
-                "manifest with the larger sizes, and takes its pods over\n");
-    expect_said(stage, "  go back    none: a volume never shrinks");
+               "grown in namespace default: the resize of StatefulSet is not finished\n", NULL);
+    expect_said(stage, "  state      unfinished volume expansion: the PVC requests were raised; the "
+                       "StatefulSet is deleted and its pods are orphaned\n");
+    expect_said(stage, "  resume     neosetctl continue -n default\n             recreates the StatefulSet "
+                       "from its manifest backup with the larger sizes; it then adopts the pods\n");
+    expect_said(stage, "  undo       not possible: a volume cannot shrink");
 }
 
 /* --- other people in the middle of it ------------------------------------------------------------------- */
@@ -353,22 +350,20 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
     expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
                "ALARM: StatefulSet db is being deleted together");
     /* Nothing was kept: nobody says that there is a way back. */
-    expect_run(
-        stage, "continue", 1,
-        "  stands     ALARM: the StatefulSet is being deleted together with its pods: those that still "
-        "name it may die; nobody kept its manifest\n",
-        "is not gone on with");
-    expect_said(stage,
-                "             when it is gone, neoset-controller takes over the pods that are left, and "
-                "makes those that are not\n");
-    expect_said(stage, "  go back    none: nobody kept the StatefulSet's manifest\n");
+    expect_run(stage, "continue", 1,
+               "  state      ALARM: the StatefulSet is being deleted together with its pods: pods that it "
+               "still owns may be deleted; there is no manifest backup\n",
+               "is unfinished");
+    expect_said(stage, "             once the StatefulSet is gone, neoset-controller adopts the remaining "
+                       "pods and creates the missing ones\n");
+    expect_said(stage, "  undo       not possible: the StatefulSet has no manifest backup\n");
     expect_run(stage, "adopt statefulset/db --dry-run", 0,
                "  ALARM: the StatefulSet is being deleted together", NULL);
     assert_null(strstr(stage->run.output, "undo:"));
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':null}}");
     wait_until(stage, "the StatefulSet is gone", set_is_gone);
-    expect_run(stage, "continue", 1, "  stands     the StatefulSet is gone, ", "is not gone on with");
-    expect_said(stage, "  go back    none: nobody kept the StatefulSet's manifest\n");
+    expect_run(stage, "continue", 1, "  state      the StatefulSet is gone and ", "is unfinished");
+    expect_said(stage, "  undo       not possible: the StatefulSet has no manifest backup\n");
     expect_run(stage, "adopt statefulset/db --dry-run", 0, "the StatefulSet is gone, NeoSet db is adopting",
                NULL);
     assert_null(strstr(stage->run.output, "undo:"));

@@ -182,7 +182,7 @@ static void what_cannot_be_used_is_named_before_anything_is_asked_for(void **sta
 {
     struct stage *stage = *state;
     start_server(stage, NULL, false);
-    expect_apply(stage, MAP("a", "x") MAP("a", "z"), "", 2, "", "is there twice");
+    expect_apply(stage, MAP("a", "x") MAP("a", "z"), "", 2, "", "is defined twice");
     expect_apply(
         stage,
         MAP("a", "x") "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: default}}", "",

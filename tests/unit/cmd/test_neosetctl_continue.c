@@ -42,9 +42,9 @@ static void of_several_that_cannot_be_ended_each_is_told(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(names); i++)
         keep(stage, names[i], "");
     keep(stage, "well", "mysql:8.0");
-    expect_run(stage, "continue" IN_TIME, 1, "StatefulSet well", "StatefulSet first: the server refuses");
+    expect_run(stage, "continue" IN_TIME, 1, "StatefulSet well", "StatefulSet first: request rejected while");
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        CLEANUP_FREE char *words = xasprintf("neosetctl: StatefulSet %s: the server refuses", names[i]);
+        CLEANUP_FREE char *words = xasprintf("neosetctl: StatefulSet %s: request rejected while", names[i]);
         const char *found = strstr(stage->run.errors, words);
         if (!found || strstr(found + 1, words))
             fail_msg("not once \"%s\" in: %s", words, stage->run.errors);
@@ -77,9 +77,9 @@ static void volumes_that_begin_to_grow_meanwhile_are_no_adoption(void **state)
         keep(stage, "other", "mysql:8.0");
         _exit(0);
     }
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
     waitpid(other, NULL, 0);
-    expect_run(stage, "continue --dry-run", 0, "growing the volumes of StatefulSet", NULL);
+    expect_run(stage, "continue --dry-run", 0, "the resize of StatefulSet", NULL);
 }
 
 /* The first takes all the time: of the rest nothing is known, and that is told. */
@@ -89,7 +89,7 @@ static void those_that_the_time_was_not_enough_for_are_counted(void **state)
     keep(stage, "db", "mysql:8.0"); /* it is there, with its old sizes, and is ended; the claims are not */
     keep(stage, "other", "mysql:8.0");
     keep(stage, "third", "mysql:8.0");
-    expect_run(stage, "continue --timeout 1ms", 1, NULL, "2 others were not begun");
+    expect_run(stage, "continue --timeout 1ms", 1, NULL, "2 others were not started");
 }
 
 /* A set without pods, whose volumes are to grow to 2Gi; the converge of it. */
@@ -113,15 +113,15 @@ static void grow_quiet_set(struct stage *stage, const char *namespace, const cha
     fputs(text, file);
     fclose(file);
     CLEANUP_FREE char *words = xasprintf("resize converge -f %s" IN_TIME, path);
-    expect_run(stage, words, 0, "made again", NULL);
+    expect_run(stage, words, 0, "recreated", NULL);
 }
 
 static void only_what_is_half_done_beside_it_is_noted(void **state)
 {
-    static const char note[] = "growing the volumes of StatefulSet db in namespace default was begun";
+    static const char note[] = "StatefulSet db in namespace default has an unfinished resize";
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "goes on");
+    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "to resume");
     stage_write(stage, "POST", "/api/v1/namespaces", "{'metadata':{'name':'other'}}");
     grow_quiet_set(stage, "other", "cache");
     assert_null(strstr(stage->run.output, note));
@@ -153,16 +153,16 @@ static void file_systems_that_were_to_be_waited_for_are(void **state)
     wait_for_old_pods();
     CLEANUP_FREE char *pods = pods_text(stage, false);
     set_resizer(stage, "node-pending");
-    expect_resize(stage, "converge", " --wait-for-filesystem --timeout 10s", 1, "made again",
-                  "claims do not have their size yet");
-    expect_run(stage, "continue --dry-run", 0, "half grown to data=2Gi", NULL);
-    expect_run(stage, "continue" IN_VAIN, 1, NULL, "claims do not have their size yet");
+    expect_resize(stage, "converge", " --wait-for-filesystem --timeout 10s", 1, "recreated",
+                  "PVCs have not reached their size yet");
+    expect_run(stage, "continue --dry-run", 0, "unfinished volume expansion to data=2Gi", NULL);
+    expect_run(stage, "continue" IN_VAIN, 1, NULL, "PVCs have not reached their size yet");
     assert_int_equal(count_of_size(stage, "2Gi"), 0);
     set_resizer(stage, "ok");
-    expect_run(stage, "continue" IN_TIME, 0, "half grown to data=2Gi", NULL);
+    expect_run(stage, "continue" IN_TIME, 0, "unfinished volume expansion to data=2Gi", NULL);
     assert_int_equal(count_of_size(stage, "2Gi"), REPLICAS);
     assert_converged(stage, pods, "2Gi");
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
     assert_history(stage);
 }
 
@@ -177,16 +177,15 @@ static void a_way_back_that_was_begun_is_gone_on_with(void **state)
         fail_msg("not what the resizer said: %s", stage->run.errors);
     set_resizer(stage, "never");
     write_manifest(stage, 1, "3Gi", THREE);
-    expect_resize(stage, "recover", IN_VAIN, 1, "data-db-0: " TOO_LARGE " -> 3Gi", "goes on");
+    expect_resize(stage, "recover", IN_VAIN, 1, "data-db-0: " TOO_LARGE " -> 3Gi", "to resume");
     expect_run(stage, "continue --dry-run", 0,
-               "its volumes are half led back to data=3Gi: the StatefulSet is there, and has its pods\n",
-               NULL);
-    assert_non_null(strstr(stage->run.output, "  claims that ask for too much are asked for less, then "));
-    assert_non_null(strstr(stage->run.output, "  go back    none: this is the way back already\n"));
+               "unfinished volume recovery to data=3Gi: the StatefulSet exists and owns its pods\n", NULL);
+    assert_non_null(strstr(stage->run.output, "  lowers the PVC requests that are too large, then, "));
+    assert_non_null(strstr(stage->run.output, "  undo       not possible: this is already a recovery\n"));
     set_resizer(stage, "ok");
-    expect_run(stage, "continue" IN_TIME, 0, "half led back to data=3Gi, it is gone on with", NULL);
+    expect_run(stage, "continue" IN_TIME, 0, "resuming unfinished volume recovery to data=3Gi", NULL);
     assert_non_null(strstr(stage->run.output, "the same 3 pods, none restarted"));
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
     assert_history(stage);
 }
 
@@ -195,24 +194,24 @@ static void what_somebody_deleted_is_only_closed(void **state)
 {
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "goes on");
+    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "to resume");
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
-    expect_run(
-        stage, "continue --dry-run", 0,
-        "its volumes are half grown to data=2Gi: its claims are asked to grow; ALARM: the StatefulSet is "
-        "being deleted together with its pods: those that still name it may die; nobody kept its "
-        "manifest\n",
-        NULL);
+    expect_run(stage, "continue --dry-run", 0,
+               "unfinished volume expansion to data=2Gi: the PVC requests were raised; ALARM: the "
+               "StatefulSet is being deleted together with its pods: pods that it still owns may be deleted; "
+               "there is no manifest backup\n",
+               NULL);
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':null}}");
     wait_until(stage, "the set is gone", set_is_gone);
     expect_run(stage, "continue --dry-run", 0,
-               "its volumes are half grown to data=2Gi: the StatefulSet is not there, and nobody kept its "
-               "manifest\n",
+               "unfinished volume expansion to data=2Gi: the StatefulSet does not exist and has no manifest "
+               "backup\n",
                NULL);
-    assert_non_null(strstr(stage->run.output, "  there is nothing to go on with: it is only closed\n"));
+    assert_non_null(
+        strstr(stage->run.output, "  closes the operation in your journal; there is nothing to resume\n"));
     expect_run(stage, "continue" IN_TIME, 0, "there is no StatefulSet db", NULL);
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
 }
 
 static void a_set_made_again_is_told_by_its_sizes(void **state)
@@ -220,10 +219,11 @@ static void a_set_made_again_is_told_by_its_sizes(void **state)
     static const struct {
         const char *kept, *stands, *next;
     } table[] = {
-        {"1024Mi", "its volumes are half grown: the StatefulSet is made again with its new sizes, its ",
-         "  it is seen that it has its pods, then the kept manifest is deleted\n"},
-        {"2Gi", "its volumes are half grown: somebody made the StatefulSet again without its new sizes, its ",
-         "  the kept manifest is deleted, and it begins anew: claims that are too small grow, "},
+        {"1024Mi", "unfinished volume expansion: the StatefulSet was recreated with the new sizes; its ",
+         "  verifies that the StatefulSet has adopted its pods, then deletes the manifest backup\n"},
+        {"2Gi",
+         "unfinished volume expansion: another client recreated the StatefulSet without the new sizes; its ",
+         "  deletes the manifest backup and starts over: expands the PVCs that are too small, "},
     };
     struct stage *stage = *state;
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -243,7 +243,7 @@ static void a_set_made_again_is_told_by_its_sizes(void **state)
     keep(stage, "grown", "mysql:8.0");
     stage_write(stage, "PATCH", REVISIONS "/grown-kept", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", REVISIONS "/grown-kept", "{}");
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
 }
 
 /* --- a terminal that is closed -------------------------------------------------------------------------- */

@@ -125,7 +125,7 @@ static void what_cannot_be_is_refused_and_nothing_is_written(void **state)
         {"\"2Gi\"", "\"2GiB\"", 2, "2GiB"},
         {"\"storageClassName\":\"std\"", "\"storageClassName\":\"fixed\"", 2, "storageClassName"},
         {"\"name\":\"data\"", "\"name\":\"other\"", 2, "other"},
-        {"\"serviceName\":\"db\"", "\"nonsense\":1,\"serviceName\":\"db\"", 2, "cannot read the manifest"},
+        {"\"serviceName\":\"db\"", "\"nonsense\":1,\"serviceName\":\"db\"", 2, "cannot parse the manifest"},
     };
     wait_for_old_pods();
     CLEANUP_FREE char *set = set_text(stage);
@@ -204,10 +204,10 @@ static void a_journal_that_dies_ends_it_at_once_with_its_reason(void **state)
                   "timeout 20 '%s' %s --kubeconfig %s; test $? -eq 1",
                   stage->folder, stage->folder, stage->state_variable, path, line, stage->kubeconfig);
     assert_int_equal(system(script), 0);
-    CLEANUP_FREE char *grep = xasprintf("grep -q 'StatefulSet db in namespace default: your journal takes "
-                                        "nothing any more.*disk I/O error.*neosetctl continue -n default' "
-                                        "%s/out || { cat %s/out; false; }",
-                                        stage->folder, stage->folder);
+    CLEANUP_FREE char *grep = xasprintf(
+        "grep -q 'StatefulSet db in namespace default: the resize stopped because your journal cannot be "
+        "written.*disk I/O error.*neosetctl continue -n default' %s/out || { cat %s/out; false; }",
+        stage->folder, stage->folder);
     assert_int_equal(system(grep), 0);
     expect_run(stage, "continue" IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_converged(stage, pods, "2Gi");
@@ -219,10 +219,10 @@ static void on_ctrl_c_it_says_how_to_go_on(void **state)
     CLEANUP_FREE char *pods = pods_text(stage, false);
     signal_converge(stage, SIGINT, SIG_DFL, 1, "interrupted");
     expect_error_line(stage, "interrupted: .*neosetctl continue -n default");
-    expect_run(stage, "continue --dry-run", 0, "its volumes are half grown to data=2Gi", NULL);
+    expect_run(stage, "continue --dry-run", 0, "unfinished volume expansion to data=2Gi", NULL);
     expect_run(stage, "continue" IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_converged(stage, pods, "2Gi");
-    expect_run(stage, "continue", 0, "", "nothing is half done");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
 }
 
 /* Who began it never comes back: the controller makes the set again, from what is kept in the cluster. */
@@ -253,7 +253,7 @@ static void an_abandoned_set_is_made_again_by_the_controller(void **state)
                               "--no-lease", "--listen", "none", "--resize-abandoned", "2s", NULL},
         fd, fd);
     close(fd);
-    wait_until(stage, "made again", set_is_there);
+    wait_until(stage, "recreated", set_is_there);
     assert_converged(stage, pods, "2Gi");
     /* Who comes back late finds it done. */
     expect_resize(stage, "converge", IN_TIME, 0, "nothing to converge", NULL);
@@ -275,7 +275,7 @@ static void a_growth_that_failed_is_led_back(void **state)
     CLEANUP_FREE char *after = set_text(stage);
     assert_string_equal(after, set);
     write_manifest(stage, 1, "1Gi", THREE);
-    expect_resize(stage, "recover", IN_TIME, 2, "", "declare more than any of them has");
+    expect_resize(stage, "recover", IN_TIME, 2, "", "choose a size above the capacity of these PVCs");
     write_manifest(stage, 1, "3Gi", THREE);
     expect_resize(stage, "recover", " --wait-for-filesystem" IN_TIME, 0, "the same 3 pods, none restarted",
                   NULL);
@@ -351,7 +351,7 @@ static void a_canary_stays_one(void **state)
     CLEANUP_FREE char *pods = pods_text(stage, false);
     write_manifest(stage, 1, "2Gi", canary);
     replace_in_manifest(stage, "mysql:8.0", "mysql:8.1");
-    expect_resize(stage, "converge", IN_TIME, 0, "its newest template and its partition are back", NULL);
+    expect_resize(stage, "converge", IN_TIME, 0, "pod template and partition restored", NULL);
     assert_converged(stage, pods, "2Gi");
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
     static const char *const revisions[] = {"currentRevision", "updateRevision"};

@@ -36,8 +36,8 @@ static int teardown(void **state)
     return stage_teardown(state);
 }
 
-#define CAN_I(what) "`kubectl auth can-i " what " -n default` tells"
-#define GOES_ON "nothing is lost: when that is mended, `neosetctl continue -n default` goes on"
+#define CAN_I(what) "RBAC permissions with `kubectl auth can-i " what " -n default`"
+#define GOES_ON "nothing is lost: fix the cause, then run `neosetctl continue -n default`"
 
 /* In the order in which they get further and further. */
 static const struct {
@@ -58,9 +58,10 @@ static const struct {
     {"u-note", 2, "StatefulSet db", CAN_I("patch controllerrevisions.apps")},
     {"u-drop", 2, "StatefulSet db", CAN_I("delete controllerrevisions.apps")},
     {"u-release", 2, "StatefulSet db", CAN_I("patch pods")},
-    {"u-patch-claim", 2, "claim data-db-0", "you need `patch persistentvolumeclaims`"},
-    {"u-second-claim", 1, "claim data-db-1 may not grow from 1Gi to 2Gi",
-     "1 claims are grown and stay so; StatefulSet db is as it was: mend that, and run it again"},
+    {"u-patch-claim", 2, "PVC data-db-0", "you need the RBAC permission `patch persistentvolumeclaims`"},
+    {"u-second-claim", 1, "PVC data-db-1 cannot be expanded from 1Gi to 2Gi",
+     "1 PVCs already expanded keep their new size. StatefulSet db is unchanged. Fix the cause and rerun the "
+     "command"},
     /* Taken away meanwhile. */
     {"u-keep-later", 1, "StatefulSet db", CAN_I("create controllerrevisions.apps") "; " GOES_ON},
     {"u-managers", 1, "StatefulSet db", CAN_I("patch statefulsets.apps") "; " GOES_ON},

@@ -130,7 +130,7 @@ static void no_command_can_use_it(struct stage *stage, const char *words)
                 buf_add_char(&line, *at);
             }
         expect_run(stage, buf_text(&line), 1, NULL, "your journal cannot be used, so nothing is written");
-        static const char *const way_out[] = {"move it away with its -wal and -shm", "XDG_STATE_HOME",
+        static const char *const way_out[] = {"move this one away with its -wal and -shm", "XDG_STATE_HOME",
                                               "`neosetctl continue`"};
         for (size_t k = 0; k < ARRAY_SIZE(way_out); k++)
             if (!strstr(stage->run.errors, way_out[k]))
@@ -181,10 +181,9 @@ static void spoil_while_it_waits(struct stage *stage, const char *how, const cha
     hold_pod(stage);
     stage->run.cue = (struct program_cue){WAITS_FOR_A_POD, spoil_and_release, stage, how};
     expect_resize(stage, "converge", IN_TIME, 1, NULL, words);
-    CLEANUP_FREE char *pattern =
-        xasprintf("StatefulSet db in namespace default: your journal takes nothing any more, so nothing "
-                  "more is written: .*%s.*the command that began it",
-                  words);
+    CLEANUP_FREE char *pattern = xasprintf("StatefulSet db in namespace default: the resize stopped because "
+                                           "your journal cannot be written: .*%s.*rerun the original command",
+                                           words);
     expect_error_line(stage, pattern);
     assert_int_equal(count_kept(stage), 0);
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
@@ -210,9 +209,9 @@ static void one_whose_first_opening_was_interrupted_is_none(void **state)
 {
     struct stage *stage = *state;
     shell("mkdir -p %s/neoset && : >%s", stage->folder, stage->journal);
-    expect_run(stage, "continue" IN_TIME, 0, "", "nothing is half done");
+    expect_run(stage, "continue" IN_TIME, 0, "", "no unfinished operations");
     run_sql(stage->journal, "PRAGMA application_id=1852141418");
-    expect_run(stage, "continue" IN_TIME, 0, "", "nothing is half done");
+    expect_run(stage, "continue" IN_TIME, 0, "", "no unfinished operations");
     wait_for_old_pods();
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     assert_history(stage);

@@ -63,7 +63,7 @@ static void a_watch_appends_a_line_for_each_change_and_ends(void **state)
         strstr(second, "Z NeoSet mysql in default: Completed, 0 of 0 updated, 0 ready: all is well.\n"));
     assert_null(strchr(stage->run.output, '\x1b'));
     expect_run(stage, "status mysql -w", 0, "Completed", NULL);
-    expect_run(stage, "status mysql -w -o json", 64, "", "-w shows the picture");
+    expect_run(stage, "status mysql -w -o json", 64, "", "-w works only with -o table or wide");
 }
 
 static void a_watch_is_redrawn_in_place_on_a_terminal(void **state)
@@ -220,8 +220,8 @@ static void a_journal_that_only_the_environment_names_may_be_missing(void **stat
     make_watched(stage, AT_REST);
     CLEANUP_FREE char *path = xasprintf("%s/nothing.db", stage->folder);
     CLEANUP_FREE char *variable = xasprintf("NEOSET_JOURNAL=%s", path);
-    CLEANUP_FREE char *says =
-        xasprintf("neosetctl: NEOSET_JOURNAL names no file (%s): told is what the cluster knows\n", path);
+    CLEANUP_FREE char *says = xasprintf(
+        "neosetctl: the file in NEOSET_JOURNAL does not exist (%s): showing cluster state only\n", path);
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
         stage->run.environment[1] = variable;
         expect_run(stage, commands[i], 0, "", says);

@@ -356,21 +356,21 @@ static void pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision(void
         const char *pods, *patch, *phrase;
     } table[] = {
         {"[" PODS_2 "," POD("db-4", "", OLD, "True") "]", "{}", NULL},
-        {"[" PODS_2 "]", "{}", "2 of 3 pods are there"},
+        {"[" PODS_2 "]", "{}", "2 of 3 pods exist"},
         {"[" PODS_2 "]", "{'spec':{'replicas':2}}", NULL},
         {"[]", "{'spec':{'replicas':0}}", NULL},
         {"[" PODS_2 "," POD("db-4", ",'deletionTimestamp':'x'", OLD, "True") "]", "{}",
          "db-4 is terminating"},
         {"[" PODS_2 "," POD("db-4", "", OLD, "False") "]", "{}", "db-4 is not ready"},
-        {"[" PODS_2 "," POD("db-4", "", YOUNG, "True") "]", "{}", "db-4 is younger than five seconds"},
+        {"[" PODS_2 "," POD("db-4", "", YOUNG, "True") "]", "{}", "db-4 is less than five seconds old"},
         {"[" PODS_2 "," POD("db-4", "", OLD, "True") "]", "{'status':{'updateRevision':'db-2'}}",
          "db-2 runs db-1, not db-2"},
         {"[" PODS_2 "," POD("db-4", "", OLD, "True") "]", "{'metadata':{'generation':4}}",
-         "its controller has not seen the newest StatefulSet yet"},
+         "the controller has not observed the latest generation of the StatefulSet yet"},
         {"[" PODS_2 ",{'metadata':{'name':'db-4','creationTimestamp':'" OLD "'}}]", "{}",
-         "2 of 3 pods are there"},
+         "2 of 3 pods exist"},
         {"[" PODS_2 "," POD("db-4", "", OLD, "True") "," POD("db-5", "", OLD, "True") "]", "{}",
-         "4 of 3 pods are there"},
+         "4 of 3 pods exist"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *set = parse(whole);

@@ -123,8 +123,8 @@ static void one_claim_grows_alone_then_the_others(void **state)
     assert_string_equal(request(fake, "data-db-2"), "2Gi");
     assert_string_equal(volumes_reason(fake), "Resizing");
     assert_string_equal(volumes_message(fake),
-                        "0 of 3 PVCs have the requested size; data-db-0: its node resizes the "
-                        "file system (when a pod uses it).");
+                        "0 of 3 PVCs have the requested size; data-db-0: file system resize is pending on "
+                        "the node (a pod must mount the volume).");
     assert_string_equal(fake_text(fake, "message"), volumes_message(fake));
     bind_all(fake, "2Gi");
     fake_settle(fake);

@@ -30,14 +30,17 @@ static void the_whole_way(void **state)
     assert_null(step->body);
     assert_string_equal(step->go_to, "data=2Gi");
     assert_string_equal(step->come_from, "data=1Gi (uid u1-abcdefgh)");
+    /* Existing journals hold these fingerprints, so they do not follow the wording of messages. */
+    assert_string_equal(step->fingerprint, "deletes it, its pods left behind");
     apply(scene);
     change(scene->set, "{'metadata':{'deletionTimestamp':'" OLD "','finalizers':['orphan']}}");
     look(scene);
     expect(scene, CONVERGE_LOOK);
-    expect_phrase(scene, "on its way out (finalizers: orphan)");
+    expect_phrase(scene, "is terminating (finalizers: orphan)");
     set_goes(scene);
     look(scene);
     expect(scene, CONVERGE_MAKE);
+    assert_string_equal(scene->turn.step->fingerprint, "makes it again");
     CLEANUP_JSON cJSON *body = json_copy(scene->turn.step->body);
     assert_string_equal(json_path_str(json_path(body, "spec", "volumeClaimTemplates", NULL)->child, "spec",
                                       "resources", "requests", "storage", NULL),
@@ -60,7 +63,7 @@ static void the_whole_way(void **state)
     expect(scene, CONVERGE_DROP);
     apply(scene);
     expect_end(scene, ERROR_NONE, "the same 2 pods, none restarted");
-    expect_phrase(scene, "converged to data=2Gi, claims grown, made again");
+    expect_phrase(scene, "converged to data=2Gi, PVCs resized, recreated");
 }
 
 /* --- refusals before the first write -------------------------------------------------------------------- */
@@ -84,11 +87,11 @@ static void a_refused_proof_ends_it_and_nothing_is_written(void **state)
          ERROR_INVALID, "containers[0].image"},
         {0, 409, "Conflict", "{\"reason\":\"FieldManagerConflict\",\"field\":\".spec.replicas\"}",
          ERROR_REFUSED, "--force-conflicts"},
-        {0, 403, "Forbidden", "", ERROR_FORBIDDEN, "you may not"},
+        {0, 403, "Forbidden", "", ERROR_FORBIDDEN, "the request is forbidden"},
         {1, 422, "Invalid", "{\"reason\":\"FieldValueRequired\",\"field\":\"spec.volumeClaimTemplates[0]\"}",
          ERROR_INVALID, "spec.volumeClaimTemplates[0]"},
-        {1, 403, "Forbidden", "", ERROR_FORBIDDEN, "you may not"},
-        {2, 403, "Forbidden", "", ERROR_FORBIDDEN, "you may not"},
+        {1, 403, "Forbidden", "", ERROR_FORBIDDEN, "the request is forbidden"},
+        {2, 403, "Forbidden", "", ERROR_FORBIDDEN, "the request is forbidden"},
     };
     struct scene *scene = *state;
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
@@ -254,7 +257,7 @@ static void a_manifest_that_cannot_be_read_is_tried_once_more(void **state)
                "{\"kind\":\"Status\",\"status\":\"Failure\",\"message\":\"failed to create typed patch "
                "object\",\"code\":500}");
     }
-    expect_end(scene, ERROR_INVALID, "cannot read the manifest");
+    expect_end(scene, ERROR_INVALID, "cannot parse the manifest");
 }
 
 static void a_server_that_cannot_say_is_asked_again_but_not_for_ever(void **state)
@@ -270,7 +273,7 @@ static void a_server_that_cannot_say_is_asked_again_but_not_for_ever(void **stat
         if (scene->turn.stage == CONVERGE_END)
             break;
         assert_true(scene->turn.wait_us > 0);
-        expect_phrase(scene, "the server cannot say now: 503 ServiceUnavailable");
+        expect_phrase(scene, "the API server is temporarily unavailable: 503 ServiceUnavailable");
     }
     expect(scene, CONVERGE_END);
     assert_int_equal(scene->turn.code, ERROR_UNREACHABLE);
@@ -308,7 +311,7 @@ static void a_question_that_is_never_answered_is_not_asked_for_ever(void **state
         expect(scene, CONVERGE_PROVE_RIGHTS);
         refuse(scene, 503, "ServiceUnavailable", "");
     }
-    expect_end(scene, ERROR_UNREACHABLE, "a dry run gets no answer");
+    expect_end(scene, ERROR_UNREACHABLE, "a dry run failed repeatedly");
     assert_in_range(rounds, 2, 20);
     assert_false(converge_has_written(scene->converge));
 }
@@ -351,7 +354,7 @@ static void the_pods_must_be_quiet(void **state)
         const char *patch, *back, *words;
     } table[] = {
         {"{'metadata':{'creationTimestamp':'" YOUNG "'}}", "{'metadata':{'creationTimestamp':'" OLD "'}}",
-         "db-1 is younger than five seconds"},
+         "db-1 is less than five seconds old"},
         {"{'metadata':{'deletionTimestamp':'" OLD "'}}", "{'metadata':{'deletionTimestamp':null}}",
          "db-1 is terminating"},
         {"{'metadata':{'labels':{'controller-revision-hash':'db-0'}}}",
@@ -359,8 +362,7 @@ static void the_pods_must_be_quiet(void **state)
         {"{'status':{'conditions':[]}}", "{'status':{'conditions':[{'type':'Ready','status':'True'}]}}",
          "db-1 is not ready"},
         {"{'metadata':{'ownerReferences':[]}}",
-         "{'metadata':{'ownerReferences':[{'uid':'u1-abcdefgh','controller':true}]}}",
-         "1 of 2 pods are there"},
+         "{'metadata':{'ownerReferences':[{'uid':'u1-abcdefgh','controller':true}]}}", "1 of 2 pods exist"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         change(pod, table[i].patch);
@@ -383,7 +385,7 @@ static void a_wall_clock_that_is_off_makes_no_pod_older(void **state)
     change(pod, "{'metadata':{'creationTimestamp':'" YOUNG "'}}");
     scene->wall_off_us = 3600 * US_PER_S;
     look(scene);
-    expect_phrase(scene, "db-1 is younger than five seconds");
+    expect_phrase(scene, "db-1 is less than five seconds old");
     scene->wall_off_us = -3600 * US_PER_S;
     scene->boot_us += 4 * US_PER_S;
     look(scene);
@@ -504,12 +506,12 @@ static void a_plan_of_what_is_half_done_names_the_command(void **state)
     converge_free(STEAL(scene->converge));
     begin(scene, (struct converge_options){.desired = scene->desired, .plans_only = true});
     look(scene);
-    expect_end(scene, ERROR_FAILED, "is gone and not made again yet: `neosetctl continue -n prod` goes on");
+    expect_end(scene, ERROR_FAILED, "was deleted by an unfinished resize: run `neosetctl continue -n prod`");
     converge_free(STEAL(scene->converge));
     set_comes(scene, body, "u2");
     begin(scene, (struct converge_options){.desired = scene->desired, .plans_only = true});
     look(scene);
-    expect_end(scene, ERROR_FAILED, "not looked after yet: `neosetctl continue -n prod` goes on");
+    expect_end(scene, ERROR_FAILED, "its resize is unfinished: run `neosetctl continue -n prod`");
 }
 
 int main(void)

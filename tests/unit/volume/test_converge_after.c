@@ -257,7 +257,7 @@ static void a_delete_that_is_refused_ends_it_without_a_kept_manifest(void **stat
     expect_drop_of_what_never_went(scene);
     apply(scene);
     look(scene);
-    expect_end(scene, ERROR_FAILED, "the server does not delete StatefulSet db: the server's words");
+    expect_end(scene, ERROR_FAILED, "cannot delete StatefulSet db: the server's words");
 }
 
 static void a_set_that_keeps_changing_is_given_up(void **state)
@@ -277,7 +277,7 @@ static void a_set_that_keeps_changing_is_given_up(void **state)
         prove(scene);
         apply(scene);
     }
-    expect_end(scene, ERROR_FAILED, "keeps changing: it was looked at anew 10 times");
+    expect_end(scene, ERROR_FAILED, "keeps changing: gave up after 10 attempts");
 }
 
 /* --- on its way out, and gone --------------------------------------------------------------------------- */
@@ -518,7 +518,8 @@ static void a_kept_manifest_that_somebody_deleted_is_an_alarm(void **state)
     cJSON *kept = named(scene->revisions, "db-kept-u1-abcde");
     cJSON_Delete(cJSON_DetachItemViaPointer(scene->revisions, kept));
     look(scene);
-    expect_end(scene, ERROR_FAILED, "ALARM: StatefulSet db is gone, and so is its kept manifest");
+    expect_end(scene, ERROR_FAILED,
+               "ALARM: StatefulSet db is gone, and another client deleted its manifest backup");
 }
 
 /* --- the canary ----------------------------------------------------------------------------------------- */
@@ -669,7 +670,7 @@ static void somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_tim
         expect(scene, CONVERGE_MAKE);
     }
     assert_int_equal(times, 3);
-    expect_end(scene, ERROR_FAILED, "was made again with its old sizes 3 times by somebody else");
+    expect_end(scene, ERROR_FAILED, "another client recreated StatefulSet db with the old sizes 3 times");
 }
 
 static void a_claim_that_was_made_meanwhile_is_grown_at_the_end(void **state)
@@ -686,7 +687,7 @@ static void a_claim_that_was_made_meanwhile_is_grown_at_the_end(void **state)
     tell(scene, JOURNAL_REJECTED);
     look(scene);
     expect_end(scene, ERROR_FAILED,
-               "claim data-db-2 may not grow: the server's words: mend that, and run it");
+               "PVC data-db-2 cannot be expanded: the server's words; fix the cause and rerun");
     /* The next run finds what is kept, and begins there. */
     converge_free(STEAL(scene->converge));
     begin_desired(scene);
@@ -712,8 +713,8 @@ static void a_late_claim_that_somebody_sets_to_another_size_is_left_alone(void *
     change(named(scene->claims, "data-db-2"), "{'spec':{'resources':{'requests':{'storage':'1Gi'}}}}");
     look(scene);
     expect_end(scene, ERROR_FAILED,
-               "StatefulSet db has its sizes, and claim data-db-2 may not grow: this "
-               "command has set it to 2Gi, and somebody has set it to 1Gi since");
+               "StatefulSet db has the new sizes, but PVC data-db-2 cannot be expanded: this resize "
+               "requested 2Gi, and another client then changed the request to 1Gi");
 }
 
 static void a_claim_that_may_not_grow_and_goes_is_in_nobodys_way(void **state)
@@ -732,7 +733,7 @@ static void a_claim_that_may_not_grow_and_goes_is_in_nobodys_way(void **state)
     }
     change(scene->set, "{'status':{'observedGeneration':0}}");
     look(scene);
-    expect_phrase(scene, "has not seen db yet");
+    expect_phrase(scene, "has not observed db yet");
     change(scene->set, "{'status':{'observedGeneration':1}}");
     cJSON_Delete(cJSON_DetachItemViaPointer(scene->claims, named(scene->claims, "data-db-2")));
     change(named(scene->claims, "data-db-3"), "{'spec':{'resources':{'requests':{'storage':'2Gi'}}}}");
@@ -749,27 +750,27 @@ static void it_is_done_when_the_new_set_has_what_the_old_one_had(void **state)
     make_again(scene);
     change(scene->set, "{'metadata':{'annotations':null},'status':{'observedGeneration':0}}");
     look(scene);
-    expect_phrase(scene, "has not seen db yet");
+    expect_phrase(scene, "has not observed db yet");
     change(scene->set, "{'status':{'observedGeneration':1}}");
     cJSON *pod = named(scene->pods, "db-1");
     change(pod, "{'metadata':{'ownerReferences':[]}}");
     look(scene);
-    expect_phrase(scene, "has not taken db-1 over yet");
+    expect_phrase(scene, "has not adopted db-1 yet");
     change(pod, "{'metadata':{'ownerReferences':[{'uid':'u2','controller':true}]}}");
     change(scene->revisions->child, "{'metadata':{'ownerReferences':[]}}");
     look(scene);
-    expect_phrase(scene, "has not taken revision db-1 over yet");
+    expect_phrase(scene, "has not adopted revision db-1 yet");
     change(scene->revisions->child, "{'metadata':{'ownerReferences':[{'uid':'u2','controller':true}]}}");
     change(named(scene->claims, "data-db-0"), "{'metadata':{'ownerReferences':[{'uid':'u1-abcdefgh'}]}}");
     look(scene);
-    expect_phrase(scene, "claims still name the StatefulSet db that is gone");
+    expect_phrase(scene, "PVCs still have an ownerReference to the deleted StatefulSet db");
     change(named(scene->claims, "data-db-0"), "{'metadata':{'ownerReferences':[]}}");
     /* One that a person deleted meanwhile is named, and no error. */
     change(pod, "{'metadata':{'uid':'another'}}");
     look(scene);
     expect(scene, CONVERGE_DROP);
     apply(scene);
-    expect_end(scene, ERROR_NONE, "db-1 was made anew meanwhile");
+    expect_end(scene, ERROR_NONE, "db-1 was recreated meanwhile");
 }
 
 /* Report 28, trace b11. */
@@ -781,13 +782,14 @@ static void the_file_systems_are_waited_for_when_that_is_wanted(void **state)
         change(claim, "{'spec':{'resources':{'requests':{'storage':'2Gi'}}}}");
     begin(scene, (struct converge_options){.desired = scene->desired, .waits_for_file_system = true});
     look(scene);
-    expect_phrase(scene, "2 claims do not have their size yet; data-db-0: no storage controller");
+    expect_phrase(scene,
+                  "2 PVCs have not reached their size yet; data-db-0: the storage driver has not started");
     scene->boot_us += 31 * US_PER_S;
     look(scene);
-    expect_phrase(scene, "is the external-resizer of its driver running?");
+    expect_phrase(scene, "check that the CSI driver's external-resizer is running");
     change(scene->claims->child, "{'status':{'capacity':{'storage':'2Gi'}}}");
     look(scene);
-    expect_phrase(scene, "claim data-db-1 does not have its size yet: nobody takes it up");
+    expect_phrase(scene, "PVC data-db-1 has not reached its size yet: the expansion has not started");
     for (cJSON *claim = scene->claims->child; claim; claim = claim->next)
         change(claim, "{'status':{'capacity':{'storage':'2Gi'}}}");
     look(scene);
@@ -864,11 +866,12 @@ static void what_the_resizer_says_is_shown_while_it_does_not_get_on(void **state
     scene->events = parse("[{'reason':'VolumeResizeFailed','involvedObject':{'uid':'c-data-db-0'},"
                           "'lastTimestamp':'" YOUNG "','message':'pool is full'}]");
     look(scene);
-    expect_phrase(scene, "data-db-0: its storage controller resizes it; it said: pool is full");
+    expect_phrase(scene,
+                  "data-db-0: the storage driver is expanding the volume; driver message: pool is full");
     scene->boot_us += 120 * US_PER_S;
     look(scene);
-    expect_phrase(scene, "its storage controller does not get on");
-    expect_phrase(scene, "it said: pool is full");
+    expect_phrase(scene, "the expansion has stalled");
+    expect_phrase(scene, "driver message: pool is full");
     for (cJSON *claim = scene->claims->child; claim; claim = claim->next)
         change(claim, "{'status':{'capacity':{'storage':'2Gi'}}}");
     look(scene);
@@ -894,7 +897,7 @@ static void the_file_system_of_an_unused_claim_is_not_waited_for(void **state)
            "{'status':{'allocatedResourceStatuses':{'storage':'NodeResizeInfeasible'}}}");
     begin(scene, (struct converge_options){.desired = scene->desired, .waits_for_file_system = true});
     look(scene);
-    expect_phrase(scene, "2 claims do not have their size yet; data-db-0: its node");
+    expect_phrase(scene, "2 PVCs have not reached their size yet; data-db-0: file system resize is pending");
     change(named(scene->claims, "data-db-0"), "{'status':{'capacity':{'storage':'2Gi'}}}");
     change(named(scene->claims, "data-db-1"), "{'status':{'capacity':{'storage':'2Gi'}}}");
     look(scene);

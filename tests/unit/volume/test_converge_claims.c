@@ -13,10 +13,10 @@ static void a_claim_that_may_not_grow_is_asked_why(void **state)
         enum error_code code;
         const char *words;
     } table[] = {
-        {403, 403, true, ERROR_FORBIDDEN, "you may not patch it"},
-        {200, 403, true, ERROR_FAILED, "a quota or a limit range"},
-        {200, 403, false, ERROR_FAILED, "its storage class lets no volume grow, or a quota"},
-        {200, 200, true, ERROR_FAILED, "a quota or a limit range"},
+        {403, 403, true, ERROR_FORBIDDEN, "you need the RBAC permission `patch persistentvolumeclaims`"},
+        {200, 403, true, ERROR_FAILED, "exceeds a ResourceQuota or LimitRange"},
+        {200, 403, false, ERROR_FAILED, "its StorageClass does not allow expansion, or a ResourceQuota"},
+        {200, 200, true, ERROR_FAILED, "exceeds a ResourceQuota or LimitRange"},
     };
     struct scene *scene = *state;
     cJSON *classes = scene->classes;
@@ -113,7 +113,7 @@ static void the_first_claim_of_a_class_is_looked_at_alone(void **state)
     change(claim, "{'status':{'allocatedResources':null,'allocatedResourceStatuses':null}}");
     look(scene);
     expect(scene, CONVERGE_LOOK);
-    expect_phrase(scene, "no storage controller has taken it up yet");
+    expect_phrase(scene, "the storage driver has not started the expansion yet");
     scene->boot_us += 29 * US_PER_S;
     look(scene);
     expect(scene, CONVERGE_LOOK);
@@ -144,8 +144,8 @@ static void a_claim_that_somebody_sets_to_another_size_is_left_alone(void **stat
     change(claim, "{'spec':{'resources':{'requests':{'storage':'1536Mi'}}}}");
     look(scene);
     expect_end(scene, ERROR_FAILED,
-               "claim data-db-0 is left to others: this command has set it to 2Gi, and "
-               "somebody has set it to 1536Mi since");
+               "PVC data-db-0 has a competing writer: this resize requested 2Gi, and another client then "
+               "changed the request to 1536Mi");
 }
 
 static void a_claim_that_was_made_anew_is_another_one(void **state)
@@ -172,7 +172,7 @@ static void what_an_earlier_run_asked_for_is_the_first_of_its_class_still(void *
         begin_desired(scene);
         look(scene);
         expect(scene, CONVERGE_LOOK);
-        expect_phrase(scene, "claim data-db-0, the first of its class");
+        expect_phrase(scene, "PVC data-db-0, the first of its StorageClass");
         scene->boot_us += 29 * US_PER_S;
         look(scene);
         expect(scene, CONVERGE_LOOK);
@@ -182,7 +182,7 @@ static void what_an_earlier_run_asked_for_is_the_first_of_its_class_still(void *
            "{'status':{'allocatedResourceStatuses':{'storage':'ControllerResizeInfeasible'},"
            "'allocatedResources':{'storage':'2Gi'}}}");
     look(scene);
-    expect_end(scene, ERROR_FAILED, "infeasible: claim data-db-0 asks for 2Gi and has 1Gi");
+    expect_end(scene, ERROR_FAILED, "infeasible: PVC data-db-0 requests 2Gi and has 1Gi");
     assert_string_equal(growth_request(named(scene->claims, "data-db-1")), "1Gi");
 }
 
@@ -194,7 +194,7 @@ static void a_size_that_is_infeasible_stops_it_before_the_set_is_touched(void **
     change(named(scene->claims, "data-db-0"),
            "{'status':{'allocatedResourceStatuses':{'storage':'ControllerResizeInfeasible'}}}");
     look(scene);
-    expect_end(scene, ERROR_FAILED, "infeasible: claim data-db-0 asks for 2Gi and has 1Gi");
+    expect_end(scene, ERROR_FAILED, "infeasible: PVC data-db-0 requests 2Gi and has 1Gi");
     expect_phrase(scene, "neosetctl resize recover");
     /* Also when it is begun anew. */
     converge_free(STEAL(scene->converge));
@@ -212,8 +212,8 @@ static void a_growth_that_is_refused_leaves_the_others_grown(void **state)
     expect(scene, CONVERGE_GROW);
     tell(scene, JOURNAL_REJECTED);
     expect_end(scene, ERROR_FAILED,
-               "claim data-db-1 may not grow from 1Gi to 2Gi although its dry run was well");
-    expect_phrase(scene, "1 claims are grown and stay so");
+               "PVC data-db-1 cannot be expanded from 1Gi to 2Gi although its dry run passed");
+    expect_phrase(scene, "1 PVCs already expanded keep their new size");
 }
 
 /* Claims that were grown already, by an earlier run or by a person, are left alone. Report 38. */
@@ -258,11 +258,11 @@ static void quotas_are_asked_for_the_sum(void **state)
         const char *quota, *words; /* NULL: there is room */
     } table[] = {
         {"{'requests.storage':'3Gi'},'used':{'requests.storage':'2Gi'}",
-         "quota q has 1073741824 bytes of requests.storage left"},
+         "ResourceQuota q has 1073741824 bytes of requests.storage left"},
         {"{'requests.storage':'4Gi'},'used':{'requests.storage':'2Gi'}", NULL},
         {"{'std.storageclass.storage.k8s.io/requests.storage':'3Gi'},'used':{"
          "'std.storageclass.storage.k8s.io/requests.storage':'2Gi'}",
-         "the claims need 2147483648 more"},
+         "the PVCs need 2147483648 more"},
         {"{'other.storageclass.storage.k8s.io/requests.storage':'0'},'used':{"
          "'other.storageclass.storage.k8s.io/requests.storage':'0'}",
          NULL},
@@ -355,7 +355,7 @@ static void a_volume_never_shrinks(void **state)
         set_size(scene->desired, table[i].declared);
         begin(scene, (struct converge_options){.desired = scene->desired, .recovers = true});
         look(scene);
-        expect_end(scene, ERROR_REFUSED, "declare more than any of them has");
+        expect_end(scene, ERROR_REFUSED, "choose a size above the capacity of these PVCs");
         expect_phrase(scene, "data-db-0");
         converge_free(STEAL(scene->converge));
     }

@@ -56,20 +56,18 @@ static void the_account_is_one_line(void **state)
 {
     (void)state;
     expect_text(NULL, "[" TEMPLATE("data", "1Gi") "]", "[]", "StatefulSet/ns/db: no volume grows");
-    expect_text(
-        "[" TEMPLATE("data", "1Gi") "]", "[" TEMPLATE("data", "2Gi") "]",
-        "[" CLAIM("data-db-0", "1Gi") "," CLAIM("data-db-1", "1Gi") "]",
-        "StatefulSet/ns/db: data 1Gi -> 2Gi; 2 claims grow, then the StatefulSet is re-created around "
-        "its pods");
-    expect_text(
-        "[" TEMPLATE("data", "1Gi") "," TEMPLATE("logs", "3G") "]",
-        "[" TEMPLATE("data", "2048Mi") "," TEMPLATE("logs", "4e9") "]", "[" CLAIM("data-db-0", "1Gi") "]",
-        "StatefulSet/ns/db: data 1Gi -> 2048Mi, logs 3G -> 4e9; 1 claim grows, then the StatefulSet is "
-        "re-created around its pods");
+    expect_text("[" TEMPLATE("data", "1Gi") "]", "[" TEMPLATE("data", "2Gi") "]",
+                "[" CLAIM("data-db-0", "1Gi") "," CLAIM("data-db-1", "1Gi") "]",
+                "StatefulSet/ns/db: data 1Gi -> 2Gi; 2 PVCs to expand, then the StatefulSet is recreated "
+                "without restarting its pods");
+    expect_text("[" TEMPLATE("data", "1Gi") "," TEMPLATE("logs", "3G") "]",
+                "[" TEMPLATE("data", "2048Mi") "," TEMPLATE("logs", "4e9") "]",
+                "[" CLAIM("data-db-0", "1Gi") "]",
+                "StatefulSet/ns/db: data 1Gi -> 2048Mi, logs 3G -> 4e9; 1 PVC to expand, then the "
+                "StatefulSet is recreated without restarting its pods");
     expect_text(
         "[" TEMPLATE("data", "2Gi") "]", "[" TEMPLATE("data", "2Gi") "]", "[" CLAIM("data-db-0", "1Gi") "]",
-        "StatefulSet/ns/db: no volume grows; 1 claim is smaller than its template says: data-db-0 1Gi "
-        "-> 2Gi");
+        "StatefulSet/ns/db: no volume grows; 1 PVC is smaller than its template: data-db-0 1Gi -> 2Gi");
     expect_text("[" TEMPLATE("data", "2Gi") "," TEMPLATE("logs", "5") "]",
                 "[" TEMPLATE("data", "1Gi") "," TEMPLATE("logs", "4") "]", "[]",
                 "StatefulSet/ns/db: a volume cannot shrink: data 2Gi (2147483648 bytes) -> 1Gi (1073741824 "
@@ -153,7 +151,7 @@ static void claims_are_decided_one_by_one(void **state)
     volume_decide_claims(&(struct volume_input){.desired = set, .claims = bound}, &plan);
     assert_int_equal(plan.outcome, VOLUME_GROW);
     CLEANUP_FREE char *words = volume_decision_words(&plan);
-    assert_string_equal(words, "1 claim grows");
+    assert_string_equal(words, "1 PVC to expand");
     CLEANUP_JSON cJSON *none = parse("[" CLAIM("data-db-0", "2Gi") "]");
     CLEANUP_VOLUME_DECISION struct volume_decision rest = {0};
     volume_decide_claims(&(struct volume_input){.desired = set, .claims = none}, &rest);

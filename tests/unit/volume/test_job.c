@@ -184,7 +184,7 @@ static void what_cannot_be_a_name_is_refused(void **state)
     static const char *const namespaces[] = {"", "Prod", "a/b", "-a", "a-", "a.b"};
     for (size_t i = 0; i < ARRAY_SIZE(namespaces); i++) {
         setting->job.namespace = namespaces[i];
-        expect_refusal(setting, ERROR_INVALID, "cannot be a namespace's name");
+        expect_refusal(setting, ERROR_INVALID, "is not a valid namespace name");
     }
     setting->job.namespace = "prod";
     static const char *const units[] = {"Eu", "e_u", "e.u", "eu-", "a-unit-of-thirty-five-letters-x-yz"};
