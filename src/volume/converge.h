@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Brings a StatefulSet to larger volumes without losing a claim, a pod or the thread (volume.md, Converge):
+ * Brings a StatefulSet to larger volumes without losing a claim, a pod or the thread (README.md, Converge):
  * proves by dry runs that it can be done, grows the claims, keeps the manifest in the cluster, deletes the
  * set with its pods left behind, makes it again and checks that it has them. Pure: it is told what is in the
  * cluster and what became of what it asked for, and says what comes next; who reads, sends and waits is its

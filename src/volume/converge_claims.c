@@ -6,7 +6,7 @@
 #include "base/plant.h"
 #include "volume/probe.h"
 
-/* The first answer of a class's storage controller is awaited for so long (volume.md, Converge 4). */
+/* The first answer of a class's storage controller is awaited for so long (README.md, Converge 4). */
 #define FIRST_ANSWER_US (30 * US_PER_S)
 
 static const struct volume_item *claim_now(const struct converge *converge)

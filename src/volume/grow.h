@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A claim that was asked to grow: how far is it? What its size is patched with (volume.md, "State of a
- * growth" and Converge 4). Acceptance is not completion: the storage controller and the node follow. Pure. */
+ * A claim that was asked to grow: how far is it? What its size is patched with (README.md, "Expansion
+ * states" and Converge 4). Acceptance is not completion: the storage controller and the node follow. Pure. */
 #pragma once
 
 #include "control/step.h"

@@ -2,7 +2,7 @@
  *
  * A StatefulSet's manifest, kept in the cluster while the set itself is gone: as a ControllerRevision that
  * carries the set's uid and none of its labels (its controller would take it for its own). Whoever finds it
- * can make the set again (volume.md, Converge 6 and 7). Pure: objects in, objects out. */
+ * can make the set again (README.md, Converge 6 and 7). Pure: objects in, objects out. */
 #pragma once
 
 #include "base/json.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Whether a claim may grow, asked of the API server by dry runs (volume.md, Converge 3). A 403 has no causes
+ * Whether a claim may grow, asked of the API server by dry runs (README.md, Converge 3). A 403 has no causes
  * and never says of what it is; two more dry runs tell: the same size, and one byte more. Pure. */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What the API server says to the three dry runs that come before the first write (volume.md, Converge 2):
+ * What the API server says to the three dry runs that come before the first write (README.md, Converge 2):
  * the apply of the manifest with the live claim templates put in, the create of the very set that would be
  * made again, and its orphan delete. Judges by code, reason and causes, not by sentences: 1.36 and 1.37
  * word a refusal differently. Pure. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Whether the pods of a set are quiet enough for its owner to be taken from them, judged by the pods and not
- * by the set's status, which says so right after a re-creation when nothing is done yet (volume.md, Converge
+ * by the set's status, which says so right after a re-creation when nothing is done yet (README.md, Converge
  * 5). Pure. */
 #pragma once
 

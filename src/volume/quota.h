@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Whether the quotas of a namespace have room for all claims that are to grow: a dry run asks for one at a
- * time, and each can pass where their sum does not (volume.md, Converge 3). Pure. */
+ * time, and each can pass where their sum does not (README.md, Converge 3). Pure. */
 #pragma once
 
 #include "volume/decide.h"

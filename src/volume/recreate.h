@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The bodies with which a StatefulSet is proven and made again (volume.md, Converge 2 and 7): as it was, with
+ * The bodies with which a StatefulSet is proven and made again (README.md, Converge 2 and 7): as it was, with
  * larger sizes, so that its pods stay, its canary stays, and the next apply of its owner changes nothing.
  * Pure. */
 #pragma once

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The pods of a set before its owner went, and afterwards: the same, and none restarted (volume.md, Converge
+ * The pods of a set before its owner went, and afterwards: the same, and none restarted (README.md, Converge
  * 8)? What still names an owner that is gone is let go: whoever names it dies with the next look of the
  * collector. Pure. */
 #pragma once

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `settle`: a person's word on a step that nobody else can decide (journal.md, "In doubt"), written as the
+ * `settle`: a person's word on a step that nobody else can decide (deploy/docs/neosetctl.md), written as the
  * annotation apps.neo.io/settle on the object that the step is about. The controller reads it there and
  * journals it with who and why. Decides nothing about the step itself. */
 #pragma once
