@@ -57,7 +57,7 @@ says "neosetctl with 12 files" "neosetctl needs 64" "$scratch/log"
 # A soft limit is no obstacle: it is raised.
 (ulimit -Sn 12 && exec "${controller[@]}" --journal "$scratch/soft.db") >"$scratch/soft" 2>&1 &
 running=$!
-comes_to_say "neoset-controller with a soft limit of 12" "opens the journal $scratch/soft.db" "$scratch/soft"
+comes_to_say "neoset-controller with a soft limit of 12" "opening the journal $scratch/soft.db" "$scratch/soft"
 comes_to_say "and goes on" "Connection refused" "$scratch/soft"
 stop TERM
 
@@ -97,7 +97,7 @@ END
     GATE=$scratch/gate LD_PRELOAD=$scratch/slow.so "${controller[@]}" --journal "$scratch/slow.db" \
         >"$scratch/slow" 2>&1 &
     running=$!
-    comes_to_say "a slow disk, before it waits" "opens the journal $scratch/slow.db" "$scratch/slow"
+    comes_to_say "a slow disk, before it waits" "opening the journal $scratch/slow.db" "$scratch/slow"
     touch "$scratch/gate"
     comes_to_say "a slow disk, afterwards" "its disk is slow to sync, and each step waits for that" \
         "$scratch/slow"

@@ -119,7 +119,7 @@ static void one_that_is_refused_keeps_all_from_being_written(void **state)
         MAP("a", "x") "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: b}, data: {key: [x]}}\n", "",
         2, "", "ConfigMap b in namespace default");
     assert_non_null(strstr(stage->run.errors, "a.yaml, line 4"));
-    assert_non_null(strstr(stage->run.errors, "1 of 2 objects are refused, so nothing was written"));
+    assert_non_null(strstr(stage->run.errors, "1 of 2 objects were rejected, so nothing was written"));
     assert_false(is_there(stage, MAPS "/a"));
     assert_false(has_journal(stage));
 }
@@ -140,7 +140,7 @@ static void fields_of_others_are_taken_over_only_when_asked(void **state)
     start_server(stage, NULL, false);
     expect_apply(stage, MAP("a", "x"), "--field-manager other", 0, "created", NULL);
     expect_apply(stage, MAP("a", "z"), "", 2, "", "--force-conflicts");
-    assert_non_null(strstr(stage->run.errors, "the one object is refused, so nothing was written"));
+    assert_non_null(strstr(stage->run.errors, "the object was rejected, so nothing was written"));
     expect_apply(stage, MAP("a", "z"), "--force-conflicts", 0, "configured", NULL);
     CLEANUP_JSON cJSON *map = stage_get(stage, MAPS "/a");
     assert_string_equal(json_path_str(map, "data", "key", NULL), "z");
@@ -175,7 +175,7 @@ static void namespaces_and_definitions_come_first(void **state)
     expect_steps(
         stage,
         "apply-new CustomResourceDefinition/toys.example.com applied\napply-new Namespace/shop applied\n"
-        "apply-new Toy/car applied\napply-new ConfigMap/a applied\n");
+        "apply-new Toy.example.com/car applied\napply-new ConfigMap/a applied\n");
 }
 
 static void what_cannot_be_used_is_named_before_anything_is_asked_for(void **state)
@@ -192,19 +192,19 @@ static void what_cannot_be_used_is_named_before_anything_is_asked_for(void **sta
         "{apiVersion: v1, kind: List, items: [{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}]}", "",
         0, "configmap/a", NULL);
     expect_apply(stage, "{apiVersion: toys/v1, kind: Toy, metadata: {name: car}}", "", 2, "", "Toy car (");
-    assert_non_null(strstr(stage->run.errors, "the server has no Toy in toys/v1"));
+    assert_non_null(strstr(stage->run.errors, "the API server does not serve Toy in toys/v1"));
     expect_apply(stage, "{apiVersion: v1, kind: Toy, metadata: {name: car}}", "", 2, "",
-                 "the server has no Toy in v1");
+                 "the API server does not serve Toy in v1");
     expect_apply(stage, "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: other}}",
-                 "-n default", 2, "", "is not in namespace default: leave -n away, or say -n other");
+                 "-n default", 2, "", "is not in namespace default: omit -n, or use -n other");
     expect_apply(stage, "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: nowhere}}", "", 2,
-                 "", "create the namespace first, or put it into -f");
+                 "", "create the namespace first, or include it in -f");
     stage_write(stage, "POST", "/api/v1/namespaces", "{'metadata':{'name':'going'}}");
     stage_write(stage, "POST", "/api/v1/namespaces/going/configmaps",
                 "{'metadata':{'name':'holds','finalizers':['a.b/c']}}");
     stage_ask(stage, "DELETE", "/api/v1/namespaces/going", JSON_TYPE, "", NULL);
     expect_apply(stage, "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: going}}", "", 2, "",
-                 "because it is being terminated: once it is gone, create it anew");
+                 "because it is being terminated: wait until the namespace is deleted");
     expect_apply(stage, "kind: [", "", 2, "", "a.yaml, line");
     expect_apply(stage, MAP("a", "x"), "--field-manager=", 64, "", "--field-manager is empty");
     expect_run(stage, "apply", 64, "", "apply needs -f FILE");
@@ -217,7 +217,7 @@ static void an_answer_that_is_lost_is_found_out(void **state)
     start_server(stage, "lost,verb=patch,resource=configmaps,nth=2", false);
     expect_apply(stage, MAP("a", "x"), "", 0, "configmap/a  default    created", NULL);
     assert_true(is_there(stage, MAPS "/a"));
-    expect_steps(stage, "apply-new ConfigMap/a overtaken\n");
+    expect_steps(stage, "apply-new ConfigMap/a applied\n");
 }
 
 static void no_permission_is_told_with_the_command_that_tells(void **state)
@@ -389,7 +389,7 @@ static void what_is_being_deleted_is_refused_in_a_list_too(void **state)
     stage_write(stage, "PATCH", MAPS "/m3", "{'metadata':{'finalizers':['example.com/hold']}}");
     stage_write(stage, "DELETE", MAPS "/m3", "{}");
     expect_apply(stage, text, "-o csv", 2, "", "ConfigMap m3 in namespace default");
-    assert_non_null(strstr(stage->run.errors, "it is being deleted: wait until it is gone"));
+    assert_non_null(strstr(stage->run.errors, "the object is being deleted: wait until it is gone"));
 }
 
 int main(void)
