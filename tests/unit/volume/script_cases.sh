@@ -12,6 +12,10 @@ cases=$top/tests/volume/cases
 server=fake
 if [ "${1:-}" = --kubesim ]; then
     server=kubesim
+    # shellcheck source=../../lib/kubectl.sh
+    . "$top/tests/lib/kubectl.sh"
+    kubectl=$(find_kubectl)
+    [ -z "$kubectl" ] || PATH=${kubectl%/*}:$PATH
     shift
 fi
 pattern=${1:-}
@@ -349,14 +353,14 @@ run_quantities() {
 inputs | select(startswith("parse\t") or startswith("compare\t")) | split("\t") | . as $row
 | if .[0] == "parse" then ($row[1] | fromjson) as $text | ($text | size) as $size
     # A server takes the blanks around a size in JSON away; the table is of the bare text.
-    | if ($text | test("\\A\\s|\\s\\z")) then "ok"
+    | if ($text | test("\\A\\s|\\s\\z")) then "skipped"
       elif $row[2] != "ok" then if $size.nano == null then "ok" else "\($row): \($size)" end
       else ($row[3] | ltrimstr("-") | split(".")) as $parts
         | if $size.nano == ($parts[0] + (($parts[1] // "") + "000000000")[0:9] | strip) and $size.negative == ($row[3] | startswith("-"))
           then "ok" else "\($row): \($size)" end
       end
   else ($row[1] | size) as $a | ($row[2] | size) as $b
-    | if $a.negative or $b.negative then "ok"
+    | if $a.negative or $b.negative then "skipped"
       elif (if less($a.nano; $b.nano) then "-1" elif less($b.nano; $a.nano) then "1" else "0" end) == $row[3] then "ok"
       else "\($row)" end
   end
@@ -364,7 +368,8 @@ EOQ
     } >"$run/program.jq"
     jq -nRr -f "$run/program.jq" "$table" >"$run/rows" 2>"$run/err"
     passed=$((passed + $(grep -c '^ok$' "$run/rows")))
-    grep -v '^ok$' "$run/rows" >"$run/out"
+    skipped=$((skipped + $(grep -c '^skipped$' "$run/rows")))
+    grep -vxE 'ok|skipped' "$run/rows" >"$run/out"
     if [ -s "$run/out" ] || [ -s "$run/err" ] || [ "$(grep -c '^ok$' "$run/rows")" -lt 100 ]; then bad "sizes" "not as in quantity.tsv"; fi
 }
 
@@ -381,4 +386,4 @@ if [ "$skipped" -gt 0 ]; then
 else
     echo "$passed passed, $failed failed"
 fi
-[ "$failed" -eq 0 ]
+[ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
