@@ -1,4 +1,4 @@
-# The set is deleted with its pods orphaned, and created again: the same pods are its own, nothing restarts (K-3; pingcap's P-3).
+# The set is deleted with its pods orphaned, and created again: the same pods are its own, nothing restarts.
 
 Given three pods with a claim each
 neoset db

@@ -1,5 +1,5 @@
 # A pod whose labels stop matching is released, and another one takes its name when it is gone; one whose labels match again is
-# adopted (K-4 of the end-to-end tests).
+# adopted (as in Kubernetes' end-to-end tests).
 
 Given two pods
 neoset db replicas=2

@@ -1,4 +1,4 @@
-# availableReplicas follows minReadySeconds: raised it drops, lowered it returns (K-23 of the end-to-end tests).
+# availableReplicas follows minReadySeconds: raised it drops, lowered it returns (as in Kubernetes' end-to-end tests).
 
 Given two pods, available
 neoset db replicas=2

@@ -1,4 +1,4 @@
-# The claim of a pod that waits for a node vanishes: it is made anew, or the pod waits for ever (K-30 of the end-to-end tests).
+# The claim of a pod that waits for a node vanishes: it is made anew, or the pod waits for ever (as in Kubernetes' end-to-end tests).
 needs claims behaviours
 
 Given a pod with a claim that no node takes

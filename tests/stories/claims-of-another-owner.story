@@ -1,4 +1,4 @@
-# A claim that another controller owns is never touched by a retention policy (K-26 and K-29 of the end-to-end tests).
+# A claim that another controller owns is never touched by a retention policy (as in Kubernetes' end-to-end tests).
 needs claims
 
 Given two pods with claims that go when the set shrinks, one of which belongs to someone else as well

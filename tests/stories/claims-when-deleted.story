@@ -1,4 +1,4 @@
-# The four retention policies when a set is deleted: whenDeleted decides (KEP-1847; K-24 to K-29).
+# The four retention policies when a set is deleted: whenDeleted decides (KEP-1847).
 needs claims
 
 Given four sets of one, one for each policy

@@ -1,4 +1,4 @@
-# The four retention policies when a set shrinks: whenScaled decides, whatever whenDeleted says (KEP-1847; K-24 to K-29).
+# The four retention policies when a set shrinks: whenScaled decides, whatever whenDeleted says (KEP-1847).
 needs claims
 
 Given four sets of two, one for each policy

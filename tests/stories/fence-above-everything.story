@@ -1,5 +1,5 @@
 # A fence at or above the number of pods holds everything: there is a new revision, and no pod moves; the message says that the
-# fence is why (kubernetes 70442, 72212; K-9 of the conformance tests).
+# fence is why (kubernetes 70442, 72212; as in Kubernetes' conformance tests).
 
 Given three pods and a fence of three
 neoset db partition=3

@@ -1,4 +1,4 @@
-# Two containers, and only one image changes: the other container runs on (cloneset's own tests C-2 and C-3 as far as they apply).
+# Two containers, and only one image changes: the other container runs on (cloneset's own tests as far as they apply).
 needs behaviours
 
 Given three pods of two containers

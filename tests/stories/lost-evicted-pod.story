@@ -1,5 +1,5 @@
 # An evicted pod is Failed: it is deleted and made anew under its name, and again with a growing pause when that repeats, not in a
-# hot loop (kubernetes 89067; K-18 of the conformance tests).
+# hot loop (kubernetes 89067; as in Kubernetes' conformance tests).
 needs behaviours
 
 Given three pods, of which the node throws one out

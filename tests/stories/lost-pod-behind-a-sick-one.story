@@ -1,4 +1,4 @@
-# OrderedReady, pod 1 is sick, and the healthy pod 0 is deleted: it is made anew, nothing waits for pod 1 (K-5 of the end-to-end
+# OrderedReady, pod 1 is sick, and the healthy pod 0 is deleted: it is made anew, nothing waits for pod 1 (as in Kubernetes' end-to-end
 # tests; tidb-operator 865 is the deadlock).
 needs behaviours
 

@@ -1,4 +1,4 @@
-# Pods that are deleted by hand in the middle of a rollout come back on the revision of their side of the fence (K-11 of the
+# Pods that are deleted by hand in the middle of a rollout come back on the revision of their side of the fence (as in Kubernetes'
 # conformance tests).
 
 Given four pods, fenced at 2 and updated down to it

@@ -1,5 +1,5 @@
 # Ordinals that begin at 5: names, canary and fence go by the index. A later start makes pods at one end and removes them at the
-# other (K-31 to K-34, KEP-3335).
+# other (KEP-3335).
 
 Given three pods from ordinal 5
 neoset db 'ordinals={"start":5}' partition=2

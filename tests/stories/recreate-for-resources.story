@@ -1,4 +1,4 @@
-# Changed resources are no image: the pod is made anew (A-3 and C-11 of kruise).
+# Changed resources are no image: the pod is made anew (as in kruise's tests).
 
 Given three pods
 neoset db 'template.spec.containers.0.resources={"requests":{"cpu":"10m"}}'

@@ -1,5 +1,5 @@
 # A label that a container reads from the downward API: a patch of the label alone would leave the container with the old one, so the
-# pod is made anew (kruise A-2 restarts it).
+# pod is made anew (kruise restarts it).
 
 Given three pods whose environment has one of their labels
 neoset db label.tier=a 'template.spec.containers.0.env=[{"name":"TIER","valueFrom":{"fieldRef":{"fieldPath":"metadata.labels['"'tier'"']"}}}]'

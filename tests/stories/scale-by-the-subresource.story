@@ -1,4 +1,4 @@
-# An autoscaler reads and writes the scale subresource: replicas and the selector are there (K-19 of the conformance tests).
+# An autoscaler reads and writes the scale subresource: replicas and the selector are there (as in Kubernetes' conformance tests).
 
 Given two pods
 neoset db replicas=2

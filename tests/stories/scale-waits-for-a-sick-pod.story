@@ -1,4 +1,4 @@
-# OrderedReady does not grow beyond a sick pod, Parallel does (K-15 and K-17 of the conformance tests).
+# OrderedReady does not grow beyond a sick pod, Parallel does (as in Kubernetes' conformance tests).
 needs behaviours
 
 Given two sets whose first pod never becomes ready
