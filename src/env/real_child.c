@@ -35,7 +35,8 @@ struct env_child {
     size_t output_max;
     int64_t timeout_us;
     char *name;
-    char *problem; /* why it was killed or could not be started */
+    char *problem;   /* why it was killed or could not be started */
+    bool has_handle; /* process is initialized, which uv_spawn does even when it fails */
     bool spawned;
     bool exited;
     bool closing;
@@ -79,7 +80,7 @@ static void close_child(struct env_child *child)
     for (int i = 0; i < PIPE_COUNT; i++)
         if (!uv_is_closing((uv_handle_t *)&child->pipes[i]))
             uv_close((uv_handle_t *)&child->pipes[i], on_handle_closed);
-    if (!uv_is_closing((uv_handle_t *)&child->process))
+    if (child->has_handle && !uv_is_closing((uv_handle_t *)&child->process))
         uv_close((uv_handle_t *)&child->process, on_handle_closed);
 }
 
@@ -278,6 +279,8 @@ static int spawn(struct env_child *child, const char *const *argv, char **enviro
     /* What libraries opened without close-on-exec (sockets to the API server) is not for the child. Kernels
      * before 5.11 do not know the flag; there the child merely inherits them. */
     (void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+    child->has_handle = true;
+    child->handles++;
     return uv_spawn(&child->real->loop, &child->process, &options);
 }
 
@@ -354,7 +357,7 @@ static struct env_child *make_child(struct real *real, const struct child_spec *
         ENSURE(uv_pipe_init(&real->loop, &child->pipes[i], 0) == 0);
         child->pipes[i].data = child;
     }
-    child->handles = PIPE_COUNT + 1;
+    child->handles = PIPE_COUNT;
     DL_APPEND(real->children, child);
     return child;
 }
