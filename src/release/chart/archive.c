@@ -13,7 +13,7 @@ static const int64_t unreachable_retry_us = 50 * US_PER_S;
 #define GITLAB_KEY "5E46F79EF5836E986A663B4AE30F9C687683D663"
 static const char fix_keyring[] =
     "Set DYNAMIC_CHART_KEYRING to a file of trusted keys. For GitLab's key, run: gpg --keyserver "
-    "hkps://keys.openpgp.org --recv-keys " GITLAB_KEY " && gpg --export " GITLAB_KEY " > keyring.gpg";
+    "hkps://keys.openpgp.org --recv-keys " GITLAB_KEY " && gpg --armor --export " GITLAB_KEY " > keyring.asc";
 static const char fix_signature[] = "Check that the repository serves the chart as it was signed, and that "
                                     "DYNAMIC_CHART_KEYRING holds the signer's valid key.";
 static const char fix_repository[] =
@@ -28,6 +28,7 @@ static const char fix_disk[] = "Make sure that the directory is writable and has
  * Background jobs write only to the attempt. */
 struct archive_attempt {
     char *source; /* the file to read; NULL: download */
+    bool cache_rejected;
     bool awaits_index;
     char *url;
     struct download_result content;
@@ -87,6 +88,7 @@ static int64_t retry_delay_us(const struct archive *archive)
 static void download_instead(struct archive *archive)
 {
     struct archive_attempt *attempt = archive->attempt;
+    attempt->cache_rejected = attempt->source != NULL;
     error_free(STEAL(attempt->failure));
     free(STEAL(attempt->source));
     free(STEAL(attempt->file_name));
@@ -108,6 +110,9 @@ static void end_attempt(void *context)
             download_instead(archive);
             return;
         }
+        if (attempt->cache_rejected)
+            error_wrap(&attempt->failure, -ERROR_FAILED,
+                       "the cached copy failed verification, and pulling it again failed");
         error_set(&archive->failure, attempt->failure->code, "Cannot %s chart version %s: %s. %s",
                   archive->pulled ? "pull" : "load", archive->version.text, attempt->failure->text,
                   attempt->remedy);

@@ -17,7 +17,7 @@ struct charts_call {
     charts_listed *listed;     /* or this */
     void *context;
     cJSON *request; /* a copy of struct chart_request */
-    char *inputs;   /* its digest */
+    char *inputs;   /* its digest, without the cluster's capabilities */
     struct charts_call *prev;
     struct charts_call *next;
 };
@@ -180,10 +180,10 @@ struct charts_call *charts_render(struct charts *charts, const struct chart_requ
     json_add_str(call->request, "namespace", request->namespace);
     json_add_str(call->request, "version", without_v(request->version));
     json_add_item(call->request, "values", json_copy(request->values));
-    json_add_str(call->request, "kubeVersion", kube_version);
-    json_add_str(call->request, "apiVersions", request->api_versions);
     CLEANUP_FREE char *text = json_print_sorted(call->request);
     call->inputs = chart_digest(text, strlen(text));
+    json_add_str(call->request, "kubeVersion", kube_version);
+    json_add_str(call->request, "apiVersions", request->api_versions);
     return call;
 }
 

@@ -111,6 +111,21 @@ void helm_free(struct helm *helm)
     free(helm);
 }
 
+static int cannot_run(const char *problem, struct error **err)
+{
+    return error_set(err, ERROR_FAILED,
+                     "Cannot run Helm: %s. Install helm (3.22, or 4.2 or later) in the controller's PATH, or "
+                     "set HELM_BINARY.",
+                     problem);
+}
+
+int helm_check_started(const struct child_result *result, struct error **err)
+{
+    return result->problem && strstr(result->problem, "could not be started")
+               ? cannot_run(result->problem, err)
+               : 0;
+}
+
 char *helm_failure(const struct child_result *result, const cJSON *values)
 {
     static const char bounds[] =
@@ -143,10 +158,7 @@ int helm_poll_version(struct helm *helm, const char **ret, struct error **err)
         return 0;
     }
     if (helm->problem && env_boot_us(helm->shared->env) < helm->retry_us)
-        return error_set(err, ERROR_FAILED,
-                         "Cannot run Helm: %s. Install helm (3.22, or 4.2 or later) in the controller's "
-                         "PATH, or set HELM_BINARY.",
-                         helm->problem);
+        return cannot_run(helm->problem, err);
     if (!helm->asking_version)
         enqueue(helm, make_run(helm, (const char *[]){"version", "--template", "{{.Version}}", NULL}),
                 on_version, helm);

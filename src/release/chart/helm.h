@@ -25,5 +25,7 @@ void helm_show_chart(struct helm *helm, const char *archive, env_child_done *don
 void helm_template(struct helm *helm, const char *archive, const struct chart_request *request,
                    env_child_done *done, void *context);
 
+/* Fails when the run says nothing about the chart, because there was no process. */
+int helm_check_started(const struct child_result *result, struct error **err);
 /* Why a run failed, as one line with values (may be NULL) hidden. The caller's. */
 char *helm_failure(const struct child_result *result, const cJSON *values);

@@ -60,18 +60,35 @@ static void hide_string(const struct mask *mask, const char *string)
         hide_run(mask, at, length);
         at += MAX(length, (size_t)1);
     }
+    CLEANUP_JSON cJSON *node = json_new_str(string);
+    CLEANUP_FREE char *quoted = json_print(node);
+    hide_run(mask, quoted + 1, strlen(quoted) - 2);
     CLEANUP_FREE char *abbreviated = xasprintf("%.*s...", ABBREVIATED, string);
     hide_run(mask, abbreviated, strlen(abbreviated));
     CLEANUP_FREE char *encoded = kube_base64_encode(string);
     hide_run(mask, encoded, strlen(encoded));
 }
 
-static void hide_strings(const struct mask *mask, const cJSON *node)
+/* Helm reads every number as a float, and prints a large one as 4.8151623e+07. */
+static void hide_number(const struct mask *mask, const cJSON *node)
+{
+    CLEANUP_FREE char *digits = json_print(node);
+    size_t significant = strlen(digits);
+    hide_run(mask, digits, significant);
+    while (significant > 1 && digits[significant - 1] == '0')
+        significant--;
+    CLEANUP_FREE char *scientific = xasprintf("%.*e", (int)significant - 1, strtod(digits, NULL));
+    hide_run(mask, scientific, strlen(scientific));
+}
+
+static void hide_values(const struct mask *mask, const cJSON *node)
 {
     if (cJSON_IsString(node))
         hide_string(mask, node->valuestring);
+    else if (cJSON_IsNumber(node) || cJSON_IsRaw(node))
+        hide_number(mask, node);
     for (const cJSON *child = node->child; child; child = child->next)
-        hide_strings(mask, child);
+        hide_values(mask, child);
 }
 
 static void show_template_paths(const struct mask *mask)
@@ -88,7 +105,7 @@ static bool add_redacted(struct buf *line, const char *text, size_t from, const 
     CLEANUP_FREE bool *hidden = xcalloc(length + 1, sizeof(*hidden));
     const struct mask mask = {.text = text, .hidden = hidden, .values = values};
     if (values)
-        hide_strings(&mask, values);
+        hide_values(&mask, values);
     show_template_paths(&mask);
     for (size_t at = from; at < length && !line->overflowed;) {
         size_t size = utf8_sequence_length(text + at, length - at);

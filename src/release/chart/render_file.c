@@ -6,12 +6,12 @@
 
 enum { DIGEST_LENGTH = 2 * SHA256_SIZE, HEADER_OFFSET = DIGEST_LENGTH + 1 };
 
-void render_file_format(const char *inputs, const char *tools, const char *app_version, const char *output,
+void render_file_format(const char *inputs, const char *setup, const char *app_version, const char *output,
                         struct buf *ret)
 {
     CLEANUP_JSON cJSON *header = json_new_object();
     json_add_str(header, "inputs", inputs);
-    json_add_str(header, "tools", tools);
+    json_add_str(header, "setup", setup);
     json_add_str(header, "appVersion", app_version);
     CLEANUP_FREE char *line = json_print(header);
     *ret = BUF_INIT(HEADER_OFFSET + strlen(line) + 1 + strlen(output));
@@ -41,7 +41,7 @@ int render_file_parse(const struct buf *file, const char *namespace, const char 
     if (!render->gitlab_version[0])
         str_replace(&render->gitlab_version, json_str(header, "appVersion"));
     *ret = (struct stored_render){.inputs = xstrdup_or_null(json_str(header, "inputs")),
-                                  .tools = xstrdup_or_null(json_str(header, "tools")),
+                                  .setup = xstrdup_or_null(json_str(header, "setup")),
                                   .render = render};
     return 0;
 }
@@ -49,7 +49,7 @@ int render_file_parse(const struct buf *file, const char *namespace, const char 
 void stored_render_done(struct stored_render *stored)
 {
     free(stored->inputs);
-    free(stored->tools);
+    free(stored->setup);
     chart_render_unref(stored->render);
     *stored = (struct stored_render){0};
 }

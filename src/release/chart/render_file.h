@@ -2,7 +2,7 @@
  *
  * A render on disk. Charts generate random passwords, so a restart must find the same render again.
  *
- * Line 1 is the SHA-256 of all that follows. Line 2 is a JSON object with "inputs", "tools" and "appVersion".
+ * Line 1 is the SHA-256 of all that follows. Line 2 is a JSON object with "inputs", "setup" and "appVersion".
  * The rest is Helm's output. No I/O. */
 #pragma once
 
@@ -10,12 +10,12 @@
 
 /* A render and what it was made from. */
 struct stored_render {
-    char *inputs; /* a digest of the request */
-    char *tools;  /* the archive's digest and Helm's version */
+    char *inputs; /* a digest of what the user asked for */
+    char *setup;  /* the archive's digest, Helm's version and the cluster's capabilities */
     struct chart_render *render;
 };
 
-void render_file_format(const char *inputs, const char *tools, const char *app_version, const char *output,
+void render_file_format(const char *inputs, const char *setup, const char *app_version, const char *output,
                         struct buf *ret);
 /* -ERROR_CORRUPT: the file is damaged. Other errors are those of chart_render_parse. */
 int render_file_parse(const struct buf *file, const char *namespace, const char *version,

@@ -13,7 +13,7 @@ static const int64_t idle_us = 600 * US_PER_S;
 struct render_work {
     struct archive *archive; /* NULL: loading */
     char *inputs;
-    char *tools;
+    char *setup;
     cJSON *values;
     char *kube_version;
     char *api_versions;
@@ -60,7 +60,7 @@ static void free_work(struct render_work *work)
 {
     if (!work)
         return;
-    char *const texts[] = {work->inputs,        work->tools,    work->kube_version, work->api_versions,
+    char *const texts[] = {work->inputs,        work->setup,    work->kube_version, work->api_versions,
                            work->problem,       work->errors,   work->errors_head,  work->output,
                            work->second_output, work->warnings, work->unstable};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
@@ -179,7 +179,7 @@ static char *parse_output(const struct render_slot *slot, struct buf *file)
                                             .problem = work->problem};
         return helm_failure(&result, work->values);
     }
-    render_file_format(work->inputs, work->tools, work->archive->app_version, output, file);
+    render_file_format(work->inputs, work->setup, work->archive->app_version, output, file);
     free(STEAL(output));
     CLEANUP_ERROR struct error *err = NULL;
     if (render_file_parse(file, slot->namespace, slot->version.text, &work->stored, &err) < 0)
@@ -224,6 +224,11 @@ static void on_rendered(void *context, const struct child_result *result)
 {
     struct render_slot *slot = context;
     struct render_work *work = slot->work;
+    if (helm_check_started(result, &work->failure) < 0) {
+        work->retry_delay_us = CHART_RETRY_SOON_US;
+        end_work(slot);
+        return;
+    }
     work->exit_code = result->exit_code;
     str_replace(&work->problem, result->problem);
     str_replace(&work->errors, result->errors);
@@ -255,11 +260,13 @@ static void run_helm(struct render_slot *slot)
 static int poll_render(struct render_slot *slot, struct archive *archive, const char *helm_version,
                        const struct chart_request *request, const char *inputs, struct error **err)
 {
-    CLEANUP_FREE char *tools = xasprintf("%s %s", archive->digest, helm_version);
+    CLEANUP_FREE char *kinds = chart_digest(request->api_versions, strlen(request->api_versions));
+    CLEANUP_FREE char *setup =
+        xasprintf("%s %s %s %s", archive->digest, helm_version, request->kube_version, kinds);
     const struct render_work *failed = slot->failed;
-    if (str_equal(slot->stored.inputs, inputs) && str_equal(slot->stored.tools, tools))
+    if (str_equal(slot->stored.inputs, inputs) && str_equal(slot->stored.setup, setup))
         return 0;
-    if (failed && str_equal(failed->inputs, inputs) && str_equal(failed->tools, tools) &&
+    if (failed && str_equal(failed->inputs, inputs) && str_equal(failed->setup, setup) &&
         env_boot_us(shared_of(slot)->env) < slot->retry_us)
         return chart_repeat_error(failed->failure, err);
     if (slot->work)
@@ -267,7 +274,7 @@ static int poll_render(struct render_slot *slot, struct archive *archive, const 
     slot->work = xmalloc(sizeof(*slot->work));
     *slot->work = (struct render_work){.archive = archive,
                                        .inputs = xstrdup(inputs),
-                                       .tools = xstrdup(tools),
+                                       .setup = xstrdup(setup),
                                        .values = json_copy(request->values),
                                        .kube_version = xstrdup(request->kube_version),
                                        .api_versions = xstrdup(request->api_versions)};

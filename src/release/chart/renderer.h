@@ -19,7 +19,7 @@ struct render_outcome {
     char *unstable;
 };
 
-/* inputs is a digest of the request. */
+/* inputs is a digest of the request's name, namespace, version and values. */
 int renderer_poll(struct renderer *renderer, const struct chart_request *request, const char *inputs,
                   struct render_outcome *ret, struct error **err);
 /* As charts_keep and charts_forget. */
