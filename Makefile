@@ -127,6 +127,9 @@ $(BUILD)/fake/kubectl: $(call object,tests/volume/kubectl.c) $(LIBRARY)
 	$(link)
 $(BUILD)/chart-client: $(call object,tests/release/chart_client.c) $(LIBRARY)
 	$(link)
+$(BUILD)/chart-server: EXTRA_LIBS := -lssl
+$(BUILD)/chart-server: $(call object,tests/release/chart_server.c $(addprefix tests/lib/hostile_,server.c tls.c)) $(LIBRARY)
+	$(link)
 $(BUILD)/crash-matrix: $(call object,$(wildcard tests/process/*.c)) $(LIBRARY)
 	$(link)
 $(TESTS): EXTRA_LIBS := -lcmocka -lssl
