@@ -240,6 +240,15 @@ static void set_blob(struct env_http *http, CURLoption option, const char *pem)
     SET(option, &blob);
 }
 
+/* Parsing the system's bundle of authorities blocks the loop for tens of milliseconds on each new connection.
+ * Its directory holds the same certificates, and only the one that is needed is read. */
+static void prefer_ca_directory(struct env_http *http)
+{
+    char *directory = NULL;
+    if (curl_easy_getinfo(http->easy, CURLINFO_CAPATH, &directory) == CURLE_OK && directory)
+        SET(CURLOPT_CAINFO, NULL);
+}
+
 static void set_tls(struct env_http *http, const struct http_server *server)
 {
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
@@ -424,6 +433,8 @@ struct env_http *http_request_make(struct real *real, const struct http_request 
     set_headers(http, request);
     set_method(http, request);
     set_tls(http, request->server);
+    if (request->pool == HTTP_POOL_DOWNLOAD)
+        prefer_ca_directory(http);
     if (!http->setup_problem)
         set_url(http, request);
     SET(CURLOPT_HTTPHEADER, http->headers);
