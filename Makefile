@@ -266,6 +266,15 @@ crash-matrix: ## (test) run the scenarios, killing the controller at each crash 
 bench: ## (measure) run the benchmarks and print a table (SMOKE=1: small sizes)
 	$(call with_deps,build,all tests benches nojournal-build)
 	@SMOKE=$(SMOKE) tests/bench/run --build $(BUILD)
+.PHONY: chart-programs e2e-charts bench-charts
+chart-programs:
+	$(call with_deps,charts,all $(BUILD)/chart-client $(BUILD)/chart-server)
+	@tools/helm >/dev/null
+e2e-charts: chart-programs ## (real) pull, verify and render charts with real Helm and an HTTPS repository on loopback
+	@NEOSET_BUILD=$(BUILD) tests/release/pulls
+bench-charts: chart-programs ## (measure) event-loop stalls and memory while rendering a chart and reading a 4 MB index
+	@NEOSET_BUILD=$(BUILD) tests/bench/charts
+
 .PHONY: bench-real
 bench-real: ## (measure) compare the cost per pod with kube-controller-manager on a real control plane (SETS=200 REPLICAS=5)
 	$(call with_deps,build,all benches)
