@@ -103,10 +103,8 @@ step_resolve step_resolve_metadata;
     X("apply")                                                                                               \
     X("undo")                                                                                                \
     X("settle")                                                                                              \
-    X("release")                                                                                             \
     X("install")                                                                                             \
     X("upgrade")                                                                                             \
-    X("hook")                                                                                                \
     X("hooks")                                                                                               \
     X("secrets")                                                                                             \
     X("uninstall")
