@@ -94,11 +94,12 @@ static void ended(void *context, int exit_code, const char *sentence)
 
 /* --- /healthz, /readyz, /metrics ------------------------------------------------------------------------ */
 
-static int answer_get(void *context, const char *path, struct buf *body, const char **ret_content_type)
+static int answer_get(void *context, const struct listen_request *request, struct listen_response *response)
 {
+    const char *path = request->path;
+    struct buf *body = response->body;
     struct program *program = context;
     const char *why = NULL;
-    *ret_content_type = "text/plain; charset=utf-8";
     if (strcmp(path, "/healthz") == 0 || strcmp(path, "/livez") == 0) {
         bool lives = journal_health(program->journal) != JOURNAL_DEAD;
         buf_add_text(body, lives ? "ok\n" : "the journal failed\n");
@@ -113,7 +114,7 @@ static int answer_get(void *context, const char *path, struct buf *body, const c
         return 503;
     }
     if (strcmp(path, "/metrics") == 0) {
-        *ret_content_type = "text/plain; version=0.0.4; charset=utf-8";
+        response->content_type = "text/plain; version=0.0.4; charset=utf-8";
         manager_write_metrics(program->manager, body);
         return 200;
     }
@@ -218,7 +219,8 @@ static int listen_on(struct program *program, struct error **err)
 {
     if (!program->settings.listen)
         return 0;
-    int result = env_listen(program->env, program->settings.listen, answer_get, program, err);
+    int result = env_listen(program->env, &(struct listen_spec){.address = program->settings.listen},
+                            answer_get, program, err);
     if (result == 0)
         return 0;
     program->stop_reason = "could not listen";

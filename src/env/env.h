@@ -44,9 +44,30 @@ struct child_result {
 };
 typedef void env_child_done(void *context, const struct child_result *result);
 
-/* A plain GET on our listener: answer into body (at most its max), return the status. */
-typedef int env_listen_handler(void *context, const char *path, struct buf *body,
-                               const char **ret_content_type);
+enum { LISTEN_REQUEST_BODY_MAX = 4096 };
+/* Valid during the handler. A header that was not sent is NULL. */
+struct listen_request {
+    bool is_post;     /* else GET or HEAD */
+    const char *path; /* decoded, without the query */
+    const char *host, *origin, *if_none_match;
+    const char *body;
+    size_t body_length;
+};
+/* The strings must outlive the handler. */
+struct listen_response {
+    struct buf *body;           /* to be filled, up to its max */
+    const char *content_type;   /* plain text unless set */
+    const char *etag;           /* optional */
+    const char *const *headers; /* name, value, ..., NULL; optional */
+};
+/* Returns the HTTP status. */
+typedef int env_listen_handler(void *context, const struct listen_request *request,
+                               struct listen_response *response);
+struct listen_spec {
+    const char *address; /* "ADDRESS:PORT", a literal IP or localhost; port 0 takes a free one */
+    bool allows_post;
+    unsigned *ret_port; /* optional */
+};
 
 struct file_status {
     bool is_directory;
@@ -73,7 +94,7 @@ struct env_ops {
     struct env_child *(*child_start)(struct env *env, const struct child_spec *spec, env_child_done *done,
                                      void *context);
     void (*child_cancel)(struct env_child *child);
-    int (*listen)(struct env *env, const char *address, env_listen_handler *handler, void *context,
+    int (*listen)(struct env *env, const struct listen_spec *spec, env_listen_handler *handler, void *context,
                   struct error **err);
     int (*read_file)(struct env *env, const char *path, struct buf *ret, struct error **err);
     int (*write_file)(struct env *env, const char *path, unsigned mode, const void *bytes, size_t length,
@@ -180,12 +201,12 @@ static inline void env_child_cancel(struct env *env, struct env_child **child)
         env->ops->child_cancel(*child);
     *child = NULL;
 }
-/* Listens on "ADDRESS:PORT" (a literal IP or localhost) for GET until env_free. Bounded: 32 connections, 5 s
+/* Serves HTTP until env_free. Bounded: 32 connections, 5 s
  * each, 1 s until the request's head is in. */
-static inline int env_listen(struct env *env, const char *address, env_listen_handler *handler, void *context,
-                             struct error **err)
+static inline int env_listen(struct env *env, const struct listen_spec *spec, env_listen_handler *handler,
+                             void *context, struct error **err)
 {
-    return env->ops->listen(env, address, handler, context, err);
+    return env->ops->listen(env, spec, handler, context, err);
 }
 /* Reads a whole file into ret (its max is the bound). Blocks briefly: for configuration and tokens. */
 static inline int env_read_file(struct env *env, const char *path, struct buf *ret, struct error **err)

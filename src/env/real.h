@@ -77,6 +77,6 @@ void real_child_cancel(struct env_child *child);
 /* Kills all that run, without their callbacks; the loop reaps them. */
 void real_children_free(struct real *real);
 
-int real_listen(struct env *env, const char *address, env_listen_handler *handler, void *context,
+int real_listen(struct env *env, const struct listen_spec *spec, env_listen_handler *handler, void *context,
                 struct error **err);
 void real_listeners_free(struct real *real);

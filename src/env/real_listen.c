@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The listener for metrics and probes: libmicrohttpd driven by our loop through its epoll descriptor. One
- * request a connection. A request's head has one second, all of it five; when more than 32 are connected, the
- * oldest without a whole head goes: a probe is answered whoever else holds connections open. */
+ * The listener for metrics, probes and Bridge: libmicrohttpd driven by our loop through its epoll descriptor.
+ * One request a connection. A request's head has one second, all of it five; when more than 32 are connected,
+ * the oldest without a whole head goes: a probe is answered whoever else holds connections open. */
 #include "env/address.h"
 #include "env/real.h"
 
@@ -26,6 +26,7 @@ static const int64_t age_max_us = AGE_MAX_S * 1000000LL;
 struct connection {
     int fd;
     int64_t since_us;
+    struct buf upload;
     bool has_head; /* the request's line and headers are in */
     bool ended;    /* by us; libmicrohttpd will say so */
     struct connection *prev;
@@ -39,51 +40,75 @@ struct real_listener {
     struct env_timer *tick;         /* when the next one's time is over; runs while there are connections */
     struct connection *connections; /* oldest first */
     bool closed;                    /* a connection, in this run of the daemon */
+    bool allows_post;
     env_listen_handler *handler;
     void *context;
     struct real_listener *prev;
     struct real_listener *next;
 };
 
-static enum MHD_Result answer_text(struct MHD_Connection *connection, unsigned status, const char *type,
-                                   const char *bytes, size_t length)
+static enum MHD_Result respond(struct MHD_Connection *mhd, int status, const struct listen_response *what)
 {
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(length, (void *)bytes, MHD_RESPMEM_MUST_COPY);
+    ENSURE(status >= 200 && status <= 599);
+    struct MHD_Response *response = MHD_create_response_from_buffer(
+        what->body->length, (void *)buf_text(what->body), MHD_RESPMEM_MUST_COPY);
     ENSURE(response);
-    MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, what->content_type);
+    if (what->etag)
+        MHD_add_response_header(response, MHD_HTTP_HEADER_ETAG, what->etag);
+    for (const char *const *header = what->headers; header && *header; header += 2)
+        MHD_add_response_header(response, header[0], header[1]);
     /* No keep-alive: a connection is one request, so that its age bounds it. */
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
-    enum MHD_Result result = MHD_queue_response(connection, status, response);
+    enum MHD_Result result = MHD_queue_response(mhd, (unsigned)status, response);
     MHD_destroy_response(response);
     return result;
 }
 
-static enum MHD_Result on_request(void *context, struct MHD_Connection *connection, const char *url,
+static enum MHD_Result dispatch(const struct real_listener *listener, struct MHD_Connection *mhd,
+                                const char *method, const char *path, const struct buf *upload)
+{
+    CLEANUP_BUF struct buf body = BUF_INIT(BODY_MAX);
+    struct listen_response response = {.body = &body, .content_type = "text/plain; charset=utf-8"};
+    struct listen_request request = {
+        .is_post = listener->allows_post && str_equal(method, MHD_HTTP_METHOD_POST),
+        .path = path,
+        .host = MHD_lookup_connection_value(mhd, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
+        .origin = MHD_lookup_connection_value(mhd, MHD_HEADER_KIND, MHD_HTTP_HEADER_ORIGIN),
+        .if_none_match = MHD_lookup_connection_value(mhd, MHD_HEADER_KIND, MHD_HTTP_HEADER_IF_NONE_MATCH),
+        .body = buf_text(upload),
+        .body_length = upload->length};
+    if (!request.is_post && !str_equal(method, MHD_HTTP_METHOD_GET) &&
+        !str_equal(method, MHD_HTTP_METHOD_HEAD)) {
+        buf_add_text(&body,
+                     listener->allows_post ? "only GET and POST are allowed\n" : "only GET is allowed\n");
+        return respond(mhd, MHD_HTTP_METHOD_NOT_ALLOWED, &response);
+    }
+    if (upload->overflowed) {
+        buf_addf(&body, "the request body is larger than %d bytes\n", LISTEN_REQUEST_BODY_MAX);
+        return respond(mhd, MHD_HTTP_CONTENT_TOO_LARGE, &response);
+    }
+    return respond(mhd, listener->handler(listener->context, &request, &response), &response);
+}
+
+/* Called for the head, for each part of the body, and once more at the end. */
+static enum MHD_Result on_request(void *context, struct MHD_Connection *mhd, const char *url,
                                   const char *method, const char *version, const char *upload,
                                   size_t *upload_size, void **request)
 {
     (void)version;
-    (void)upload;
-    static const char plain[] = "text/plain; charset=utf-8";
-    struct real_listener *listener = context;
-    if (*request == NULL) { /* first call: headers only */
-        const union MHD_ConnectionInfo *info =
-            MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-        ((struct connection *)info->socket_context)->has_head = true;
-        *request = listener;
+    struct connection *connection =
+        MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    if (*request == NULL) {
+        connection->has_head = true;
+        *request = connection;
         return MHD_YES;
     }
+    if (*upload_size == 0)
+        return dispatch(context, mhd, method, url, &connection->upload);
+    buf_add(&connection->upload, upload, *upload_size);
     *upload_size = 0;
-    bool head = strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
-    if (!head && strcmp(method, MHD_HTTP_METHOD_GET) != 0)
-        return answer_text(connection, MHD_HTTP_METHOD_NOT_ALLOWED, plain, "only GET is allowed\n",
-                           strlen("only GET is allowed\n"));
-    CLEANUP_BUF struct buf body = BUF_INIT(BODY_MAX);
-    const char *type = plain;
-    int status = listener->handler(listener->context, url, &body, &type);
-    ENSURE(status >= 200 && status <= 599);
-    return answer_text(connection, (unsigned)status, type, buf_text(&body), body.length);
+    return MHD_YES;
 }
 
 static void on_connection(void *context, struct MHD_Connection *mhd, void **slot,
@@ -94,12 +119,14 @@ static void on_connection(void *context, struct MHD_Connection *mhd, void **slot
         const union MHD_ConnectionInfo *info =
             MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD);
         struct connection *connection = xcalloc(1, sizeof(*connection));
-        *connection = (struct connection){.fd = info->connect_fd, .since_us = real_boot_us()};
+        *connection = (struct connection){
+            .fd = info->connect_fd, .since_us = real_boot_us(), .upload = BUF_INIT(LISTEN_REQUEST_BODY_MAX)};
         DL_APPEND(listener->connections, connection);
         *slot = connection;
     } else if (*slot) {
         struct connection *connection = *slot;
         DL_DELETE(listener->connections, connection);
+        buf_done(&connection->upload);
         free(connection);
         listener->closed = true;
     }
@@ -179,9 +206,10 @@ static struct MHD_Daemon *start_daemon(struct real_listener *listener, const str
                             MHD_OPTION_NOTIFY_CONNECTION, on_connection, listener, MHD_OPTION_END);
 }
 
-int real_listen(struct env *env, const char *address, env_listen_handler *handler, void *context,
+int real_listen(struct env *env, const struct listen_spec *spec, env_listen_handler *handler, void *context,
                 struct error **err)
 {
+    const char *address = spec->address;
     PRE(address && handler);
     struct sockaddr_storage parsed;
     if (!env_address_parse(address, &parsed))
@@ -189,7 +217,8 @@ int real_listen(struct env *env, const char *address, env_listen_handler *handle
                          address);
     struct real *real = real_of(env);
     struct real_listener *listener = xcalloc(1, sizeof(*listener));
-    *listener = (struct real_listener){.real = real, .handler = handler, .context = context};
+    *listener = (struct real_listener){
+        .real = real, .allows_post = spec->allows_post, .handler = handler, .context = context};
     errno = 0;
     listener->daemon = start_daemon(listener, (struct sockaddr *)&parsed);
     if (!listener->daemon) {
@@ -202,6 +231,8 @@ int real_listen(struct env *env, const char *address, env_listen_handler *handle
     listener->poll.data = listener;
     ENSURE(uv_poll_start(&listener->poll, UV_READABLE, on_readable) == 0);
     DL_APPEND(real->listeners, listener);
+    if (spec->ret_port)
+        *spec->ret_port = MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
     return 0;
 }
 

@@ -119,7 +119,14 @@ static char *refusal(const struct kube_watch *watch, const char *verb, const str
 void watch_set_stale(struct kube_watch *watch, const char *verb, const struct kube_answer *answer)
 {
     CLEANUP_FREE char *reason = refusal(watch, verb, answer);
+    watch->stale_status = answer->stranger ? 0 : answer->http;
     watch_set_state(watch, KUBE_WATCH_STALE, reason);
+    watch->stale_status = 0;
+}
+
+int kube_watch_stale_status(const struct kube_watch *watch)
+{
+    return watch->stale_status;
 }
 
 void watch_give_up(struct kube_watch *watch, const char *verb, const char *problem)

@@ -69,3 +69,5 @@ void kube_watch_stop(struct kube_watch *watch);
 /* The resourceVersion that the list had and the stream has come to; NULL while it lists. */
 const char *kube_watch_version(const struct kube_watch *watch);
 bool kube_watch_is_fresh(const struct kube_watch *watch);
+/* During the state callback: the API server's HTTP status that made the watch STALE, or 0. */
+int kube_watch_stale_status(const struct kube_watch *watch);

@@ -31,6 +31,7 @@ struct kube_watch {
     enum kube_watch_state state;
     char *reason; /* of the state as it was reported; NULL: none */
     bool reported;
+    int stale_status;         /* see kube_watch_stale_status */
     char *trouble;            /* the newest, until a stream has lived; NULL: none */
     struct env_timer *proves; /* then the stream has; only while there is trouble */
     struct kube_call *call;

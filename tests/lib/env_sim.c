@@ -414,10 +414,11 @@ static struct sim_listener *find_listener(const struct sim *sim, const char *add
     return NULL;
 }
 
-static int listen_on(struct env *env, const char *address, env_listen_handler *handler, void *context,
-                     struct error **err)
+static int listen_on(struct env *env, const struct listen_spec *spec, env_listen_handler *handler,
+                     void *context, struct error **err)
 {
     struct sim *sim = sim_of(env);
+    const char *address = spec->address;
     if (find_listener(sim, address))
         return error_set_errno(err, EADDRINUSE, "cannot listen on %s", address);
     struct sim_listener *listener = xcalloc(1, sizeof(*listener));
@@ -429,8 +430,9 @@ static int listen_on(struct env *env, const char *address, env_listen_handler *h
 int env_sim_listen_get(struct env *env, const char *address, const char *path, struct buf *body)
 {
     const struct sim_listener *listener = find_listener(sim_of(env), address);
-    const char *type;
-    return listener ? listener->handler(listener->context, path, body, &type) : 0;
+    struct listen_request request = {.path = path, .host = address, .body = ""};
+    struct listen_response response = {.body = body};
+    return listener ? listener->handler(listener->context, &request, &response) : 0;
 }
 
 static void on_stop_signal(struct env *env, env_callback *stop, void *context)

@@ -508,10 +508,12 @@ static void files_outlive_processes_and_can_fail(void **state)
     assert_null(env_sim_file_get(env, "/b"));
 }
 
-static int answer_ready(void *context, const char *path, struct buf *body, const char **ret_content_type)
+static int answer_ready(void *context, const struct listen_request *request, struct listen_response *response)
 {
+    const char *path = request->path;
+    struct buf *body = response->body;
     (void)context;
-    *ret_content_type = "text/plain";
+    response->content_type = "text/plain";
     ENSURE(buf_add_text(body, path) == 0);
     return 200;
 }
@@ -521,8 +523,10 @@ static void listeners_variables_and_signals_are_tables(void **state)
     (void)state;
     struct scene scene;
     begin(&scene);
-    assert_int_equal(env_listen(scene.env, "127.0.0.1:1", answer_ready, NULL, NULL), 0);
-    assert_true(env_listen(scene.env, "127.0.0.1:1", answer_ready, NULL, NULL) < 0);
+    assert_int_equal(
+        env_listen(scene.env, &(struct listen_spec){.address = "127.0.0.1:1"}, answer_ready, NULL, NULL), 0);
+    assert_true(
+        env_listen(scene.env, &(struct listen_spec){.address = "127.0.0.1:1"}, answer_ready, NULL, NULL) < 0);
     CLEANUP_BUF struct buf body = BUF_INIT(100);
     assert_int_equal(env_sim_listen_get(scene.env, "127.0.0.1:1", "/readyz", &body), 200);
     assert_string_equal(buf_text(&body), "/readyz");

@@ -26,14 +26,16 @@ struct scene {
     char path[64];
 };
 
-static int answer(void *context, const char *path, struct buf *body, const char **ret_content_type)
+static int answer(void *context, const struct listen_request *request, struct listen_response *response)
 {
+    const char *path = request->path;
+    struct buf *body = response->body;
     struct scene *scene = context;
     scene->asked++;
     snprintf(scene->path, sizeof(scene->path), "%s", path);
     if (strcmp(path, "/metrics") != 0)
         return 404;
-    *ret_content_type = "text/plain; version=0.0.4";
+    response->content_type = "text/plain; version=0.0.4";
     ENSURE(buf_add_text(body, "neoset_up 1\n") == 0);
     return 200;
 }
@@ -56,7 +58,7 @@ static void begin(struct scene *scene)
         scene->port = free_port();
         CLEANUP_FREE char *address = xasprintf("127.0.0.1:%d", scene->port);
         str_replace(&scene->address, address);
-        result = env_listen(scene->env, address, answer, scene, NULL);
+        result = env_listen(scene->env, &(struct listen_spec){.address = address}, answer, scene, NULL);
     }
     assert_int_equal(result, 0);
 }
@@ -231,14 +233,17 @@ static void an_address_that_cannot_be_used_says_so(void **state)
     struct scene scene;
     begin(&scene);
     CLEANUP_ERROR struct error *taken = NULL;
-    assert_true(env_listen(scene.env, scene.address, answer, &scene, &taken) < 0);
+    assert_true(
+        env_listen(scene.env, &(struct listen_spec){.address = scene.address}, answer, &scene, &taken) < 0);
     assert_non_null(strstr(taken->text, scene.address));
     static const char *const bad[] = {
         "",        "8080",     "host.name:80", "127.0.0.1:", "127.0.0.1:x", "127.0.0.1:99999", "127.0.0.1:-1",
         "[::1:80", "1.2.3:80", "127.0.0.1:80x"};
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
         CLEANUP_ERROR struct error *err = NULL;
-        assert_int_equal(env_listen(scene.env, bad[i], answer, &scene, &err), -ERROR_INVALID);
+        assert_int_equal(
+            env_listen(scene.env, &(struct listen_spec){.address = bad[i]}, answer, &scene, &err),
+            -ERROR_INVALID);
         assert_non_null(strstr(err->text, "127.0.0.1:8080"));
     }
     end(&scene);
