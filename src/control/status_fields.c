@@ -9,7 +9,8 @@ static const char *const neoset[] = {"currentRevisionName", "currentRevisionProv
 static const char *const gitlabcore[] = {"version",          "targetVersion", "rejectedVersion",
                                          "uncheckedVersion", "renderedKinds", "hooks",
                                          "upgrade",          "finishedJobs",  NULL};
-static const char *const gitlabsecrets[] = {"secrets", NULL};
+/* A release proceeds when Ready is True at the current generation. */
+static const char *const gitlabsecrets[] = {"secrets", "conditions", "observedGeneration", NULL};
 
 static const char *const *const deciding[KUBE_RESOURCE_COUNT] = {
     [KUBE_NEOSET] = neoset,
