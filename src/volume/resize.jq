@@ -31,7 +31,7 @@ def shift(n):
 def binary: {Ki: 1, Mi: 2, Gi: 3, Ti: 4, Pi: 5, Ei: 6};
 def decimal: {"": 0, n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18};
 
-# Of a text, in the grammar of Kubernetes: {text, nano, negative}, without nano when it is no size that fits.
+# Of a text, in the grammar of Kubernetes: {text, nano, negative}, without nano when it is not a valid size, or is too large.
 def size:
     . as $given | (if type == "number" then tostring elif type == "string" then . else "" end) as $text
     | {text: ($given | if type == "string" then . else tojson end)}
@@ -86,9 +86,9 @@ def fault(says): {outcome: "fault", says: [says]};
 
 def bad_size($set):
     [.volumeClaimTemplates[]? | .metadata.name as $name | request as $request | ($request | size) as $size
-     | if $request == null then "volumeClaimTemplate \($name) says no spec.resources.requests.storage"
-       elif $size.nano == null then "volumeClaimTemplate \($name): \($size.text) is no size that fits"
-       elif $size.nano == "0" or $size.negative then "volumeClaimTemplate \($name): \($size.text) is not above zero"
+     | if $request == null then "volumeClaimTemplate \($name) has no spec.resources.requests.storage"
+       elif $size.nano == null then "volumeClaimTemplate \($name): \($size.text) is not a valid size, or is too large"
+       elif $size.nano == "0" or $size.negative then "volumeClaimTemplate \($name): \($size.text) is not greater than 0"
        else empty end];
 
 def class: .metadata.annotations["volume.beta.kubernetes.io/storage-class"] // .spec.storageClassName // "";
@@ -129,7 +129,7 @@ def way_back($small; $claims; $set):
 def judge_templates($live; $claims):
     . as $declared | (.volumeClaimTemplates // []) as $new | ($live.spec.volumeClaimTemplates // []) as $old
     | if ($new | map(.metadata.name)) != ($old | map(.metadata.name)) then
-        refusal("the volumeClaimTemplates are \($old | map(.metadata.name) | listed), declared are \($new | map(.metadata.name) | listed): none can be added, removed, renamed or moved; give back the old ones")
+        refusal("the live volumeClaimTemplates are \($old | map(.metadata.name) | listed), but the manifest has \($new | map(.metadata.name) | listed): none can be added, removed, renamed or moved; restore the old ones")
       else
         [range($new | length) as $i | {name: $new[$i].metadata.name, fields: differing($old[$i] | comparable; $new[$i] | comparable),
             from: ($old[$i] | request // "0" | size), to: ($new[$i] | request | size)}] as $pairs
@@ -137,12 +137,12 @@ def judge_templates($live; $claims):
         | [$pairs[] | select(less(.to.nano; .from.nano // "0")) | {name, from: .from.text, to: .to.text}] as $small
         | [$pairs[] | select(less(.from.nano // "0"; .to.nano)) | {name, from: .from.text, to: .to.text}] as $grown
         | if $changed != [] then
-            refusal("a volumeClaimTemplate changed in a way other than a larger storage request: \($changed | map("\(.name): \(.fields | join(", "))") | join("; ")); give back the old values")
+            refusal("a volumeClaimTemplate changed in a way other than a larger storage request: \($changed | map("\(.name): \(.fields | join(", "))") | join("; ")); restore the old values")
           elif $small != [] then
             refusal("a volume cannot shrink: \($small | map("\(.name) \(.from) -> \(.to)") | join(", "))"
-                + (if way_back($small; $claims; $declared.name) then "; its growth failed, and `neosetctl resize recover` leads back"
-                   else "; declare at least the old size" end))
-          elif $grown == [] then {outcome: "nothing", says: ["its volumes are as declared"]}
+                + (if way_back($small; $claims; $declared.name) then "; if an expansion failed, run `neosetctl resize recover`"
+                   else "; request at least the old size" end))
+          elif $grown == [] then {outcome: "nothing", says: ["its volume sizes already match the manifest"]}
           else {outcome: "grow", grown: $grown, says: []}
           end
       end;
@@ -151,12 +151,12 @@ def judge_templates($live; $claims):
 def judge_live($live):
     other_immutable($live) as $fields | (.replicas // 1) as $declared | ($live.spec.replicas // 1) as $replicas
     | if $fields != [] then
-        refusal("the StatefulSet changes an immutable field other than its volume sizes: \($fields | join(", ")); give back the old value")
+        refusal("the StatefulSet changes an immutable field other than its volume sizes: \($fields | join(", ")); restore the old value")
       elif $replicas > $declared then
-        refusal("it runs \($replicas) replicas and \($declared) are declared: made anew it would delete pods; declare replicas: \($replicas), or scale it down first")
+        refusal("it runs \($replicas) replicas but the manifest has \($declared), so recreating it would delete pods; set replicas: \($replicas), or scale it down first")
       elif ($live.spec.updateStrategy.rollingUpdate.partition // 0) > 0
           and $live.status.updateRevision != $live.status.currentRevision then
-        refusal("a canary is held by its partition, and would be lost: finish the rollout or take it back first, or use `neosetctl resize converge`")
+        refusal("a partitioned rollout (canary) is in progress, and recreating the StatefulSet would lose its current revision: finish the rollout or roll it back first, or use `neosetctl resize converge`")
       else empty end;
 
 def notes($live):
@@ -170,16 +170,16 @@ def judge_claims($live; $claims; $plan):
         | claims_of($declared.name; .; $claims)] | add | sort_by(.name)) as $small
     | [$small[] | select(.class == "")] as $classless | [$small[] | select(.phase != "Bound")] as $unbound
     | if $classless != [] then
-        refusal("the storage class of a claim does not allow volume expansion: \($classless | map("\(.name) has no class (\(.from) -> \(.to))") | join(", "))")
+        refusal("the StorageClass of a PVC does not allow volume expansion: \($classless | map("\(.name) has no StorageClass (\(.from) -> \(.to))") | join(", "))")
       else $plan + {claims: [$small[] | select(.phase == "Bound")],
-            unbound: [$unbound[] | "claim \(.name) is \(.phase // "not bound"), and only a bound one can grow: bind it, or delete it, it holds no data"],
+            unbound: [$unbound[] | "PVC \(.name) is \(.phase // "not bound"), and only a Bound PVC can be expanded: bind it to a volume, or delete it"],
             infeasible: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[] | select(is_infeasible)
-                | "claim \(.metadata.name) cannot become \(request), its driver says; it has \(.status.capacity.storage // "nothing")"],
-            says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) claims to grow"])}
+                | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
+            says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
 def judge($live; $claims):
-    if $live == null then {outcome: "nothing", says: ["it is not there: the next apply creates it"]}
+    if $live == null then {outcome: "nothing", says: ["not found: the next apply creates it"]}
     else bad_size(.name) as $bad
     | if $bad != [] then fault($bad | join("; "))
       else judge_templates($live; $claims) as $plan

@@ -1,18 +1,18 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Makes StatefulSets whose declared volumes grew ready for the next apply: their claims are grown, then the set itself is
-# deleted with its pods left behind, so that the apply re-creates it with the larger volumeClaimTemplates and it takes its
-# pods over. Needs POSIX sh, kubectl and jq, and may do no more than get and delete these StatefulSets and get, list and
-# patch claims. Everything is decided and proven by dry runs before anything is written; stopped anywhere, the same again
-# goes on.
+# Prepares StatefulSets for an apply with larger volumeClaimTemplates. Expands their PVCs, then deletes each StatefulSet
+# with cascade=orphan. The next apply recreates the StatefulSet, which adopts its running pods. Everything is checked with
+# server-side dry runs before the first write. If interrupted, rerun the script.
 #
-# RESIZE_NAMESPACE         the namespace of all of them
-# RESIZE_DECLARED          what they should be, as `neosetctl resize declared` prints it
-# RESIZE_TIMEOUT_SECONDS   how long to wait for a deleted set to be gone (300)
-# RESIZE_QUIET_SECONDS     how long a set must have been quiet before it is deleted (6)
+# Needs POSIX sh, kubectl and jq, and permission to get and delete these StatefulSets and to get, list and patch PVCs.
 #
-# Exit codes: 0 the next apply can come; 2 refused, nothing was written, and it stays so until a person acts; 1 anything
-# else: to be tried again.
+# RESIZE_NAMESPACE         namespace of the StatefulSets
+# RESIZE_DECLARED          their desired state, as printed by `neosetctl resize declared`
+# RESIZE_TIMEOUT_SECONDS   how long to wait for a deleted StatefulSet to disappear (default 300)
+# RESIZE_QUIET_SECONDS     how long a StatefulSet must be Ready and unchanged before it is deleted (default 6)
+#
+# Exit codes: 0 ready for the apply; 2 refused, nothing was written and a retry will not help; 1 any other failure, which
+# can be retried.
 set -eu
 
 timeout_seconds=${RESIZE_TIMEOUT_SECONDS:-300}
@@ -61,7 +61,7 @@ use_account_of_pod() {
             clusters: [{name: "pod", cluster: {server: "https://\($host):\($ENV.KUBERNETES_SERVICE_PORT)",
                 "certificate-authority": "\($account)/ca.crt"}}],
             users: [{name: "pod", user: {tokenFile: "\($account)/token"}}]}' >"$work/kubeconfig" ||
-        fail "there is no place for temporary files"
+        fail "cannot write temporary files: check TMPDIR"
     export KUBECONFIG="$work/kubeconfig"
 }
 
@@ -70,7 +70,7 @@ read_set() { # name file
     ask get "statefulsets.apps/$1" --ignore-not-found -o json >"$2" || fail "StatefulSet $1 cannot be read"
 }
 
-read_claims() { ask get persistentvolumeclaims -o json >"$work/claims" || fail "the claims cannot be listed"; }
+read_claims() { ask get persistentvolumeclaims -o json >"$work/claims" || fail "cannot list PVCs"; }
 
 judgement='
 @resize.jq@
@@ -104,7 +104,7 @@ read_all() {
 check_namespace() {
     ! grep -q '{' "$work/lives" || return 0
     ask get "namespaces/$RESIZE_NAMESPACE" --ignore-not-found -o name >"$work/answer" 2>"$work/error" || return 0
-    [ -s "$work/answer" ] || fail "there is no namespace $RESIZE_NAMESPACE: set RESIZE_NAMESPACE to the sets' own, or make it"
+    [ -s "$work/answer" ] || fail "there is no namespace $RESIZE_NAMESPACE: check RESIZE_NAMESPACE, or create the namespace"
 }
 
 # --- claims -----------------------------------------------------------------------------------------------------------
@@ -124,14 +124,14 @@ probe_claim() { # name from to and the patches to the same size, the target, one
     patch_claim "$1" "$5" --dry-run=server && return 0
     said=$(why)
     if ! patch_claim "$1" "$4" --dry-run=server; then
-        complain "claim $1 cannot be written at all: $(why)"
+        complain "PVC $1 cannot be patched: $(why)"
     elif patch_claim "$1" "$6" --dry-run=server; then
-        complain "claim $1 cannot be as large as $3 for now: $said"
+        complain "PVC $1 cannot request $3 (check ResourceQuotas and LimitRanges): $said"
     elif grep -q 'must support resize' "$work/error"; then
-        complain "claim $1 ($2 -> $3): the claim's storage class does not allow volume expansion: set allowVolumeExpansion: true in it, or declare the old size"
+        complain "PVC $1 ($2 -> $3): the claim's storage class does not allow volume expansion: set allowVolumeExpansion: true on the StorageClass, or restore the old size"
         return 2
     else
-        complain "claim $1 cannot grow to $3: $said"
+        complain "PVC $1 cannot be expanded to $3: $said"
     fi
     return 1
 }
@@ -139,8 +139,8 @@ probe_claim() { # name from to and the patches to the same size, the target, one
 grow_claims() {
     while IFS=$tab read -r name from to same target more; do
         patch_claim "$name" "$target" ||
-            fail "claim $name was not grown, those named above were; the same again goes on: $(why)"
-        say "claim $name: $from -> $to"
+            fail "PVC $name was not expanded (any listed above were); rerun to continue: $(why)"
+        say "PVC $name: $from -> $to"
     done <"$work/grow"
 }
 
@@ -163,10 +163,10 @@ prove_delete() { # name
     while [ "$tries" -lt "$deletes_max" ]; do
         tries=$((tries + 1))
         read_set "$1" "$work/set"
-        [ -s "$work/set" ] || fail "StatefulSet $1 is gone, nothing was written; the same again looks anew"
+        [ -s "$work/set" ] || fail "StatefulSet $1 is gone, nothing was written; rerun to check again"
         jq "$orphan"'orphan({dryRun: ["All"]})' "$work/set" >"$work/body" || fail "StatefulSet $1 cannot be read"
         if delete "$1"; then
-            is_orphaning || fail "StatefulSet $1: the server would not leave its pods behind: nothing was written"
+            is_orphaning || fail "StatefulSet $1: the delete would not orphan its pods: nothing was written"
             return 0
         fi
     done
@@ -189,7 +189,7 @@ how_far() { jq -r '"\(.status.readyReplicas // 0) of \(.spec.replicas // 1) pods
 check_quiet() {
     while IFS=$tab read -r name uid generation; do
         read_quiet "$name" "$uid" "$generation" ||
-            fail "StatefulSet $name is not quiet: $(how_far); its claims are grown, the same again goes on"
+            fail "StatefulSet $name is not stable: $(how_far); its PVCs are expanded; rerun to continue"
     done <"$work/sets"
 }
 
@@ -197,15 +197,15 @@ delete_set() { # name uid generation
     tries=0
     while [ "$tries" -lt "$deletes_max" ]; do
         tries=$((tries + 1))
-        read_quiet "$1" "$2" "$3" || fail "StatefulSet $1 changed meanwhile: its claims are grown, the same again goes on"
+        read_quiet "$1" "$2" "$3" || fail "StatefulSet $1 changed during the resize: its PVCs are expanded; rerun to continue"
         if delete "$1"; then
-            is_orphaning || fail "StatefulSet $1: ALARM: the server did not leave its pods behind: look at them now"
-            say "StatefulSet $1: deleted, its pods run on"
+            is_orphaning || fail "StatefulSet $1: ALARM: the delete did not orphan its pods: check the pods now"
+            say "StatefulSet $1: deleted (cascade=orphan); its pods keep running"
             return 0
         fi
         sleep 1
     done
-    fail "StatefulSet $1 was not deleted; its claims are grown, the same again goes on: $(why)"
+    fail "StatefulSet $1 was not deleted; its PVCs are expanded; rerun to continue: $(why)"
 }
 
 wait_gone() { # name uid
@@ -213,11 +213,11 @@ wait_gone() { # name uid
     while :; do
         read_set "$1" "$work/set"
         if [ ! -s "$work/set" ] || [ "$(jq -r .metadata.uid "$work/set" || :)" != "$2" ]; then
-            say "StatefulSet $1: gone, the next apply creates it and it takes its pods over"
+            say "StatefulSet $1: gone; the next apply recreates it, and it then adopts its pods"
             return 0
         fi
         [ "$waited" -lt "$timeout_seconds" ] ||
-            fail "StatefulSet $1 is not gone after $timeout_seconds s: it waits for $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); the same again goes on waiting"
+            fail "StatefulSet $1 is still terminating after $timeout_seconds s, with finalizers: $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); rerun to keep waiting"
         waited=$((waited + 1))
         sleep 1
     done
@@ -227,24 +227,24 @@ wait_gone() { # name uid
 stop_at_infeasible() {
     has infeasible || return 0
     complain_of infeasible
-    fail "the StatefulSets are as they were: declare less, \`neosetctl resize recover\` leads back"
+    fail "the StatefulSets are unchanged: set a smaller size, then run \`neosetctl resize recover\`"
 }
 
 # --- the whole --------------------------------------------------------------------------------------------------------
 
-command -v kubectl >/dev/null || fail "kubectl is not there"
-command -v jq >/dev/null || fail "jq is not there"
-[ -n "${RESIZE_NAMESPACE:-}" ] || fail "RESIZE_NAMESPACE is not set: the namespace of the StatefulSets"
+command -v kubectl >/dev/null || fail "kubectl was not found in PATH"
+command -v jq >/dev/null || fail "jq was not found in PATH"
+[ -n "${RESIZE_NAMESPACE:-}" ] || fail "RESIZE_NAMESPACE is not set: set it to the namespace of the StatefulSets"
 [ -n "${RESIZE_DECLARED:-}" ] || fail "RESIZE_DECLARED is not set: \`neosetctl resize declared -f FILE\` prints it"
-work=$(mktemp -d) || fail "there is no place for temporary files"
+work=$(mktemp -d) || fail "cannot write temporary files: check TMPDIR"
 use_account_of_pod
 
 # Names become parts of a path: nothing else may be in them.
-jq -rn '$ENV.RESIZE_DECLARED | fromjson | if type == "array" and length > 0 then .[] else error("it is no array of sets") end |
-    .name | if type == "string" and test("\\A[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\z") then . else error("a name is missing or no name") end' \
+jq -rn '$ENV.RESIZE_DECLARED | fromjson | if type == "array" and length > 0 then .[] else error("expected an array of StatefulSets") end |
+    .name | if type == "string" and test("\\A[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\z") then . else error("a name is missing or invalid") end' \
     >"$work/names" 2>"$work/error" || fail "RESIZE_DECLARED is not what \`neosetctl resize declared\` prints: $(why)"
 case $RESIZE_NAMESPACE in
--* | *- | *[!-a-z0-9]*) fail "RESIZE_NAMESPACE is no namespace: $RESIZE_NAMESPACE" ;;
+-* | *- | *[!-a-z0-9]*) fail "RESIZE_NAMESPACE is not a valid namespace name: $RESIZE_NAMESPACE" ;;
 esac
 
 read_all
@@ -277,7 +277,7 @@ while IFS=$tab read -r name uid generation; do prove_delete "$name"; done <"$wor
 round=0
 while [ -s "$work/grow" ]; do
     round=$((round + 1))
-    [ "$round" -le "$rounds_max" ] || fail "small claims appear again and again: the same again goes on"
+    [ "$round" -le "$rounds_max" ] || fail "new PVCs with the old size keep appearing; rerun to continue"
     grow_claims
     read_all
     plan claim >"$work/grow"
@@ -289,7 +289,7 @@ if [ -s "$work/sets" ]; then
     sleep "$quiet_seconds"
     check_quiet
     read_all
-    ! has claim || fail "claims were created meanwhile: the same again grows them"
+    ! has claim || fail "PVCs were created during the resize; rerun to expand them"
     stop_at_infeasible
 fi
 while IFS=$tab read -r name uid generation; do

@@ -42,7 +42,7 @@ static void shows_what_is_there(void **state)
 {
     struct stage *stage = *state;
     start_server(stage, NULL, true);
-    expect_run(stage, "get", 0, "", "there are no NeoSets in namespace default: -A");
+    expect_run(stage, "get", 0, "", "there are no NeoSets in namespace default: use -A");
     expect_run(stage, "get -A", 0, "", "there are no NeoSets");
     make_set(stage, "default", "mysql");
     make_set(stage, "other", "clickhouse");

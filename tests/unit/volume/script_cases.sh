@@ -18,6 +18,11 @@ if [ "${1:-}" = --kubesim ]; then
     [ -z "$kubectl" ] || PATH=${kubectl%/*}:$PATH
     shift
 fi
+# Without the mock, the script under test would run the real kubectl against whatever cluster is configured.
+if [ "$server" = fake ] && [ ! -x "$build/fake/kubectl" ]; then
+    echo "$build/fake/kubectl is missing: run make tests" >&2
+    exit 1
+fi
 pattern=${1:-}
 work=$(mktemp -d "${TMPDIR:-/tmp}/neoset-script.XXXXXX")
 trap 'rm -rf "$work"' EXIT
@@ -226,43 +231,43 @@ BOTH="grow data-db-0 grow data-db-1"
 run_scenes() {
     local all=.
     scene quota "$all"; FAKE_FAULTS=quota run_script "$shell"
-    expect "a quota without room is tried again" 1 "cannot be as large as 2Gi for now" ""
+    expect "a quota without room is tried again" 1 "cannot request 2Gi (check ResourceQuotas" ""
     scene quota-full "$all"; FAKE_FAULTS=quota-full run_script "$shell"
-    expect "a quota used up to the byte is no class" 1 "cannot grow to 2Gi" ""
+    expect "a quota used up to the byte is no class" 1 "cannot be expanded to 2Gi" ""
     scene forbidden "$all"; FAKE_FAULTS=forbidden run_script "$shell"
-    expect "no permission to write claims" 1 "cannot be written at all" ""
+    expect "no permission to write claims" 1 "cannot be patched" ""
     scene flapping "$all"; FAKE_FAULTS=flapping run_script "$shell"
     expect "a set whose status is written all the time is deleted by its newest state" 0 "gone" "$BOTH delete db"
     scene changes "$all"; FAKE_FAULTS=changes run_script "$shell"
-    expect "a set that changes is not deleted" 1 "is not quiet" "$BOTH"
+    expect "a set that changes is not deleted" 1 "is not stable" "$BOTH"
     scene unready '.liveStatus += {readyReplicas: 1}'; run_script "$shell"
     expect "a set that is not ready grows and waits" 1 "1 of 2 pods are ready" "$BOTH"
     scene stale '.liveStatus += {observedGeneration: 2}'; run_script "$shell"
-    expect "a set whose controller is behind waits" 1 "is not quiet" "$BOTH"
+    expect "a set whose controller is behind waits" 1 "is not stable" "$BOTH"
     scene half "$all"; FAKE_FAULTS=lost-data-db-1 run_script "$shell"
-    expect "stopped between two claims" 1 "claim data-db-1 was not grown" "grow data-db-0"
+    expect "stopped between two claims" 1 "PVC data-db-1 was not expanded" "grow data-db-0"
     run_script "$shell"
-    expect "and gone on with" 0 "gone, the next apply creates it" "$BOTH delete db"
+    expect "and gone on with" 0 "gone; the next apply recreates it" "$BOTH delete db"
     scene born "$all"; FAKE_FAULTS=born run_script "$shell"
-    expect "a claim that was born meanwhile grows too" 0 "claim data-db-9: 1Gi -> 2Gi" "$BOTH grow data-db-9 delete db"
+    expect "a claim that was born meanwhile grows too" 0 "PVC data-db-9: 1Gi -> 2Gi" "$BOTH grow data-db-9 delete db"
     # Report 37.
     scene collector "$all"; FAKE_FAULTS=collector-off run_script "$shell"
-    expect "a collector that is off is waited for, not for ever" 1 "it waits for orphan" "$BOTH delete db"
+    expect "a collector that is off is waited for, not for ever" 1 "with finalizers: orphan" "$BOTH delete db"
     jq -c '.looks = 1' "$run/state.json" >"$run/new" && mv "$run/new" "$run/state.json"
     run_script "$shell"
     expect "and the same again waits on, without a second delete" 0 "gone" "$BOTH delete db"
     # Report 35: an old kubectl that knows no orphaning killed pods. What the server answers counts.
     scene not-orphan "$all"; FAKE_FAULTS=not-orphan run_script "$shell"
-    expect "a server that would not orphan is found out before anything is written" 1 "would not leave its pods behind" ""
+    expect "a server that would not orphan is found out before anything is written" 1 "would not orphan its pods" ""
     scene infeasible '.claims[0].spec.resources.requests.storage = "2Gi" | .claims[0].status += {allocatedResources: {storage: "2Gi"},
         allocatedResourceStatuses: {storage: "ControllerResizeInfeasible"}}'; run_script "$shell"
-    expect "a size that the driver refuses stops it before the delete" 1 "cannot become 2Gi, its driver says" "grow data-db-1"
+    expect "a size that the driver refuses stops it before the delete" 1 "the storage driver cannot provide 2Gi" "grow data-db-1"
     scene infeasible-late "$all"; FAKE_FAULTS=infeasible-late run_script "$shell"
-    expect "and when the driver says so a moment later" 1 "cannot become 2Gi, its driver says" "$BOTH"
+    expect "and when the driver says so a moment later" 1 "the storage driver cannot provide 2Gi" "$BOTH"
     scene canary '.live += {updateStrategy: {type: "RollingUpdate", rollingUpdate: {partition: 1}}} | .liveStatus.updateRevision = "db-2"'; run_script "$shell"
-    expect "a canary that its partition holds" 2 "a canary is held" ""
+    expect "a canary that its partition holds" 2 "a partitioned rollout (canary) is in progress" ""
     scene replicas '.live += {replicas: 3}'; run_script "$shell"
-    expect "more replicas than are declared" 2 "it runs 3 replicas and 2 are declared" ""
+    expect "more replicas than are declared" 2 "it runs 3 replicas but the manifest has 2" ""
     scene defaulted '.live += {replicas: 1} | .declared += {replicas: null}'; run_script "$shell"
     expect "replicas that are not declared are one" 0 "gone" "$BOTH delete db"
     scene restarted '.live += {template: {metadata: {annotations: {"kubectl.kubernetes.io/restartedAt": "x"}}}}'; run_script "$shell"
@@ -304,11 +309,11 @@ run_scenes() {
     scene input "$all"; namespace=; run_script "$shell"
     expect "no namespace" 1 "RESIZE_NAMESPACE is not set" ""
     scene input "$all"; namespace='../../x'; run_script "$shell"
-    expect "a namespace that is a path" 1 "RESIZE_NAMESPACE is no namespace" ""
+    expect "a namespace that is a path" 1 "RESIZE_NAMESPACE is not a valid namespace" ""
     scene nowhere 'del(.live)'; FAKE_FAULTS=no-namespace run_script "$shell"
     expect "a namespace that is not there" 1 "there is no namespace $namespace" ""
     scene nowhere 'del(.live)'; FAKE_FAULTS="no-namespace blind" run_script "$shell"
-    expect "whose being there may not be asked is believed" 0 "it is not there: the next apply creates it" ""
+    expect "whose being there may not be asked is believed" 0 "not found: the next apply creates it" ""
     for at in 0 1 2 3 4 5 6 7 8 9; do
         scene "down-$at" "$all"; FAKE_FAULTS="no-server-$at" run_script "$shell"
         # A proof is tried again by itself; after everything else the same again goes on.
