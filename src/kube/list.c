@@ -51,7 +51,8 @@ static void answered(void *context, const struct kube_answer *answer)
     struct kube_list *list = context;
     list->call = NULL;
     const cJSON *items = json_get(answer->body, "items");
-    bool is_list = answer->outcome == KUBE_OK && cJSON_IsArray(items);
+    /* An empty metadata-only list has "items": null. */
+    bool is_list = answer->outcome == KUBE_OK && (cJSON_IsArray(items) || cJSON_IsNull(items));
     if (is_list)
         take_items(list->items, items);
     const char *next = is_list ? json_path_str(answer->body, "metadata", "continue", NULL) : NULL;
