@@ -55,6 +55,14 @@ static const struct option_spec specs[] = {
      .help =
          "recreate a StatefulSet that an interrupted resize has left deleted for this long; 0 means never",
      .fallback = "2m"},
+    {.name = "release-allow-namespace",
+     .value = "NS",
+     .help = "with ENABLE_BRIDGE=true: let any GitLabCore write to this namespace",
+     .repeats = true},
+    {.name = "release-allow-cluster-kind",
+     .value = "KIND",
+     .help = "let any GitLabCore write this cluster-scoped Kind.group",
+     .repeats = true},
     {.name = "once",
      .help = "reconcile until converged, then exit; exit 1 if an object is stalled, or if listing or "
              "acquiring the Lease fails for 2 minutes"},
@@ -152,6 +160,14 @@ int controller_read_retention(const char *text, int64_t *ret_us, int64_t *ret_by
     return 0;
 }
 
+static bool is_namespace(const char *text)
+{
+    enum { NAMESPACE_MAX = 63 };
+    size_t length = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return length > 0 && length <= NAMESPACE_MAX && !text[length] && text[0] != '-' &&
+           text[length - 1] != '-';
+}
+
 /* A variable that is not set must not become all namespaces. */
 static int read_namespace(const struct options *options, struct controller_settings *settings,
                           struct error **err)
@@ -161,11 +177,7 @@ static int read_namespace(const struct options *options, struct controller_setti
     if (all && namespace)
         return error_set(err, ERROR_USAGE,
                          "--all-namespaces and --namespace %.63s contradict each other: give one", namespace);
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789-";
-    enum { NAMESPACE_MAX = 63 };
-    size_t length = namespace ? strlen(namespace) : 0;
-    if (namespace && (length == 0 || length > NAMESPACE_MAX || strspn(namespace, letters) != length ||
-                      namespace[0] == '-' || namespace[length - 1] == '-'))
+    if (namespace && !is_namespace(namespace))
         return error_set(err, ERROR_USAGE,
                          "--namespace \"%.63s\" is not a valid namespace name: use lowercase letters, digits "
                          "and dashes, or omit the flag for all namespaces",
@@ -230,6 +242,32 @@ static int read_listen(const struct options *options, struct controller_settings
     return 0;
 }
 
+static int read_release_policy(const struct options *options, struct controller_settings *settings,
+                               struct error **err)
+{
+    settings->release_namespaces = json_new_array();
+    settings->release_cluster_kinds = json_new_array();
+    for (int i = 0; i < option_count(options, "release-allow-namespace"); i++) {
+        const char *namespace = option_text_at(options, "release-allow-namespace", i);
+        if (!is_namespace(namespace))
+            return error_set(
+                err, ERROR_USAGE,
+                "--release-allow-namespace takes one namespace name, not \"%.63s\"; repeat the flag for more",
+                namespace);
+        json_append_str(settings->release_namespaces, namespace);
+    }
+    for (int i = 0; i < option_count(options, "release-allow-cluster-kind"); i++) {
+        const char *kind = option_text_at(options, "release-allow-cluster-kind", i);
+        if (*kind < 'A' || *kind > 'Z' || strpbrk(kind, " ,/*"))
+            return error_set(err, ERROR_USAGE,
+                             "--release-allow-cluster-kind takes one Kind.group, such as "
+                             "IngressClass.networking.k8s.io, not \"%.100s\"",
+                             kind);
+        json_append_str(settings->release_cluster_kinds, kind);
+    }
+    return 0;
+}
+
 int controller_settings_read(const struct options *options, bool is_root, struct controller_settings *ret,
                              struct error **err)
 {
@@ -243,6 +281,8 @@ int controller_settings_read(const struct options *options, bool is_root, struct
         result = read_abandoned(options, &settings, err);
     if (result == 0)
         result = read_listen(options, &settings, err);
+    if (result == 0)
+        result = read_release_policy(options, &settings, err);
     if (result < 0) {
         controller_settings_done(&settings);
         return result;
@@ -262,5 +302,7 @@ void controller_settings_done(struct controller_settings *settings)
     free(settings->journal_path);
     free(settings->lease_namespace);
     free(settings->lease_name);
+    json_delete(settings->release_namespaces);
+    json_delete(settings->release_cluster_kinds);
     *settings = (struct controller_settings){0};
 }

@@ -3,6 +3,7 @@
  * The command line of neoset-controller: its table, and what it says, checked. */
 #pragma once
 
+#include "base/json.h"
 #include "cli/log.h"
 #include "cli/option.h"
 
@@ -23,6 +24,8 @@ struct controller_settings {
     char *lease_namespace; /* NULL: our own */
     char *lease_name;
     int64_t resize_abandoned_us;
+    cJSON *release_namespaces; /* arrays of strings */
+    cJSON *release_cluster_kinds;
     bool once;
     struct log log;
 };

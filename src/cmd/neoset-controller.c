@@ -4,6 +4,7 @@
 #include "base/time_text.h"
 #include "cli/open_files.h"
 #include "cmd/controller_options.h"
+#include "cmd/gitlab_reconcilers.h"
 #include "cmd/own_journal.h"
 #include "neoset/controller/controller.h"
 #include "version.h"
@@ -227,13 +228,14 @@ static int listen_on(struct program *program, struct error **err)
     return error_wrap(err, result, "--listen %s (give another address, or none)", program->settings.listen);
 }
 
-static void add_reconcilers(struct program *program)
+static int add_reconcilers(struct program *program, struct error **err)
 {
     struct manager *manager = program->manager;
     neoset_controller_add(manager, abandoned_add(manager, program->settings.resize_abandoned_us));
+    return gitlab_reconcilers_add(manager, &program->settings, err);
 }
 
-static void start_controller(struct program *program)
+static int start_controller(struct program *program, struct error **err)
 {
     const struct controller_settings *settings = &program->settings;
     const struct kube_config *config = kube_client_config(program->client);
@@ -251,8 +253,12 @@ static void start_controller(struct program *program)
         .ended = ended,
         .context = program,
     });
-    add_reconcilers(program);
-    manager_start(program->manager);
+    int result = add_reconcilers(program, err);
+    if (result == 0)
+        manager_start(program->manager);
+    else
+        program->stop_reason = "invalid settings";
+    return result;
 }
 
 static void give_back(void *context)
@@ -273,9 +279,10 @@ static int run(struct program *program, struct error **err)
         result = open_journal(program, err);
     if (result == 0)
         result = listen_on(program, err);
+    if (result == 0)
+        result = start_controller(program, err);
     if (result < 0)
         return result;
-    start_controller(program);
     CLEANUP_FREE char *sentence = xasprintf("neoset-controller %s, journal %s, run %s", NEOSET_VERSION,
                                             program->settings.journal_path, journal_nonce(program->journal));
     say(program, LOG_INFO, sentence);
@@ -318,7 +325,7 @@ int main(int argc, char **argv)
     program.env = env_real_make();
     if (run(&program, &err) < 0 && !program.stopping) {
         say(&program, LOG_ERROR, error_text(err));
-        program.exit_code = 1;
+        program.exit_code = err && err->code == ERROR_USAGE && program.manager ? EXIT_USAGE : 1;
     }
     exit_code = program.exit_code;
     close_all(&program);

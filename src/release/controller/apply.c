@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Applies the objects that differ from our last apply. */
+#include "control/apply_step.h"
+#include "kube/manifest.h"
+#include "release/controller/pass.h"
+#include "release/plan/fields.h"
+
+#define CONTEST_WINDOW_US (600 * US_PER_S)
+enum { KINDS_NAMED_MAX = 40 };
+
+/* --- what we applied last --- */
+
+void apply_remember(struct pass *pass, const cJSON *live)
+{
+    struct release *release = pass->release;
+    const struct writing *writing = &pass->writing;
+    struct applied *applied = release_applied(release, writing->target->key);
+    str_replace(&applied->uid, kube_object_uid(live));
+    str_replace(&applied->version, kube_object_version(live));
+    str_replace(&applied->digest, writing->digest);
+    free(applied->entry);
+    applied->entry = fields_entry_digest(live);
+    applied->may_share_fields = true;
+    if (writing->operation != OPERATION_REPAIR)
+        return;
+    release->reconciler->repairs++;
+    if (applied->repaired_us[1] != 0 && pass->started_us - applied->repaired_us[1] < CONTEST_WINDOW_US)
+        release_event(
+            release, true, "RepeatedDrift",
+            "%s. This happened three times in ten minutes. Stop the other writer, or make the change "
+            "in spec.chart.values.",
+            writing->reason);
+    else
+        release_event(release, false, "DriftRepaired", "%s.", writing->reason);
+    applied->repaired_us[1] = applied->repaired_us[0];
+    applied->repaired_us[0] = pass->started_us;
+}
+
+/* resourceVersion also moves with the status, and generation misses edits of metadata. */
+static bool is_unchanged(struct applied *applied, const struct release_object *object, const cJSON *live)
+{
+    if (!live || !str_equal(applied->digest, object->digest) ||
+        !str_equal(applied->uid, kube_object_uid(live)))
+        return false;
+    if (str_equal(applied->version, kube_object_version(live)))
+        return true;
+    CLEANUP_FREE char *entry = fields_entry_digest(live);
+    if (!entry || !str_equal(entry, applied->entry))
+        return false;
+    str_replace(&applied->version, kube_object_version(live));
+    return true;
+}
+
+/* --- one object --- */
+
+enum progress apply_check_owner(struct pass *pass, const struct kube_ref *ref, const cJSON *live)
+{
+    const char *kind = kube_resource_info(ref->resource)->kind;
+    const char *uid = kube_object_label(live, RELEASE_UID_LABEL);
+    const struct kube_ref other = {KUBE_GITLABCORE, kube_object_label(live, RELEASE_NAMESPACE_LABEL),
+                                   kube_object_label(live, RELEASE_NAME_LABEL)};
+    if (uid && other.namespace && other.name && !policy_has_release_label(pass->core, live)) {
+        const cJSON *core = NULL;
+        AWAIT(pass_get(pass, &other, &core));
+        if (str_equal(kube_object_uid(core), uid))
+            return pass_because(pass, FAILED,
+                                "%s %s belongs to GitLabCore %s/%s, and GitLabCore %s renders it too. Rename "
+                                "it in the values of one.",
+                                kind, ref->name, other.namespace, other.name, pass->release->key);
+    }
+    const cJSON *owner = policy_other_controller(pass->core, live);
+    if (!owner)
+        return DONE;
+    const char *owner_kind = json_str(owner, "kind"), *owner_name = json_str(owner, "name");
+    return pass_because(pass, FAILED,
+                        "%s %s is controlled by %s %s. Remove that owner reference, or rename the object in "
+                        "spec.chart.values.",
+                        kind, ref->name, owner_kind ? owner_kind : "?", owner_name ? owner_name : "?");
+}
+
+static enum progress unshare_fields(struct pass *pass, struct applied *applied, const struct kube_ref *ref,
+                                    const cJSON *live)
+{
+    CLEANUP_JSON cJSON *entries = applied->may_share_fields ? fields_unshare(live) : NULL;
+    applied->may_share_fields = entries != NULL;
+    if (!entries)
+        return DONE;
+    CLEANUP_FREE char *reason = xasprintf("Become the only manager of the rendered fields of %s %s",
+                                          kube_resource_info(ref->resource)->kind, ref->name);
+    return pass_patch_metadata(pass, &(struct write){OPERATION_RELEASE, ref, live, reason}, STEP_TAKE_FIELDS,
+                               "managedFields", entries);
+}
+
+static enum progress hand_over_replicas(struct pass *pass, const struct kube_ref *ref, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *body = kube_manifest(ref->resource, ref->namespace, ref->name);
+    json_add_item(json_add_object(body, "spec"), "replicas",
+                  json_copy(json_path(live, "spec", "replicas", NULL)));
+    CLEANUP_FREE char *reason = xasprintf("Keep the current replica count of %s %s",
+                                          kube_resource_info(ref->resource)->kind, ref->name);
+    return pass_apply(pass, &(struct write){OPERATION_RELEASE, ref, live, reason}, body,
+                      RELEASE_REPLICAS_MANAGER, NULL);
+}
+
+/* What happened to the object since our last apply. NULL: nothing that we can tell. */
+static char *describe_drift(const struct pass *pass, const struct applied *applied,
+                            const struct release_object *object, const cJSON *body, const cJSON *live)
+{
+    if (!live)
+        return applied->uid || (pass->was_applied && !applied->digest) ? xstrdup("it was deleted") : NULL;
+    bool is_same_manifest = str_equal(applied->digest, object->digest);
+    if (!is_same_manifest && !apply_step_entry(live, RELEASE_FIELD_MANAGER))
+        return NULL;
+    char *drift = fields_describe_drift(body, live);
+    return drift || !is_same_manifest ? drift
+                                      : xstrdup("a rendered field was removed, or the object was replaced");
+}
+
+static enum progress send_manifest(struct pass *pass, const struct applied *applied,
+                                   const struct release_object *object, const cJSON *live)
+{
+    const char *kind = kube_resource_info(object->ref.resource)->kind;
+    CLEANUP_JSON cJSON *body = release_object_tree(object);
+    if (fields_would_reset_replicas(body, live))
+        return hand_over_replicas(pass, &object->ref, live);
+    CLEANUP_FREE char *drift = describe_drift(pass, applied, object, body, live);
+    CLEANUP_FREE char *reason = drift ? xasprintf("Restore %s %s: %s", kind, object->name, drift)
+                                      : xasprintf("%s %s %s", live ? "Apply" : "Create", kind, object->name);
+    const struct write write = {drift ? OPERATION_REPAIR : OPERATION_RELEASE, &object->ref, live, reason};
+    return pass_apply(pass, &write, body, RELEASE_FIELD_MANAGER, object->digest);
+}
+
+static enum progress apply_form(struct pass *pass, const struct release_object *object, const cJSON *live)
+{
+    struct applied *applied = release_applied(pass->release, object->key);
+    bool is_terminating = kube_object_is_deleting(live);
+    if (!is_terminating && is_unchanged(applied, object, live))
+        return unshare_fields(pass, applied, &object->ref, live);
+    AWAIT(apply_check_owner(pass, &object->ref, live));
+    if (object->ref.resource == KUBE_STATEFULSET)
+        AWAIT(resize_make_way(pass, object, live));
+    if (is_terminating) {
+        CLEANUP_FREE char *finalizers = kube_object_finalizers_text(live);
+        return pass_because(pass, WAITING, "%s %s is terminating (finalizers: %s) and will be recreated.",
+                            kube_resource_info(object->ref.resource)->kind, object->name,
+                            *finalizers ? finalizers : "none");
+    }
+    if (object->ref.resource == KUBE_JOB)
+        AWAIT(job_make_way(pass, object, live));
+    return send_manifest(pass, applied, object, live);
+}
+
+static enum progress apply_object(struct pass *pass, const struct release_object *object)
+{
+    const cJSON *live = NULL;
+    if (object->ref.resource == KUBE_STATEFULSET)
+        AWAIT(resize_await(pass, object));
+    AWAIT(pass_get(pass, &object->ref, &live));
+    if (!object->job_token)
+        return apply_form(pass, object->is_autoscaled && !live ? object->initial : object, live);
+    if (job_is_recorded(pass, object))
+        return live && !kube_object_is_deleting(live) ? apply_form(pass, object, live) : DONE;
+    AWAIT(apply_form(pass, object->initial, live));
+    return job_record_completion(pass, object, live);
+}
+
+enum progress apply_check_served(struct pass *pass, const struct object_set *set)
+{
+    if (!set->unserved->child)
+        return DONE;
+    CLEANUP_FREE char *kinds = strings_join(set->unserved, ", ", KINDS_NAMED_MAX);
+    return pass_because(
+        pass, FAILED,
+        "The cluster does not serve %s. Install the CRDs, or turn these objects off in spec.chart.values.",
+        kinds);
+}
+
+/* --- the tasks --- */
+
+static enum progress await_secrets(struct pass *pass, const struct release_object *object)
+{
+    const cJSON *live = NULL;
+    AWAIT(apply_object(pass, object));
+    AWAIT(pass_get(pass, &object->ref, &live));
+    const cJSON *ready = kube_object_condition(live, "Ready");
+    int64_t observed = json_int64_or(ready, "observedGeneration",
+                                     json_int64_or(json_get(live, "status"), "observedGeneration", 0));
+    bool is_current = observed >= kube_object_generation(live);
+    if (is_current && kube_object_condition_is_true(live, "Ready"))
+        return DONE;
+    const char *message = is_current ? json_str(ready, "message") : NULL;
+    return pass_because(pass, WAITING, "GitLabSecrets %s is not Ready.%s%s", object->name, message ? " " : "",
+                        message ? message : "");
+}
+
+bool task_await_secrets(struct pass *pass)
+{
+    const struct object_set *chart = pass->chart;
+    enum progress progress = chart->lacks_prerequisite ? apply_check_served(pass, chart) : DONE;
+    for (size_t i = 0; i < chart->count && progress == DONE; i++)
+        if (chart->items[i]->role == ROLE_SECRETS)
+            progress = await_secrets(pass, chart->items[i]);
+    if (progress != WAITING)
+        return pass_require(pass, progress);
+    pass_condition(pass, INITIALIZED, false, "WaitingForSecrets", "%s", pass->why);
+    pass_limit(pass, SCOPE_OBSERVE);
+    return true;
+}
+
+/* Starts all lists at once. The tasks that need them report their failures. */
+bool task_list(struct pass *pass)
+{
+    const struct object_set *plan = pass->release->plan;
+    for (size_t i = 0; plan && i < plan->count; i++)
+        (void)pass_list_own(pass, plan->items[i]->ref.resource, plan->items[i]->namespace, NULL);
+    return pass->pending == 0;
+}
+
+static enum progress apply_planned(struct pass *pass, const struct release_object *object)
+{
+    /* The spec has moved on, so a repair starts no Job that the old one rendered. */
+    if (pass->scope == SCOPE_REPAIR && object->ref.resource == KUBE_JOB)
+        return DONE;
+    AWAIT(pass_list_own(pass, object->ref.resource, object->namespace, NULL));
+    return apply_object(pass, object);
+}
+
+bool task_apply(struct pass *pass)
+{
+    const struct object_set *plan = pass->release->plan;
+    if (!plan)
+        return true;
+    pass_collect(pass, apply_check_served(pass, plan));
+    for (; pass->cursor < plan->count; pass->cursor++)
+        if (!pass_collect(pass, apply_planned(pass, plan->items[pass->cursor])))
+            return false;
+    enum progress progress = pass_collected(pass);
+    if (progress == DONE) {
+        operations_end(pass, "repair", "completed", NULL);
+        operations_end(pass, "apply", "completed", NULL);
+    }
+    if (pass->scope == SCOPE_REPAIR)
+        return true;
+    pass->is_applied = progress == DONE;
+    if (progress == FAILED)
+        pass_condition(pass, AVAILABLE, false, "ApplyFailed", "%s", pass->why);
+    if (progress != DONE)
+        pass_condition(pass, PROGRESSING, progress == WAITING,
+                       progress == WAITING ? "ApplyPending" : "Stalled", "%s", pass->why);
+    return true;
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Rendered Jobs. A Job's template is immutable, its TTL erases its result, and migrations must not overlap.
+ */
+#include "release/controller/pass.h"
+#include "release/plan/workload.h"
+
+bool job_is_recorded(const struct pass *pass, const struct release_object *job)
+{
+    return job->job_token && json_has_str(json_get(pass_status(pass), "finishedJobs"), job->job_token);
+}
+
+enum progress job_record_completion(struct pass *pass, const struct release_object *job, const cJSON *live)
+{
+    if (!kube_object_condition_is_true(live, "Complete"))
+        return DONE;
+    const cJSON *recorded = json_get(pass_status(pass), "finishedJobs");
+    CLEANUP_JSON cJSON *fields = json_new_object();
+    json_add_item(fields, "finishedJobs", cJSON_IsArray(recorded) ? json_copy(recorded) : json_new_array());
+    json_append_str(json_get(fields, "finishedJobs"), job->job_token);
+    CLEANUP_FREE char *reason = xasprintf("Job %s completed", job->name);
+    return pass_record(pass, OPERATION_RELEASE, fields, reason);
+}
+
+static enum progress await_migration_jobs(struct pass *pass)
+{
+    for (const struct response *other = pass->objects; other; other = other->hh.next) {
+        const cJSON *live = NULL;
+        if (other->ref.resource == KUBE_JOB)
+            AWAIT(pass_get(pass, &other->ref, &live));
+        if (workload_is_running_migration(live))
+            return pass_because(pass, WAITING,
+                                "The next migration waits for Job %s. Delete that Job if it cannot finish.",
+                                other->name);
+    }
+    return DONE;
+}
+
+/* The pods of a deleted or failed Job run on for their grace period. */
+static enum progress await_migration_pods(struct pass *pass, const char *namespace)
+{
+    CLEANUP_FREE char *selector = xasprintf(RELEASE_MIGRATION_LABEL "=%s", pass->release->name);
+    const struct response *pods = NULL;
+    AWAIT(pass_list(pass, KUBE_POD, namespace, selector, &pods));
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, pods->body) {
+        const char *phase = json_path_str(pod, "status", "phase", NULL);
+        if (kube_object_name(pod) && !str_equal(phase, "Succeeded") && !str_equal(phase, "Failed"))
+            return pass_because(pass, WAITING, "The next migration waits for Pod %s to stop.",
+                                kube_object_name(pod));
+    }
+    return DONE;
+}
+
+enum progress job_try_replacement(struct pass *pass, const struct release_object *object)
+{
+    CLEANUP_FREE char *free_name = xasprintf("%.40sx-dry-run-%.8s", object->name, object->digest);
+    bool is_immutable = false;
+    return pass_dry_run(pass, object, free_name, &is_immutable);
+}
+
+enum progress job_delete(struct pass *pass, const struct release_object *job, const cJSON *live,
+                         const char *why)
+{
+    CLEANUP_FREE char *reason = xasprintf("Delete Job %s %s", job->name, why);
+    free(STEAL(release_applied(pass->release, job->key)->uid)); /* its absence is not drift */
+    return pass_delete(pass, &(struct write){OPERATION_RELEASE, &job->ref, live, reason});
+}
+
+enum progress job_make_way(struct pass *pass, const struct release_object *job, const cJSON *live)
+{
+    if (!live && job->role == ROLE_MIGRATIONS) {
+        AWAIT(await_migration_jobs(pass));
+        return await_migration_pods(pass, job->namespace);
+    }
+    bool is_immutable = false;
+    enum progress progress = live ? pass_dry_run(pass, job, NULL, &is_immutable) : DONE;
+    if (!is_immutable)
+        return progress;
+    AWAIT(job_try_replacement(pass, job));
+    bool is_finished =
+        kube_object_condition_is_true(live, "Complete") || kube_object_condition_is_true(live, "Failed");
+    if (job->role == ROLE_MIGRATIONS && !is_finished)
+        return pass_because(pass, WAITING,
+                            "Job %s will be replaced once it finishes. Delete it if it cannot.", job->name);
+    return job_delete(pass, job, live, "to recreate it with a changed template");
+}
+
+enum progress job_await(struct pass *pass, const struct release_object *job)
+{
+    const cJSON *live = NULL;
+    if (job_is_recorded(pass, job))
+        return DONE;
+    AWAIT(pass_get(pass, &job->ref, &live));
+    if (kube_object_condition_is_true(live, "Complete"))
+        return DONE;
+    if (!kube_object_condition_is_true(live, "Failed"))
+        return pass_because(pass, WAITING, "Waiting for Job %s.", job->name);
+    CLEANUP_FREE char *failure = workload_failure(&job->ref, live);
+    return pass_because(pass, FAILED, "%s Delete the Job to run it again.", failure);
+}

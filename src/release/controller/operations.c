@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Groups a release's writes into the operations that neoset-audit lists. */
+#include "release/controller/pass.h"
+
+#include <inttypes.h>
+
+static const char *kind_of(const struct pass *pass, enum pass_operation operation)
+{
+    static const char *const kinds[] = {[OPERATION_UPGRADE] = "upgrade",
+                                        [OPERATION_HOOKS] = "hooks",
+                                        [OPERATION_REPAIR] = "repair",
+                                        [OPERATION_CLEANUP] = "cleanup",
+                                        [OPERATION_UNINSTALL] = "uninstall"};
+    if (operation != OPERATION_RELEASE)
+        return kinds[operation];
+    if (json_get(pass_status(pass), "upgrade"))
+        return "upgrade";
+    return json_str(pass_status(pass), "version") ? "apply" : "install";
+}
+
+void operation_describe(const struct pass *pass, enum pass_operation operation, struct step_request *request)
+{
+    const char *kind = kind_of(pass, operation);
+    str_replace(&request->operation_kind, kind);
+    request->operation_resource = KUBE_GITLABCORE;
+    str_replace(&request->operation_namespace, pass->release->namespace);
+    str_replace(&request->operation_name, pass->release->name);
+    if (str_equal(kind, "install") || str_equal(kind, "upgrade")) {
+        request->come_from = xstrdup(pass->target.running.text);
+        request->go_to = xstrdup(pass->target.next.text);
+    } else if (operation == OPERATION_HOOKS || operation == OPERATION_RELEASE) {
+        request->go_to = xasprintf("%s, generation %" PRId64,
+                                   pass->chart ? pass->chart->version : pass->target.running.text,
+                                   kube_object_generation(pass->core));
+    }
+}
+
+void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason)
+{
+    gateway_end_operation(pass->services->gateway, kind, KUBE_GITLABCORE, pass->release->namespace,
+                          pass->release->name, outcome, reason);
+}
+
+static bool has_reached(const struct pass *pass, const char *kind)
+{
+    const struct journal_open_operation *open =
+        journal_open_operation_find(pass->services->journal, kind, kube_resource_id(KUBE_GITLABCORE),
+                                    pass->release->namespace, pass->release->name);
+    return open && str_equal(open->go_to, json_str(pass_status(pass), "version"));
+}
+
+void operations_follow_status(struct pass *pass)
+{
+    if (json_str(pass_status(pass), "version"))
+        operations_end(pass, "install", has_reached(pass, "install") ? "completed" : "superseded", NULL);
+    if (has_reached(pass, "upgrade"))
+        operations_end(pass, "upgrade", "completed", NULL);
+    if (!kube_object_is_deleting(pass->core))
+        operations_end(pass, "uninstall", "completed", NULL); /* of an earlier object with this name */
+}
+
+void operations_end_all(struct pass *pass)
+{
+    static const char *const kinds[] = {"install", "upgrade", "apply", "hooks", "repair", "cleanup"};
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        operations_end(pass, kinds[i], "cancelled", "the GitLabCore was deleted");
+    operations_end(pass, "uninstall", "completed", NULL);
+}

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * One pass over one GitLabCore: a list of tasks that run in order.
+ *
+ * A task reads like blocking code. When it needs a response it returns false, and runs again from its start
+ * once the response is there. Reads are remembered for the pass and writes update what was read, so each run
+ * gets further. Pointers into `core` and into live objects are valid until the task returns. */
+#pragma once
+
+#include "release/controller/release.h"
+#include "release/names.h"
+#include "release/plan/conditions.h"
+#include "release/plan/stage.h"
+#include "release/plan/target.h"
+
+enum progress {
+    DONE,
+    PENDING, /* a request is under way */
+    WAITING, /* a later pass will find it done; pass->why says what */
+    FAILED,  /* someone must act; pass->why says how */
+};
+
+/* Returns from the calling function unless the result is DONE. */
+#define AWAIT(expression)                                                                                    \
+    do {                                                                                                     \
+        enum progress progress_ = (expression);                                                              \
+        if (progress_ != DONE)                                                                               \
+            return progress_;                                                                                \
+    } while (0)
+
+/* How much the pass may still do. Tasks only ever lower it. */
+enum pass_scope {
+    SCOPE_NONE,
+    SCOPE_REPORT,  /* write the status */
+    SCOPE_OBSERVE, /* also check readiness */
+    SCOPE_REPAIR,  /* also restore what earlier passes applied */
+    SCOPE_CONVERGE,
+};
+
+/* The journal operation that a write belongs to. */
+enum pass_operation {
+    OPERATION_RELEASE,
+    OPERATION_UPGRADE,
+    OPERATION_HOOKS,
+    OPERATION_REPAIR,
+    OPERATION_CLEANUP,
+    OPERATION_UNINSTALL
+};
+
+/* A response that the pass remembers: an object, a list or a dry run. */
+struct response {
+    struct pass *pass;
+    char *key;
+    struct kube_ref ref; /* points to the next two; a list has no name */
+    char *namespace;
+    char *name;
+    bool is_known;
+    cJSON *body; /* NULL: not found, or failed */
+    int http;
+    char *problem;     /* NULL: it succeeded */
+    bool is_immutable; /* a dry run was refused for changing an immutable field */
+    struct kube_call *call;
+    struct kube_list *list;
+    UT_hash_handle hh;
+};
+
+/* One request to src/release/chart. */
+struct rendering {
+    struct pass *pass;
+    bool is_started;
+    struct charts_call *call;
+    struct env_timer *timer;
+    struct object_set *chart; /* NULL without a reason: not ready yet */
+    char *reason;
+    char *message;
+};
+
+/* The one write under way. */
+struct writing {
+    struct attempt *attempt; /* NULL: there is none */
+    struct response *target;
+    enum pass_operation operation;
+    char *what;
+    char *digest; /* of an apply of a whole manifest */
+    char *reason;
+    char *server_error;
+    struct env_timer *doubt_timer;
+};
+
+struct pass {
+    struct release *release;
+    const struct manager_services *services;
+    int64_t started_us;
+    enum pass_scope scope;
+    size_t task;
+    size_t cursor;            /* the task's own; starts at 0 */
+    struct response *visited; /* the same, for a walk over `objects` */
+    int pending;
+    struct env_timer *timer;
+    char *why;
+
+    struct response *objects;
+    struct response *lists;
+    struct response *dry_runs;
+    struct writing writing;
+
+    cJSON *core;
+    bool is_gone;
+    struct charts_call *listing;
+    struct target target;
+    struct rendering next, running;
+    char *values_digest;
+    struct object_set *chart; /* to converge to; one of the two renderings holds it */
+    bool is_hop;
+    bool is_rejected; /* an unattended upgrade did not pass its checks */
+    enum upgrade_stage stage;
+    bool was_applied; /* by an earlier pass, so a missing object was deleted */
+    bool is_applied;  /* every object of the plan is as rendered */
+
+    cJSON *failures;   /* sentences, of the current task */
+    cJSON *waits;      /* the same */
+    cJSON *conditions; /* by type */
+    cJSON *status;     /* other fields that only describe */
+};
+
+/* pass.c */
+void pass_response_arrived(struct pass *pass);
+void pass_limit(struct pass *pass, enum pass_scope scope);
+/* Sets pass->why and returns progress. */
+enum progress pass_because(struct pass *pass, enum progress progress, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Adds pass->why to failures or waits. False for PENDING. */
+bool pass_collect(struct pass *pass, enum progress progress);
+/* The worst of what the task has collected, with pass->why set. */
+enum progress pass_collected(struct pass *pass);
+/* Once the lists have arrived, visits each of pass->objects and returns pass_collected(). */
+enum progress pass_visit_objects(struct pass *pass,
+                                 enum progress (*visit)(struct pass *pass, const struct response *object));
+/* For what the rest of the pass depends on: anything but DONE is reported and ends it. False for PENDING. */
+bool pass_require(struct pass *pass, enum progress progress);
+/* The first finding of a type stands. */
+void pass_condition(struct pass *pass, const char *type, bool is_true, const char *reason, const char *format,
+                    ...) __attribute__((format(printf, 5, 6)));
+const cJSON *pass_status(const struct pass *pass);
+
+/* read.c */
+/* *ret is NULL when the object does not exist. It may be metadata only, unless the kind is a workload, Job or
+ * Pod. */
+enum progress pass_get(struct pass *pass, const struct kube_ref *ref, const cJSON **ret);
+enum progress pass_list(struct pass *pass, enum kube_resource resource, const char *namespace,
+                        const char *selector, const struct response **ret);
+/* Adds the release's objects of one kind to pass->objects. *ret_http, if given, is the list's status code. */
+enum progress pass_list_own(struct pass *pass, enum kube_resource resource, const char *namespace,
+                            int *ret_http);
+/* A dry-run apply, under another name if one is given. FAILED: the server refuses it. */
+enum progress pass_dry_run(struct pass *pass, const struct release_object *object, const char *other_name,
+                           bool *ret_is_immutable);
+struct response *pass_object(struct pass *pass, const struct kube_ref *ref);
+/* NULL: the next pass_get() asks the server. */
+void response_set(struct response *response, const cJSON *object);
+void responses_free(struct response **table);
+/* A sentence about a failed request, with the remedy. what: "apply Service web". The caller frees it. */
+char *request_problem(const char *what, const char *namespace, int http, const char *summary);
+
+/* write.c: these return DONE only when there is nothing to write. */
+struct write {
+    enum pass_operation operation;
+    const struct kube_ref *ref;
+    const cJSON *live;
+    const char *reason; /* for the history */
+};
+/* digest: remember the result as our last apply of the manifest with this digest; or NULL. */
+enum progress pass_apply(struct pass *pass, const struct write *write, const cJSON *body,
+                         const char *field_manager, const char *digest);
+enum progress pass_create_hook(struct pass *pass, const struct write *write, const cJSON *body);
+enum progress pass_patch_metadata(struct pass *pass, const struct write *write, enum step_kind kind,
+                                  const char *field, const cJSON *value);
+enum progress pass_set_finalizer(struct pass *pass, const struct write *write, const char *finalizer,
+                                 bool is_wanted);
+/* DONE when the object is gone or terminating. */
+enum progress pass_delete(struct pass *pass, const struct write *write);
+/* Merges fields that later decisions read into the status. */
+enum progress pass_record(struct pass *pass, enum pass_operation operation, const cJSON *fields,
+                          const char *reason);
+/* Adds a field for a merge patch; NULL and "" remove it. */
+void status_set_text(cJSON *fields, const char *key, const char *text);
+void writing_clear(struct pass *pass);
+
+/* operations.c */
+void operation_describe(const struct pass *pass, enum pass_operation operation, struct step_request *request);
+void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason);
+/* Ends the operations that the status shows to be over. */
+void operations_follow_status(struct pass *pass);
+void operations_end_all(struct pass *pass);
+
+/* apply.c */
+enum progress apply_check_served(struct pass *pass, const struct object_set *set);
+enum progress apply_check_owner(struct pass *pass, const struct kube_ref *ref, const cJSON *live);
+void apply_remember(struct pass *pass, const cJSON *live);
+
+/* jobs.c */
+bool job_is_recorded(const struct pass *pass, const struct release_object *job);
+enum progress job_record_completion(struct pass *pass, const struct release_object *job, const cJSON *live);
+/* DONE when the Job can be applied. */
+enum progress job_make_way(struct pass *pass, const struct release_object *job, const cJSON *live);
+/* A dry-run create under a free name. Also for hooks, which are replaced like Jobs. */
+enum progress job_try_replacement(struct pass *pass, const struct release_object *object);
+enum progress job_delete(struct pass *pass, const struct release_object *job, const cJSON *live,
+                         const char *why);
+enum progress job_await(struct pass *pass, const struct release_object *job);
+
+/* resize.c */
+enum progress resize_await(struct pass *pass, const struct release_object *statefulset);
+/* DONE when the StatefulSet can be applied. */
+enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live);
+/* Before StatefulSets are deleted: one caught between its deletion and recreation would come back. */
+enum progress resize_finish_all(struct pass *pass, const char *namespace);
+bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live);
+
+/* hooks.c */
+enum progress hooks_remove_finalizer(struct pass *pass, enum pass_operation operation,
+                                     const struct kube_ref *ref, const cJSON *live);
+
+/* cleanup.c */
+void kinds_add(cJSON *kinds, const struct pass *pass, const struct object_set *set);
+
+/* status.c: DONE for an object that is not a workload. */
+enum progress status_check_workload(struct pass *pass, const struct release_object *object,
+                                    char *(*why_not)(const struct kube_ref *ref, const cJSON *live));
+
+/* version.c */
+void rendering_clear(struct rendering *rendering);
+
+/* The tasks, by file. */
+typedef bool pass_task(struct pass *pass);
+pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
+pass_task task_await_secrets;                                                    /* apply.c */
+pass_task task_run_hooks;                                                        /* hooks.c */
+pass_task task_plan, task_advance;                                               /* advance.c */
+pass_task task_list, task_apply;                                                 /* apply.c */
+pass_task task_clean_up;                                                         /* cleanup.c */
+pass_task task_uninstall;                                                        /* uninstall.c */
+pass_task task_check_readiness, task_write_status;                               /* status.c */

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Hands a StatefulSet whose volumeClaimTemplates grew to src/volume. A resize runs beside the passes, which
+ * leave that StatefulSet alone until it ends. */
+#include "release/controller/pass.h"
+#include "volume/drive.h"
+#include "volume/keep.h"
+#include "volume/recreate.h"
+
+#include <utlist.h>
+
+#define RETRY_US (60 * US_PER_S)
+
+struct resize {
+    struct release *release;
+    char *namespace;
+    char *name;
+    cJSON *desired; /* NULL: only finish what was begun */
+    char *digest;
+    struct drive *drive; /* NULL: it has ended */
+    bool is_obsolete;
+    char *activity;
+    char *failure;
+    int64_t retry_us;
+    struct resize *next;
+};
+
+static struct resize *find(const struct release *release, const struct kube_ref *ref)
+{
+    struct resize *resize = release->resizes;
+    while (resize && !(str_equal(resize->namespace, ref->namespace) && str_equal(resize->name, ref->name)))
+        resize = resize->next;
+    return resize;
+}
+
+static void resize_free(struct resize *resize)
+{
+    drive_free(resize->drive);
+    json_delete(resize->desired);
+    char *const texts[] = {resize->namespace, resize->name, resize->digest, resize->activity,
+                           resize->failure};
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        free(texts[i]);
+    free(resize);
+}
+
+void resize_free_all(struct release *release)
+{
+    for (struct resize *resize = STEAL(release->resizes), *next = NULL; resize; resize = next) {
+        next = resize->next;
+        resize_free(resize);
+    }
+}
+
+void resize_wake(struct release *release, const struct kube_ref *statefulset)
+{
+    struct resize *resize = find(release, statefulset);
+    if (resize && resize->drive)
+        drive_wake(resize->drive);
+}
+
+static bool may_continue(void *context, const char *phrase)
+{
+    struct resize *resize = context;
+    str_replace(&resize->activity, phrase);
+    return !resize->is_obsolete && manager_may_reconcile(resize->release->reconciler->manager);
+}
+
+static void end_operation(const struct manager_services *services, const char *namespace, const char *name,
+                          const char *outcome, const char *reason)
+{
+    gateway_end_operation(services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET, namespace, name, outcome,
+                          reason);
+    gateway_settle_unwanted(services->gateway, KUBE_STATEFULSET, namespace, name);
+}
+
+static void ended(void *context, enum error_code code, const char *sentence)
+{
+    struct resize *resize = context;
+    struct release *release = resize->release;
+    bool has_written = drive_converge(resize->drive) && converge_has_written(drive_converge(resize->drive));
+    if (code == ERROR_NONE && has_written)
+        release_event(release, false, "VolumesExpanded", "%s", sentence);
+    if (code != ERROR_NONE && code != ERROR_CANCELLED)
+        resize->failure =
+            xasprintf("%s. Fix the cause, or restore the previous size in spec.chart.values.", sentence);
+    const char *outcome = code == ERROR_NONE ? "completed" : "cancelled";
+    end_operation(release->services, resize->namespace, resize->name, resize->failure ? "failed" : outcome,
+                  resize->failure);
+    journal_commit(release->services->journal);
+    /* A run that found nothing to do would find the same again. */
+    if (resize->failure || (code == ERROR_NONE && !has_written))
+        resize->retry_us = env_boot_us(release->services->env) + RETRY_US;
+    drive_free(STEAL(resize->drive));
+    release_enqueue(release);
+}
+
+static enum progress report_running(struct pass *pass, const struct resize *resize)
+{
+    return pass_because(pass, WAITING, "Expanding the volumes of StatefulSet %s%s%s.", resize->name,
+                        resize->activity ? ": " : "", resize->activity ? resize->activity : "");
+}
+
+/* object NULL: only finish what was begun. DONE: the last run found nothing to do. */
+static enum progress start(struct pass *pass, const struct kube_ref *ref, const struct release_object *object)
+{
+    struct release *release = pass->release;
+    const char *digest = object ? object->digest : NULL;
+    struct resize *resize = find(release, ref);
+    if (resize && resize->drive)
+        return report_running(pass, resize);
+    if (resize && str_equal(resize->digest, digest) && pass->started_us < resize->retry_us)
+        return resize->failure ? pass_because(pass, FAILED, "%s", resize->failure) : DONE;
+    if (resize) {
+        LL_DELETE(release->resizes, resize);
+        resize_free(resize);
+    }
+    resize = xcalloc(1, sizeof(*resize));
+    resize->release = release;
+    resize->namespace = xstrdup(ref->namespace);
+    resize->name = xstrdup(ref->name);
+    resize->digest = xstrdup_or_null(digest);
+    resize->desired = object ? release_object_tree(object) : NULL;
+    LL_PREPEND(release->resizes, resize);
+    resize->drive = drive_start(
+        &(struct drive_options){.env = pass->services->env,
+                                .client = pass->services->client,
+                                .writer = "neoset",
+                                .timeout_us = RELEASE_READ_US,
+                                .converge = {.namespace = resize->namespace,
+                                             .name = resize->name,
+                                             .desired = resize->desired,
+                                             .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
+                                             .is_forced = true,
+                                             .unready_will_do = true,
+                                             .never_deletes = !object},
+                                .gateway = pass->services->gateway,
+                                .journal = pass->services->journal,
+                                .looks = may_continue,
+                                .ended = ended,
+                                .context = resize});
+    return report_running(pass, resize);
+}
+
+enum progress resize_await(struct pass *pass, const struct release_object *statefulset)
+{
+    struct resize *resize = find(pass->release, &statefulset->ref);
+    if (!resize || !resize->drive)
+        return DONE;
+    if (resize->desired && resize_changes_sizes(statefulset, resize->desired))
+        resize->is_obsolete = true;
+    return report_running(pass, resize);
+}
+
+bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
+    CLEANUP_FREE char *wanted = recreate_sizes_text(desired);
+    CLEANUP_FREE char *current = recreate_sizes_text(live);
+    return !str_equal(wanted, current);
+}
+
+enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live)
+{
+    const struct kube_ref *ref = &statefulset->ref;
+    const struct response *backups = NULL;
+    AWAIT(pass_list(pass, KUBE_REVISION, ref->namespace, KEEP_LABEL, &backups));
+    /* An interrupted resize recreates the StatefulSet from its backup. An apply would lose live fields. */
+    if (keep_find_growing(backups->body, NULL, ref->name, live))
+        AWAIT(start(pass, ref, pass->scope == SCOPE_CONVERGE ? statefulset : NULL));
+    if (!live || kube_object_is_deleting(live))
+        return DONE;
+    bool is_immutable = false;
+    enum progress progress = pass_dry_run(pass, statefulset, NULL, &is_immutable);
+    if (progress == DONE) /* the controller may have died just before a resize ended */
+        end_operation(pass->services, ref->namespace, ref->name, "completed", NULL);
+    if (!is_immutable || pass->scope != SCOPE_CONVERGE)
+        return progress;
+    AWAIT(start(pass, ref, statefulset));
+    return pass_because(
+        pass, FAILED,
+        "The chart changes an immutable field of StatefulSet %s, such as selector, serviceName "
+        "or podManagementPolicy. Restore the previous value in spec.chart.values.",
+        ref->name);
+}
+
+enum progress resize_finish_all(struct pass *pass, const char *namespace)
+{
+    for (struct resize *resize = pass->release->resizes; resize; resize = resize->next) {
+        if (resize->drive) {
+            resize->is_obsolete = resize->desired != NULL;
+            return report_running(pass, resize);
+        }
+    }
+    const struct response *backups = NULL;
+    AWAIT(pass_list(pass, KUBE_REVISION, namespace, KEEP_LABEL, &backups));
+    const cJSON *backup = NULL;
+    cJSON_ArrayForEach (backup, backups->body) {
+        const cJSON *manifest = keep_growing(backup);
+        if (policy_has_release_label(pass->core, manifest))
+            AWAIT(start(pass, &(struct kube_ref){KUBE_STATEFULSET, namespace, kube_object_name(manifest)},
+                        NULL));
+    }
+    return DONE;
+}

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Checks readiness, and writes the parts of the status that only describe. */
+#include "control/resolve.h"
+#include "release/controller/pass.h"
+#include "release/plan/workload.h"
+
+enum progress status_check_workload(struct pass *pass, const struct release_object *object,
+                                    char *(*why_not)(const struct kube_ref *ref, const cJSON *live))
+{
+    const cJSON *live = NULL;
+    if (!workload_is_kind(object->ref.resource))
+        return DONE;
+    AWAIT(pass_list_own(pass, object->ref.resource, object->namespace, NULL));
+    AWAIT(pass_get(pass, &object->ref, &live));
+    CLEANUP_FREE char *why = why_not(&object->ref, live);
+    return why ? pass_because(pass, WAITING, "%s", why) : DONE;
+}
+
+static enum progress await_migrations(struct pass *pass, const struct object_set *plan)
+{
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->items[i]->role == ROLE_MIGRATIONS)
+            AWAIT(job_await(pass, plan->items[i]));
+    return DONE;
+}
+
+/* Progressing, when no upgrade or failure has set it. False for PENDING. */
+static bool check_progress(struct pass *pass, const struct object_set *plan)
+{
+    enum progress progress = await_migrations(pass, plan);
+    const char *reason = progress == FAILED ? "MigrationsJobFailed" : "RunningMigrations";
+    for (size_t i = 0; i < plan->count && progress == DONE; i++) {
+        progress = status_check_workload(pass, plan->items[i], workload_why_not_rolled_out);
+        reason = "RollingOutWorkloads";
+    }
+    if (progress == PENDING)
+        return false;
+    const cJSON *old = kube_object_condition(pass->core, PROGRESSING);
+    if (progress != DONE)
+        pass_condition(pass, PROGRESSING, progress == WAITING, reason, "%s", pass->why);
+    else if (!str_equal(json_str(old, "reason"), "UpgradeComplete") ||
+             json_int64_or(old, "observedGeneration", 0) != kube_object_generation(pass->core))
+        pass_condition(pass, PROGRESSING, false, "Reconciled", "The cluster matches chart %s.",
+                       pass->chart->version);
+    return true;
+}
+
+bool task_check_readiness(struct pass *pass)
+{
+    const struct object_set *plan = pass->release->plan;
+    const cJSON *old = kube_object_condition(pass->core, AVAILABLE);
+    if (!plan || !json_str(pass_status(pass), "version"))
+        return true;
+    for (; pass->cursor < plan->count; pass->cursor++)
+        if (!pass_collect(pass,
+                          status_check_workload(pass, plan->items[pass->cursor], workload_why_not_ready)))
+            return false;
+    bool is_ready = pass_collected(pass) == DONE;
+    /* `kubectl wait` must not take the previous spec's workloads for those of the current one. */
+    int64_t generation =
+        pass->is_applied ? kube_object_generation(pass->core) : json_int64_or(old, "observedGeneration", 1);
+    release_condition_add(pass->conditions, AVAILABLE, is_ready,
+                          is_ready ? "WorkloadsReady" : "WorkloadsNotReady",
+                          is_ready ? "Every workload has its replicas ready." : pass->why, generation);
+    return !pass->is_applied || json_get(pass->conditions, PROGRESSING) || check_progress(pass, plan);
+}
+
+static void add_upgrade_versions(struct pass *pass)
+{
+    const cJSON *listed = json_get(pass->status, "upgradeVersions");
+    struct chart_versions versions = {0};
+    chart_versions_add_json(&versions, listed ? listed : json_get(pass_status(pass), "upgradeVersions"));
+    struct semver running;
+    bool is_installed = semver_parse(json_str(pass_status(pass), "version"), &running);
+    CLEANUP_JSON cJSON *upgrades = is_installed ? chart_versions_upgrades(&versions, &running) : NULL;
+    chart_versions_done(&versions);
+    status_set_text(pass->status, "upgradeVersions", NULL);
+    if (upgrades && upgrades->child)
+        json_set_item(pass->status, "upgradeVersions", STEAL(upgrades));
+    if (!is_installed)
+        json_remove(pass->conditions, VERSIONS_LISTED);
+}
+
+static void add_missing_conditions(struct pass *pass)
+{
+    const struct journal *journal = pass->services->journal;
+    if (journal_health(journal) == JOURNAL_FULL) {
+        json_remove(pass->conditions, PROGRESSING);
+        pass_condition(pass, PROGRESSING, false, "JournalUnavailable", "Nothing can be changed: %s",
+                       journal_problem(journal));
+    }
+    /* Otherwise Progressing would go on describing an earlier spec or an earlier failure. */
+    const cJSON *initialized = json_get(pass->conditions, INITIALIZED);
+    if (str_equal(json_str(initialized, "status"), "False")) {
+        bool has_failed = release_condition_is_failure(initialized);
+        pass_condition(pass, PROGRESSING, !has_failed, has_failed ? "Stalled" : "Initializing", "%s",
+                       json_str(initialized, "message"));
+    }
+    if (!json_str(pass_status(pass), "version"))
+        pass_condition(pass, AVAILABLE, false, "NotInstalled", "The chart is not fully applied yet.");
+}
+
+static void announce_changes(struct pass *pass)
+{
+    /* These are the normal state, or repeat another condition. */
+    static const char *const quiet[] = {"UpgradePathValid", "Listed", "NotInstalled", "Stalled",
+                                        "Initializing"};
+    const cJSON *condition = NULL;
+    cJSON_ArrayForEach (condition, pass->conditions) {
+        const char *type = condition->string, *reason = json_str(condition, "reason");
+        bool is_news = !str_equal(json_str(kube_object_condition(pass->core, type), "reason"), reason);
+        for (size_t i = 0; i < ARRAY_SIZE(quiet); i++)
+            is_news = is_news && !str_equal(quiet[i], reason);
+        bool is_warning = release_condition_is_failure(condition) || str_equal(reason, "CleanupFailed") ||
+                          str_equal(type, UPGRADEABLE) || str_equal(type, VERSIONS_LISTED);
+        if (is_news)
+            release_event(pass->release, is_warning, reason, "%s", json_str(condition, "message"));
+    }
+}
+
+static void status_written(void *context, const struct kube_answer *answer)
+{
+    struct pass *pass = context;
+    if (answer->outcome == KUBE_OK)
+        announce_changes(pass);
+    else if (answer->http == 403 || answer->http == 422)
+        release_event(pass->release, true, "StatusNotWritten",
+                      "Cannot patch the status: %s. Apply deploy/gitlabcore/crd.yaml and rbac.yaml.",
+                      answer->summary);
+    else
+        pass->release->is_waiting = true;
+    pass_response_arrived(pass);
+}
+
+static void compose(struct pass *pass)
+{
+    add_upgrade_versions(pass);
+    add_missing_conditions(pass);
+    cJSON *conditions =
+        release_conditions_merge(pass->core, pass->conditions, env_wall_us(pass->services->env));
+    json_add_item(pass->status, "conditions", conditions);
+    json_add_str(pass->status, "phase", release_phase(conditions, pass->is_hop || pass->target.is_held));
+    json_add_int64(pass->status, "observedGeneration", kube_object_generation(pass->core));
+    free(STEAL(pass->release->failure));
+    const cJSON *condition = NULL;
+    cJSON_ArrayForEach (condition, conditions)
+        if (!pass->release->failure && release_condition_is_failure(condition))
+            pass->release->failure = xstrdup_or_null(json_str(condition, "message"));
+}
+
+bool task_write_status(struct pass *pass)
+{
+    if (pass->cursor++ > 0)
+        return true;
+    compose(pass);
+    if (step_is_contained(pass->status, pass_status(pass)))
+        return true;
+    CLEANUP_JSON cJSON *body = json_new_object();
+    json_add_str(json_add_object(body, "metadata"), "resourceVersion", kube_object_version(pass->core));
+    json_add_item(body, "status", json_copy(pass->status));
+    const struct exempt_request request = {.kind = EXEMPT_STATUS,
+                                           .method = "PATCH",
+                                           .resource = KUBE_GITLABCORE,
+                                           .namespace = pass->release->namespace,
+                                           .name = pass->release->name,
+                                           .subresource = "status",
+                                           .content_type = KUBE_MERGE,
+                                           .field_manager = RELEASE_FIELD_MANAGER,
+                                           .body = body,
+                                           .timeout_us = RELEASE_READ_US};
+    pass->pending++;
+    exempt_write(pass->services->exempt, &request, status_written, pass);
+    return false;
+}

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Chooses the chart version of a pass and obtains its objects. When an upgrade cannot begin, the pass falls
+ * back to the running version. */
+#include "release/chart/values.h"
+#include "release/controller/pass.h"
+#include "release/plan/prepare.h"
+
+/* After this long the pass goes on without the render, and a later pass collects it. */
+#define RENDER_PATIENCE_US (3 * US_PER_S)
+#define PREFLIGHT_VALID_US (600 * US_PER_S)
+
+static bool has_begun_hop(const struct pass *pass)
+{
+    return json_get(pass_status(pass), "upgrade") != NULL;
+}
+
+/* --- choosing --- */
+
+static enum progress read_source(struct pass *pass, const cJSON **ret)
+{
+    const char *name = json_path_str(pass->core, "spec", "version", "versionRef", "name", NULL);
+    if (name && !*name)
+        name = NULL;
+    release_watch_source(pass->release, name);
+    *ret = NULL;
+    return name ? pass_get(pass, &(struct kube_ref){KUBE_CONFIGMAP, pass->release->namespace, name}, ret)
+                : DONE;
+}
+
+/* The list is narrowed to the versions above status.version when the status is written. */
+static void note_listing(struct pass *pass, const struct chart_listing *listing)
+{
+    pass_condition(pass, VERSIONS_LISTED, listing->state == CHART_LISTED, listing->reason, "%s",
+                   listing->message);
+    if (listing->state == CHART_LISTED)
+        json_set_item(pass->status, "upgradeVersions",
+                      chart_versions_upgrades(listing->versions, *pass->target.running.text
+                                                                     ? &pass->target.running
+                                                                     : &pass->target.next));
+    else if (listing->state == CHART_REPOSITORY_INVALID)
+        json_set_item(pass->status, "upgradeVersions", json_new_array());
+}
+
+static void versions_listed(void *context, const struct chart_listing *listing)
+{
+    struct pass *pass = context;
+    const struct target *target = &pass->target;
+    const cJSON *source = NULL;
+    pass->listing = NULL;
+    const char *problem = read_source(pass, &source) == DONE ? NULL : pass->why;
+    pass->target = target_decide(pass->core, source, problem, listing);
+    pass->is_hop = target_is_hop(target);
+    status_set_text(pass->status, "availableVersion", target->available.text);
+    if (target->reason)
+        pass_condition(pass, *target->next.text ? UPGRADEABLE : INITIALIZED, false, target->reason, "%s",
+                       target->message);
+    if (target->is_held)
+        pass_condition(pass, PROGRESSING, false, target->reason, "%s", target->message);
+    if (*target->next.text)
+        note_listing(pass, listing);
+    else
+        pass_limit(pass, SCOPE_REPORT);
+    pass_response_arrived(pass);
+}
+
+bool task_choose_version(struct pass *pass)
+{
+    const struct release *release = pass->release;
+    const cJSON *source = NULL;
+    if (read_source(pass, &source) == PENDING)
+        return false;
+    if (pass->cursor++ > 0)
+        return true;
+    const char *running = json_str(pass_status(pass), "version");
+    if (running)
+        charts_keep(release->reconciler->charts, release->namespace, release->name, running);
+    pass->pending++;
+    pass->listing = charts_list(release->reconciler->charts, versions_listed, pass);
+    return false;
+}
+
+/* --- rendering --- */
+
+void rendering_clear(struct rendering *rendering)
+{
+    charts_cancel(&rendering->call);
+    env_timer_cancel(rendering->pass->services->env, &rendering->timer);
+    object_set_unref(rendering->chart);
+    free(rendering->reason);
+    free(rendering->message);
+}
+
+static void prepare(struct rendering *rendering, const struct chart_render *render)
+{
+    struct release *release = rendering->pass->release;
+    struct object_set *const known[] = {release->newest, release->running};
+    for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
+        if (known[i] && str_equal(known[i]->render_key, render->key)) {
+            object_set_assign(&rendering->chart, known[i]);
+            return;
+        }
+    }
+    CLEANUP_ERROR struct error *err = NULL;
+    const struct release_reconciler *reconciler = release->reconciler;
+    if (release_prepare(render, rendering->pass->core, reconciler->catalog, &reconciler->policy,
+                        &rendering->chart, &err) < 0) {
+        rendering->reason = xstrdup("RenderFailed");
+        rendering->message = xstrdup(error_text(err));
+    } else if (rendering == &rendering->pass->next && rendering->chart->skipped > 0) {
+        release_event(
+            release, false, "ObjectsSkipped",
+            "Skipped %zu CRD and RBAC objects of chart %s. An administrator must create any that are needed.",
+            rendering->chart->skipped, render->version);
+    }
+}
+
+static void rendered(void *context, const struct chart_result *result)
+{
+    struct rendering *rendering = context;
+    struct pass *pass = rendering->pass;
+    rendering->call = NULL;
+    env_timer_cancel(pass->services->env, &rendering->timer);
+    if (result->warnings)
+        release_event(pass->release, true, "HelmWarning", "%s", result->warnings);
+    if (result->unstable)
+        release_event(
+            pass->release, true, "UnstableRender",
+            "These objects differ on every render, so they change with the values or when the render "
+            "cache is lost. Set their generated values yourself: %s",
+            result->unstable);
+    if (result->render) {
+        prepare(rendering, result->render);
+    } else {
+        rendering->reason = xstrdup(result->reason);
+        rendering->message = xstrdup(result->message);
+    }
+    pass_response_arrived(pass);
+}
+
+static void patience_ended(void *context)
+{
+    struct rendering *rendering = context;
+    rendering->timer = NULL;
+    charts_cancel(&rendering->call);
+    rendering->pass->release->is_waiting = true;
+    pass_response_arrived(rendering->pass);
+}
+
+/* False until there is a result or patience has ended. */
+static bool render(struct rendering *rendering, const char *version)
+{
+    if (rendering->is_started)
+        return true;
+    struct pass *pass = rendering->pass;
+    const struct release_reconciler *reconciler = pass->release->reconciler;
+    CLEANUP_JSON cJSON *values = chart_values(json_get(pass->core, "spec"));
+    CLEANUP_FREE char *api_versions = kube_catalog_api_versions(reconciler->catalog);
+    if (!pass->values_digest)
+        pass->values_digest = release_digest(values);
+    const struct chart_request request = {.name = pass->release->name,
+                                          .namespace = pass->release->namespace,
+                                          .version = version,
+                                          .values = values,
+                                          .kube_version = kube_catalog_server_version(reconciler->catalog),
+                                          .api_versions = api_versions};
+    rendering->is_started = true;
+    pass->pending++;
+    rendering->call = charts_render(reconciler->charts, &request, rendered, rendering);
+    rendering->timer = env_timer_start(pass->services->env, RENDER_PATIENCE_US, patience_ended, rendering);
+    return false;
+}
+
+static void report_no_chart(struct pass *pass, const struct rendering *rendering, const char *version)
+{
+    const cJSON *initialized = kube_object_condition(pass->core, INITIALIZED);
+    if (rendering->reason)
+        pass_condition(pass, INITIALIZED, false, rendering->reason, "%s", rendering->message);
+    else if (json_int64_or(initialized, "observedGeneration", 0) != kube_object_generation(pass->core))
+        pass_condition(pass, INITIALIZED, false, "PreparingChart", "Obtaining and rendering chart %s.",
+                       version);
+    pass_limit(pass, str_equal(rendering->reason, "RenderFailed") ? SCOPE_OBSERVE : SCOPE_REPAIR);
+}
+
+static void reject_candidate(struct pass *pass, const char *why)
+{
+    pass_condition(pass, UPGRADEABLE, false, "CandidateRejected", "Not upgrading to chart %s. %s",
+                   pass->target.next.text, why);
+    pass->is_rejected = true;
+    pass->is_hop = false;
+    pass->chart = NULL;
+}
+
+bool task_render(struct pass *pass)
+{
+    struct rendering *next = &pass->next;
+    if (!render(next, pass->target.next.text))
+        return false;
+    pass->chart = next->chart;
+    if (next->chart) {
+        object_set_assign(&pass->release->newest, next->chart);
+    } else if (!next->reason || !pass->is_hop || has_begun_hop(pass)) {
+        report_no_chart(pass, next, pass->target.next.text);
+    } else if (pass->target.is_unattended && str_equal(next->reason, "RenderFailed")) {
+        reject_candidate(pass, next->message);
+    } else {
+        pass_condition(pass, INITIALIZED, false, next->reason, "%s", next->message);
+        pass_condition(pass, UPGRADEABLE, false, next->reason, "%s", next->message);
+        pass->is_hop = false;
+    }
+    return true;
+}
+
+/* --- the dry run before an unattended upgrade --- */
+
+static enum progress try_object(struct pass *pass, const struct release_object *object)
+{
+    if (object->role == ROLE_HOOK || object->ref.resource == KUBE_JOB)
+        return job_try_replacement(pass, object);
+    bool is_immutable = false;
+    enum progress progress = pass_dry_run(pass, object, NULL, &is_immutable);
+    if (!is_immutable)
+        return progress;
+    const cJSON *live = NULL;
+    AWAIT(pass_get(pass, &object->ref, &live));
+    return resize_changes_sizes(object, live) ? DONE : progress;
+}
+
+static enum progress try_chart(struct pass *pass)
+{
+    AWAIT(apply_check_served(pass, pass->chart));
+    for (; pass->cursor < pass->chart->count; pass->cursor++)
+        AWAIT(try_object(pass, pass->chart->items[pass->cursor]));
+    return DONE;
+}
+
+bool task_preflight(struct pass *pass)
+{
+    struct preflight *preflight = &pass->release->preflight;
+    if (!pass->is_hop || !pass->target.is_unattended || has_begun_hop(pass))
+        return true;
+    if (!str_equal(preflight->render_key, pass->chart->render_key) ||
+        pass->started_us >= preflight->expires_us) {
+        enum progress progress = try_chart(pass);
+        if (progress == PENDING)
+            return false;
+        if (progress == WAITING) {
+            pass_condition(pass, PROGRESSING, true, "CheckingCandidate", "%s", pass->why);
+            pass_limit(pass, SCOPE_REPAIR);
+            return true;
+        }
+        str_replace(&preflight->render_key, pass->chart->render_key);
+        str_replace(&preflight->refusal, progress == FAILED ? pass->why : NULL);
+        preflight->expires_us = pass->started_us + PREFLIGHT_VALID_US;
+    }
+    if (preflight->refusal)
+        reject_candidate(pass, preflight->refusal);
+    return true;
+}
+
+/* --- the running version --- */
+
+/* After a restart, rendering gives back what runs only if the values are still the same. */
+static bool recall_running(struct pass *pass)
+{
+    struct release *release = pass->release;
+    if (release->running || !*pass->target.running.text ||
+        !str_equal(pass->values_digest, json_str(pass_status(pass), "valuesDigest")))
+        return true;
+    if (pass->is_hop && !render(&pass->running, pass->target.running.text))
+        return false;
+    object_set_assign(&release->running, pass->is_hop ? pass->running.chart : pass->chart);
+    if (release->running && !release->plan && !has_begun_hop(pass))
+        release->plan = stage_objects(STAGE_FINISH, pass->core, release->running, NULL);
+    return true;
+}
+
+bool task_render_running(struct pass *pass)
+{
+    if (pass->scope == SCOPE_CONVERGE && !pass->chart) {
+        if (!render(&pass->running, pass->target.running.text))
+            return false;
+        pass->chart = pass->running.chart;
+        if (!pass->chart)
+            report_no_chart(pass, &pass->running, pass->target.running.text);
+    }
+    if (pass->chart)
+        pass_condition(pass, UPGRADEABLE, true, "UpgradePathValid", "The release can follow spec.version.");
+    return recall_running(pass);
+}

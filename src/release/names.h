@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The names that the GitLabCore reconciler stores in a cluster. */
+#pragma once
+
+#define RELEASE_FIELD_MANAGER "gitlabcore-controller"
+/* Holds spec.replicas from when the chart stops rendering it until an autoscaler takes it. */
+#define RELEASE_REPLICAS_MANAGER "gitlabcore-controller-replicas"
+
+#define RELEASE_FINALIZER "gitlabcore.apps.gitlab.com/finalizer"
+/* Keeps a hook Job or Pod until its result is in the GitLabCore's status. */
+#define RELEASE_HOOK_FINALIZER "gitlabcore.apps.gitlab.com/hook"
+
+#define RELEASE_NAME_LABEL "operator.gitlab.com/release-name"
+#define RELEASE_NAMESPACE_LABEL "operator.gitlab.com/release-namespace"
+#define RELEASE_UID_LABEL "operator.gitlab.com/release-uid"
+/* On the pods of a Job that changes the database schema: the name of the release. */
+#define RELEASE_MIGRATION_LABEL "operator.gitlab.com/migration-of"
+/* "true" on a ConfigMap that a versionRef may read. */
+#define RELEASE_SOURCE_LABEL "operator.gitlab.com/config-source"
+
+#define RELEASE_HOOK_RUN_ANNOTATION "operator.gitlab.com/hook-run"
+/* On the pods of a Job that belongs to one upgrade hop: the chart version. */
+#define RELEASE_HOP_ANNOTATION "operator.gitlab.com/upgrade-to"
+/* A person sets it on the GitLabCore, to the value of status.uncheckedVersion, to continue an upgrade. */
+#define RELEASE_CONFIRM_ANNOTATION "operator.gitlab.com/batched-migrations-finished"

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The conditions and the phase of a GitLabCore. No I/O. */
+#pragma once
+
+#include "base/json.h"
+
+#define INITIALIZED "Initialized"
+#define AVAILABLE "Available"
+#define PROGRESSING "Progressing"
+#define UPGRADEABLE "Upgradeable"
+#define VERSIONS_LISTED "UpgradeVersionsListed"
+
+/* found is an object of conditions by type. The first finding of a type stands. */
+void release_condition_add(cJSON *found, const char *type, bool is_true, const char *reason,
+                           const char *message, int64_t generation);
+/* The new status.conditions: those found, and core's own for the other types. The caller frees it. */
+cJSON *release_conditions_merge(const cJSON *core, const cJSON *found, int64_t wall_us);
+/* The condition makes the phase Failed. */
+bool release_condition_is_failure(const cJSON *condition);
+const char *release_phase(const cJSON *conditions, bool is_upgrading);

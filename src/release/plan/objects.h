@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Objects that are ready to be applied, and ordered sets of them. Both count references and do not change
+ * once built. No I/O. */
+#pragma once
+
+#include "kube/object.h"
+
+enum object_role {
+    ROLE_PLAIN,
+    ROLE_HOOK,       /* a pre-install hook */
+    ROLE_SECRETS,    /* a GitLabSecrets */
+    ROLE_SIDEKIQ,    /* any object of that sub-chart */
+    ROLE_WEBSERVICE, /* any object of that sub-chart */
+    ROLE_MIGRATIONS, /* a Job that changes the database schema */
+    ROLE_WAIT,       /* the Job that waits for batched background migrations */
+};
+
+struct release_object {
+    struct kube_ref ref; /* points to the next two */
+    char *namespace;
+    char *name;
+    char *key;
+    enum object_role role;
+    char *json; /* text takes a fraction of a tree's memory */
+    char *digest;
+    /* The form that is applied first, or NULL: an autoscaled workload with its replicas, or a Job without its
+     * TTL. */
+    struct release_object *initial;
+    char *job_token; /* of a Job with a TTL: its entry in status.finishedJobs */
+    bool is_autoscaled;
+    unsigned references;
+};
+
+/* The same for all API versions of an object. The caller frees it. */
+char *release_object_key(const struct kube_ref *ref);
+/* SHA-256 in hexadecimal, whatever the order of keys. The caller frees it. */
+char *release_digest(const cJSON *tree);
+
+struct release_object *release_object_make(enum kube_resource resource, enum object_role role,
+                                           const cJSON *tree, bool is_autoscaled);
+struct release_object *release_object_ref(struct release_object *object);
+/* The caller frees the tree. */
+cJSON *release_object_tree(const struct release_object *object);
+
+struct object_set {
+    struct release_object **items;
+    size_t count;
+    struct object_index *index;
+    char *render_key;
+    char *version;
+    char *gitlab_version;
+    cJSON *unserved;         /* "ServiceMonitor (monitoring.coreos.com/v1)"; such objects are not in items */
+    bool lacks_prerequisite; /* a hook or a GitLabSecrets is among them */
+    size_t skipped;          /* CRDs and RBAC objects */
+    unsigned references;
+};
+
+struct object_set *object_set_make(void);
+/* Takes over one reference. */
+void object_set_add(struct object_set *set, struct release_object *object);
+bool object_set_has(const struct object_set *set, const char *key);
+/* The first object with this role, or NULL. */
+const struct release_object *object_set_find_role(const struct object_set *set, enum object_role role);
+/* Makes *slot refer to set, and drops what it referred to. Either may be NULL. */
+void object_set_assign(struct object_set **slot, struct object_set *set);
+void object_set_unref(struct object_set *set);
+DEFINE_CLEANUP(cleanup_object_set, struct object_set, object_set_unref);
+#define CLEANUP_OBJECT_SET __attribute__((cleanup(cleanup_object_set)))
+
+/* Appends text to an array of strings unless it is there. */
+void strings_add_once(cJSON *array, const char *text);
+/* The first `limit` strings, and a count of the rest. The caller frees it. */
+char *strings_join(const cJSON *array, const char *separator, int limit);

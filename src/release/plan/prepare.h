@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Turns Helm's output into the objects of one release. No I/O. */
+#pragma once
+
+#include "kube/catalog.h"
+#include "release/chart/render.h"
+#include "release/plan/objects.h"
+#include "release/plan/policy.h"
+
+/* The set starts with the pre-install hooks in the order they run; the rest keeps Helm's order. Fails when
+ * the policy forbids an object. */
+int release_prepare(const struct chart_render *render, const cJSON *core, const struct kube_catalog *catalog,
+                    const struct release_policy *policy, struct object_set **ret, struct error **err);

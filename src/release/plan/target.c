@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "release/plan/target.h"
+
+#include "kube/object.h"
+#include "release/names.h"
+
+static struct semver version_at(const cJSON *object, const char *key)
+{
+    struct semver version;
+    return semver_parse(json_str(object, key), &version) ? version : (struct semver){0};
+}
+
+static bool is_above(const struct semver *a, const struct semver *b)
+{
+    return *a->text && (!*b->text || semver_compare(a, b) > 0);
+}
+
+bool target_is_hop(const struct target *target)
+{
+    return *target->running.text && is_above(&target->next, &target->running);
+}
+
+bool target_skips_batched_check(const cJSON *core)
+{
+    return json_bool_or(json_path(core, "spec", "upgrade", NULL), "skipBatchedMigrationCheck", false);
+}
+
+/* Takes message over. The first refusal is the one reported. */
+static void refuse(struct target *target, const char *reason, char *message)
+{
+    if (target->reason) {
+        free(message);
+        return;
+    }
+    target->reason = reason;
+    target->message = message;
+}
+
+/* Returns the problem, or NULL. It never quotes the ConfigMap's content. */
+static char *read_reference(const cJSON *reference, const cJSON *config_map, struct semver *ret)
+{
+    const char *name = json_str(reference, "name"), *key = json_str(reference, "key");
+    if (!name || !key)
+        return xstrdup("Set both name and key in spec.version.versionRef.");
+    if (!str_equal(kube_object_label(config_map, RELEASE_SOURCE_LABEL), "true"))
+        return xasprintf("There is no ConfigMap %s with the label " RELEASE_SOURCE_LABEL
+                         "=true. Create or label it.",
+                         name);
+    const char *value = json_path_str(config_map, "data", key, NULL);
+    if (!value)
+        return xasprintf("ConfigMap %s has no key %s. Set it to a chart version such as 9.9.1.", name, key);
+    CLEANUP_BUF struct buf text = BUF_INIT(strlen(value) + 1);
+    buf_add_text(&text, value + strspn(value, " \t\r\n"));
+    buf_trim_end(&text);
+    if (!semver_parse(buf_text(&text), ret))
+        return xasprintf("Key %s of ConfigMap %s is not a version. Set it to a chart version such as 9.9.1.",
+                         key, name);
+    return NULL;
+}
+
+static void follow_static(struct target *target, const cJSON *spec, const cJSON *config_map,
+                          const char *read_problem)
+{
+    const cJSON *reference = json_get(spec, "versionRef");
+    struct semver wanted = version_at(spec, "version");
+    char *problem = NULL;
+    if (reference)
+        problem = read_problem ? xstrdup(read_problem) : read_reference(reference, config_map, &wanted);
+    else if (!*wanted.text)
+        problem = xstrdup("Set spec.version.version to a chart version such as 9.9.1.");
+    if (problem)
+        refuse(target, "VersionUnresolved", problem);
+    else
+        target->goal = wanted;
+}
+
+/* An install or upgrade that has begun keeps its goal when a newer version appears. */
+static bool keeps_goal(const struct target *target, const cJSON *core)
+{
+    if (!is_above(&target->goal, &target->running) || is_above(&target->goal, &target->available))
+        return false;
+    return *target->running.text || json_int64_or(json_path(core, "status", "hooks", NULL), "generation",
+                                                  0) == kube_object_generation(core);
+}
+
+static void follow_unattended(struct target *target, const cJSON *core, const struct chart_listing *listing)
+{
+    CLEANUP_ERROR struct error *err = NULL;
+    if (chart_versions_select(listing->versions, json_path(core, "spec", "version", NULL), &target->available,
+                              &err) == 0) {
+        if (!keeps_goal(target, core))
+            target->goal = target->available;
+    } else if (listing->state == CHART_REPOSITORY_UNREACHABLE && *target->goal.text) {
+        target->available = version_at(json_get(core, "status"), "availableVersion");
+    } else {
+        refuse(target, "VersionUnresolved",
+               xstrdup(listing->state == CHART_LISTED ? error_text(err) : listing->message));
+    }
+}
+
+static bool needs_confirmation(const struct target *target, const cJSON *core)
+{
+    return str_equal(json_path_str(core, "status", "uncheckedVersion", NULL), target->running.text) &&
+           !str_equal(kube_object_annotation(core, RELEASE_CONFIRM_ANNOTATION), target->running.text) &&
+           !target_skips_batched_check(core);
+}
+
+static void choose_hop(struct target *target, const cJSON *core, const struct chart_listing *listing)
+{
+    CLEANUP_ERROR struct error *err = NULL;
+    struct semver hop;
+    if (needs_confirmation(target, core)) {
+        target->is_held = true;
+        refuse(
+            target, "BatchedMigrationsUnchecked",
+            xasprintf("Chart %s has no Job that checks batched background migrations, so the upgrade to %s "
+                      "is on hold. When GitLab's Admin area shows them finished, run `kubectl annotate "
+                      "--overwrite -n %s gitlabcore/%s " RELEASE_CONFIRM_ANNOTATION "=%s`.",
+                      target->running.text, target->goal.text, kube_object_namespace(core),
+                      kube_object_name(core), target->running.text));
+    } else if (chart_versions_next_hop(listing->obtainable, &target->running, &target->goal, &hop, &err) <
+               0) {
+        refuse(target, "MissingIntermediateChart", xstrdup(error_text(err)));
+    } else {
+        target->next = hop;
+    }
+}
+
+struct target target_decide(const cJSON *core, const cJSON *config_map, const char *read_problem,
+                            const struct chart_listing *listing)
+{
+    const cJSON *status = json_get(core, "status"), *spec = json_path(core, "spec", "version", NULL);
+    const char *type = json_str(spec, "type");
+    struct semver begun = version_at(json_get(status, "upgrade"), "version");
+    struct target target = {.running = version_at(status, "version"),
+                            .goal = version_at(status, "targetVersion"),
+                            .is_unattended = type && !str_equal(type, "Static")};
+    target.next = is_above(&begun, &target.running) ? begun : target.running;
+    if (!*target.goal.text)
+        target.goal = target.next;
+    if (target.is_unattended)
+        follow_unattended(&target, core, listing);
+    else
+        follow_static(&target, spec, config_map, read_problem);
+
+    if (!*target.running.text) {
+        target.next = target.goal;
+    } else if (is_above(&target.next, &target.goal)) {
+        refuse(&target, "DowngradeRefused",
+               xasprintf("spec.version selects chart %s, but the release %s %s and cannot be downgraded. "
+                         "Select %s or later.",
+                         target.goal.text, target_is_hop(&target) ? "is upgrading to" : "runs",
+                         target.next.text, target.next.text));
+        target.goal = target.next;
+    } else if (!target_is_hop(&target) && is_above(&target.goal, &target.running)) {
+        choose_hop(&target, core, listing);
+    }
+    return target;
+}

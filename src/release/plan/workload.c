@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "release/plan/workload.h"
+
+#include "release/names.h"
+
+#include <inttypes.h>
+
+struct replica_counts {
+    int64_t desired, ready, available, updated, total;
+};
+
+bool workload_is_kind(enum kube_resource resource)
+{
+    const struct kube_resource_info *info = kube_resource_info(resource);
+    return str_equal(info->group, "apps") &&
+           (str_equal(info->kind, "Deployment") || str_equal(info->kind, "StatefulSet") ||
+            str_equal(info->kind, "DaemonSet"));
+}
+
+static struct replica_counts count_replicas(const char *kind, const cJSON *live)
+{
+    const cJSON *status = json_get(live, "status");
+    if (str_equal(kind, "DaemonSet"))
+        return (struct replica_counts){.desired = json_int64_or(status, "desiredNumberScheduled", 0),
+                                       .ready = json_int64_or(status, "numberReady", 0),
+                                       .available = json_int64_or(status, "numberAvailable", 0),
+                                       .updated = json_int64_or(status, "updatedNumberScheduled", 0),
+                                       .total = json_int64_or(status, "currentNumberScheduled", 0)};
+    return (struct replica_counts){.desired = json_int64_or(json_get(live, "spec"), "replicas", 1),
+                                   .ready = json_int64_or(status, "readyReplicas", 0),
+                                   .available = json_int64_or(status, "availableReplicas", 0),
+                                   .updated = json_int64_or(status, "updatedReplicas", 0),
+                                   .total = json_int64_or(status, "replicas", 0)};
+}
+
+char *workload_why_not_ready(const struct kube_ref *ref, const cJSON *live)
+{
+    const char *kind = kube_resource_info(ref->resource)->kind;
+    if (!live || kube_object_is_deleting(live))
+        return xasprintf("%s %s %s.", kind, ref->name, live ? "is terminating" : "does not exist");
+    struct replica_counts counts = count_replicas(kind, live);
+    if (counts.ready < counts.desired)
+        return xasprintf("%s %s has %" PRId64 " of %" PRId64 " replicas ready.", kind, ref->name,
+                         counts.ready, counts.desired);
+    if (json_int64_or(json_get(live, "status"), "observedGeneration", 0) < kube_object_generation(live))
+        return xasprintf("%s %s has a change that its controller has not observed yet.", kind, ref->name);
+    return NULL;
+}
+
+char *workload_why_not_rolled_out(const struct kube_ref *ref, const cJSON *live)
+{
+    char *why = workload_why_not_ready(ref, live);
+    const cJSON *strategy = json_path(live, "spec", "updateStrategy", NULL);
+    if (why || str_equal(json_str(strategy, "type"), "OnDelete"))
+        return why;
+    const char *kind = kube_resource_info(ref->resource)->kind;
+    struct replica_counts counts = count_replicas(kind, live);
+    int64_t due = MAX(counts.desired, counts.total) -
+                  json_int64_or(json_get(strategy, "rollingUpdate"), "partition", 0);
+    if (counts.updated < due)
+        return xasprintf("%s %s has %" PRId64 " of %" PRId64 " replicas updated.", kind, ref->name,
+                         counts.updated, due);
+    if (counts.available < counts.desired)
+        return xasprintf("%s %s has %" PRId64 " of %" PRId64 " replicas available.", kind, ref->name,
+                         counts.available, counts.desired);
+    /* An old pod still runs old code during its grace period. Servers before 1.35 do not report these. */
+    if (json_int64_or(json_get(live, "status"), "terminatingReplicas", 0) > 0)
+        return xasprintf("%s %s has pods that are still terminating.", kind, ref->name);
+    return NULL;
+}
+
+cJSON *workload_template_map(cJSON *object, const char *name)
+{
+    cJSON *template = json_ensure_object(json_ensure_object(object, "spec"), "template");
+    return json_ensure_object(json_ensure_object(template, "metadata"), name);
+}
+
+bool workload_is_running_migration(const cJSON *job)
+{
+    return kube_object_label(json_path(job, "spec", "template", NULL), RELEASE_MIGRATION_LABEL) &&
+           !kube_object_condition_is_true(job, "Complete") && !kube_object_condition_is_true(job, "Failed");
+}
+
+char *workload_failure(const struct kube_ref *ref, const cJSON *live)
+{
+    const char *reason = json_str(kube_object_condition(live, "Failed"), "reason");
+    return xasprintf("%s %s failed%s%s. Read its log with `kubectl logs -n %s %s/%s`.",
+                     kube_resource_info(ref->resource)->kind, ref->name, reason ? ": " : "",
+                     reason ? reason : "", ref->namespace, ref->resource == KUBE_JOB ? "job" : "pod",
+                     ref->name);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the status of Deployments, StatefulSets, DaemonSets and Jobs. No I/O. */
+#pragma once
+
+#include "kube/object.h"
+
+bool workload_is_kind(enum kube_resource resource);
+/* Each returns NULL when the workload has got there, else a sentence that the caller frees. live may be NULL.
+ */
+char *workload_why_not_ready(const struct kube_ref *ref, const cJSON *live);
+/* Also requires that every pod has the current template. */
+char *workload_why_not_rolled_out(const struct kube_ref *ref, const cJSON *live);
+
+/* The "labels" or "annotations" of the pod template, added if missing. */
+cJSON *workload_template_map(cJSON *object, const char *name);
+bool workload_is_running_migration(const cJSON *job);
+/* Says that a Job or Pod failed, and how to read its log. The caller frees it. */
+char *workload_failure(const struct kube_ref *ref, const cJSON *live);
