@@ -42,9 +42,9 @@ VARIANT_FLAGS := $(if $(filter crash,$(VARIANT)),-DNEOSET_CRASH_POINTS) $(if $(f
                  $(if $(filter planted crash,$(VARIANT)),-DPLANTED)
 
 # --- what ------------------------------------------------------------------------------------------------------
-# BRIDGE=0 leaves out the folders with these names, and the test helpers, fuzzers and benchmarks named after them.
+# BRIDGE=0 leaves out the folders with these names, and the commands, test helpers, fuzzers and benchmarks named after them.
 LEFT_OUT := $(if $(filter 0,$(BRIDGE)),release secrets bridge)
-sources = $(filter-out $(foreach part,$(LEFT_OUT),$(addsuffix $(part)%,src/ tests/unit/ tests/lib/ tests/bench/ tests/fuzz/fuzz_)), \
+sources = $(filter-out $(foreach part,$(LEFT_OUT),$(addsuffix $(part)%,src/ src/cmd/neosetctl/ tests/unit/ tests/lib/ tests/bench/ tests/fuzz/fuzz_)), \
                        $(wildcard $(1)))
 PROGRAMS := neoset-controller neoset-audit neosetctl
 PROGRAM_SOURCES := $(PROGRAMS:%=src/cmd/%.c)
@@ -59,7 +59,7 @@ VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANT\b|
 VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
-GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h
+GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
 TEST_LIBRARY := $(BUILD)/libtest.a
@@ -147,6 +147,10 @@ $(BASE)/gen/resize_script.h: tools/embed-script src/volume/resize.sh src/volume/
 	@mkdir -p $(@D)
 	@tools/embed-script --header resize_script src/volume/resize.sh > $@.new && mv $@.new $@
 
+$(BASE)/gen/bridge_page.h: tools/embed-page $(wildcard $(addprefix src/bridge/page/*.,html css js svg))
+	@mkdir -p $(@D)
+	@$^ > $@.new && mv $@.new $@
+
 # Writes a line to the target only when it differs, so that a second `make` does nothing.
 define record
 	@mkdir -p $(@D)
@@ -220,7 +224,7 @@ quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded 
 	@$(BUILD)/quantity $(or $(TSV),tests/volume/quantity.tsv)
 
 .PHONY: lint
-lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck and shellcheck
+lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck, shellcheck, ESLint and tsc
 	$(call with_deps,lint,lint-now)
 lint-now: $(GENERATED)
 	@tools/lint/all
@@ -235,6 +239,17 @@ format: ## (develop) format the C sources with clang-format
 demo: ## (start) show a rollout that survives a controller crash, on a simulated cluster (CLUSTER=real: a real one)
 	$(call with_deps,build,all crash-programs)
 	@tools/demo $(if $(filter real,$(CLUSTER)),--real)
+
+.PHONY: demo-bridge check-bridge bench-bridge
+demo-bridge: ## (start) open the Bridge web page on a simulated cluster
+	$(call with_deps,build,all)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tools/demo-bridge
+check-bridge: ## (test) test Bridge in headless Chromium (SCREENSHOTS=DIR: keep a picture of each state)
+	$(call with_deps,browser,all)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bridge/run
+bench-bridge: ## (measure) measure how soon Bridge shows a change, with 5 and with 500 rows
+	$(call with_deps,browser,all)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bridge/run bench.js
 
 KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.36.3)
 .PHONY: e2e e2e-node

@@ -8,11 +8,13 @@
 #include "cli/open_files.h"
 #include "cmd/neosetctl/adopt.h"
 #include "cmd/neosetctl/apply.h"
+#include "cmd/neosetctl/bridge.h"
 #include "cmd/neosetctl/continue.h"
 #include "cmd/neosetctl/continue_resize.h"
 #include "cmd/neosetctl/follow.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/neosetctl/picture.h"
+#include "cmd/neosetctl/release.h"
 #include "cmd/neosetctl/report.h"
 #include "cmd/neosetctl/resize.h"
 #include "cmd/neosetctl/server.h"
@@ -156,23 +158,63 @@ static struct audit *some_journals(struct audit *audit)
     return audit->count > 0 ? audit : NULL;
 }
 
-static int follow_status(struct program *program, struct audit *audit, struct error **err)
+static struct ctl_follow subject_of(struct program *program, enum kube_resource resource, const char *name,
+                                    struct audit *audit)
+{
+    return (struct ctl_follow){.server = &program->server,
+                               .resource = resource,
+                               .name = name,
+                               .out = &program->out,
+                               .look = &program->look,
+                               .journal = some_journals(audit),
+                               .say = notice,
+                               .context = program};
+}
+
+static int follow_status(struct program *program, struct ctl_follow follow, ctl_frame_reader *read_frame,
+                         struct error **err)
 {
     if (!ctl_is_text(&program->look))
         return error_set(err, ERROR_USAGE, "-w works only with -o table or wide");
-    struct ctl_follow follow = {.server = &program->server,
-                                .name = set_name(program),
-                                .out = &program->out,
-                                .look = &program->look,
-                                .journal = some_journals(audit),
-                                .say = notice,
-                                .context = program};
     enum ctl_end end = CTL_NOT_OVER;
     int r = read_limit(program, &follow.limit_us, err);
     if (r == 0)
-        r = ctl_follow(&follow, &end, err);
+        r = ctl_follow(&follow, read_frame, &end, err);
     program->has_failed = r == 0 && end == CTL_FAILED;
     return r;
+}
+
+/* The NAME of gitlabcore/NAME or glc/NAME, else NULL. */
+static const char *release_name(const struct program *program)
+{
+    const char *name = NULL;
+    enum kube_resource resource;
+    bool has_kind = ctl_object_parse(option_argument(program->options, 0), &resource, &name, NULL) == 0;
+    return has_kind && resource == KUBE_GITLABCORE ? name : NULL;
+}
+
+/* bridge, or status or why of a GitLabCore. */
+static int run_gitlab(struct program *program, struct error **err)
+{
+    const char *command = option_command_name(program->options);
+#if NEOSET_BRIDGE
+    if (str_equal(command, "bridge"))
+        return ctl_bridge(&program->server, program->options, &program->out, err);
+    bool is_why = str_equal(command, "why");
+    struct audit audit = {0};
+    int r = open_optional_journals(program, &audit, err);
+    struct ctl_follow subject = subject_of(program, KUBE_GITLABCORE, release_name(program), &audit);
+    if (r == 0 && !is_why && option_flag(program->options, "watch"))
+        r = follow_status(program, subject, ctl_release_frame, err);
+    else if (r == 0)
+        r = ctl_release_report(&subject, is_why, &program->has_failed, err);
+    audit_close(&audit);
+    return r;
+#else
+    return error_set(err, ERROR_UNSUPPORTED,
+                     "%s: this build has neither GitLabCore nor Bridge; rebuild with `make BRIDGE=1`",
+                     command);
+#endif
 }
 
 static int run_status(struct program *program, struct error **err)
@@ -181,7 +223,8 @@ static int run_status(struct program *program, struct error **err)
     struct audit audit = {0};
     int r = open_optional_journals(program, &audit, err);
     if (r == 0 && option_flag(program->options, "watch")) {
-        r = follow_status(program, &audit, err);
+        r = follow_status(program, subject_of(program, KUBE_NEOSET, set_name(program), &audit), ctl_set_frame,
+                          err);
     } else if (r == 0) {
         r = ctl_picture_read(&program->server, set_name(program), &picture, err);
         if (r == 0)
@@ -495,9 +538,11 @@ static int run_command(struct program *program, struct error **err)
     if (str_equal(command, "get"))
         return run_get(program, err);
     if (str_equal(command, "status"))
-        return run_status(program, err);
+        return release_name(program) ? run_gitlab(program, err) : run_status(program, err);
     if (str_equal(command, "why"))
-        return run_why(program, err);
+        return release_name(program) ? run_gitlab(program, err) : run_why(program, err);
+    if (str_equal(command, "bridge"))
+        return run_gitlab(program, err);
     if (str_equal(command, "history"))
         return run_history(program, err);
     if (str_equal(command, "undo"))

@@ -15,6 +15,7 @@ enum { FRAME_BYTES_MAX = 16 * 1024 * 1024 };
 
 struct follower {
     const struct ctl_follow *what;
+    ctl_frame_reader *read_frame;
     bool is_stopped;
     bool is_due;
     char *line;          /* the last one that was appended */
@@ -97,7 +98,7 @@ size_t ctl_rows_of(const char *text, size_t columns)
     return rows;
 }
 
-/* The beginning of a line that is longer than the whole terminal. It has no colours: frame_of puts the line
+/* The beginning of a line that is longer than the whole terminal. It has no colours: show_frame puts the line
  * of a log first where not all fits. */
 static void draw_beginning(struct follower *follower, const char *line, size_t columns, size_t height)
 {
@@ -195,51 +196,21 @@ static int line_of(const struct ctl_follow *what, const struct ctl_picture *pict
     return r;
 }
 
-/* What is drawn, the caller's. On a terminal too low for the report the line of a log stands above it: what
- * is waited for and why is seen in any case. */
-static int frame_of(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
-                    struct error **err)
-{
-    CLEANUP_FREE char *text = NULL;
-    CLEANUP_FREE char *line = NULL;
-    look_refresh(what->look);
-    int r = report(what, picture, &text, err);
-    if (r < 0)
-        return r;
-    drop_own_command(&picture->set, text);
-    size_t height = look_rows();
-    bool fits = height == 0 || ctl_rows_of(text, MAX(what->look->columns, 1)) < height;
-    if (!fits)
-        r = line_of(what, picture, &line, err);
-    if (r == 0)
-        *ret = fits ? STEAL(text) : xasprintf("%s\n%s", line, text);
-    return r;
-}
-
-static int show_picture(struct follower *follower, const struct ctl_picture *picture, struct error **err)
+/* On a terminal too low for the report, the log line comes first, so that the cause is always visible. */
+static int show_frame(struct follower *follower, const struct ctl_frame *frame, struct error **err)
 {
     const struct ctl_follow *what = follower->what;
-    int r = refresh(what, picture->at_us, err);
-    if (r < 0)
-        return r;
     if (look_redraws(what->look)) {
-        CLEANUP_FREE char *text = NULL;
-        r = frame_of(what, picture, &text, err);
-        if (r < 0)
-            return r;
-        draw(follower, text);
-        return out_flush(what->out, err);
+        size_t height = look_rows();
+        bool fits = height == 0 || ctl_rows_of(frame->text, MAX(what->look->columns, 1)) < height;
+        CLEANUP_FREE char *with_line = fits ? NULL : xasprintf("%s\n%s", frame->line, frame->text);
+        draw(follower, fits ? frame->text : with_line);
+    } else if (!str_equal(frame->line, follower->line)) {
+        str_replace(&follower->line, frame->line);
+        char at[TIME_TEXT_SIZE];
+        time_format_seconds(env_wall_us(what->server->env), at);
+        buf_addf(&what->out->text, "%s %s\n", at, frame->line);
     }
-    CLEANUP_FREE char *line = NULL;
-    r = line_of(what, picture, &line, err);
-    if (r < 0)
-        return r;
-    if (str_equal(line, follower->line))
-        return 0;
-    str_replace(&follower->line, line);
-    char at[TIME_TEXT_SIZE];
-    time_format_seconds(picture->at_us, at);
-    buf_addf(&what->out->text, "%s %s\n", at, line);
     return out_flush(what->out, err);
 }
 
@@ -289,13 +260,9 @@ static int unattended_text(const struct ctl_follow *what, const struct ctl_pictu
 }
 
 /* Nothing will come of waiting when nobody is at work: that is told once, after a while, and watched on. */
-static int tell_unattended(struct follower *follower, const struct ctl_picture *picture, struct error **err)
+static void tell_unattended(struct follower *follower, const char *text)
 {
-    CLEANUP_FREE char *text = NULL;
     int64_t now_us = env_boot_us(follower->what->server->env);
-    int r = unattended_text(follower->what, picture, &text, err);
-    if (r < 0)
-        return r;
     if (!text) {
         follower->attended_us = now_us;
         follower->is_told = false;
@@ -303,7 +270,6 @@ static int tell_unattended(struct follower *follower, const struct ctl_picture *
         follower->is_told = true;
         say_below(follower, text);
     }
-    return 0;
 }
 
 /* A rollout that failed may come up after all, and nobody should wait for that. */
@@ -314,29 +280,59 @@ static enum ctl_end end_of(const struct ctl_picture *picture)
     return ctl_is_settled(picture) ? CTL_SETTLED : CTL_NOT_OVER;
 }
 
-static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end, struct error **err)
+int ctl_set_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err)
 {
     struct ctl_picture picture;
+    int r = ctl_picture_read(what->server, what->name, &picture, err);
+    frame->was_read = r == 0;
+    if (r == 0 && look_redraws(what->look))
+        r = report(what, &picture, &frame->text, err);
+    if (frame->text)
+        drop_own_command(&picture.set, frame->text);
+    if (r == 0)
+        r = line_of(what, &picture, &frame->line, err);
+    if (r == 0)
+        r = unattended_text(what, &picture, &frame->unattended, err);
+    if (r == 0)
+        frame->end = end_of(&picture);
+    ctl_picture_done(&picture);
+    return r;
+}
+
+static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end, struct error **err)
+{
+    const struct ctl_follow *what = follower->what;
+    int r = refresh(what, env_wall_us(what->server->env), err);
+    if (r < 0)
+        return r;
+    if (look_redraws(what->look))
+        look_refresh(what->look);
+    struct ctl_frame frame = {0};
     CLEANUP_ERROR struct error *problem = NULL;
-    int r = ctl_picture_read(follower->what->server, follower->what->name, &picture, &problem);
-    if (r < 0 && !is_first && r != -ERROR_NOT_FOUND && r != -ERROR_FORBIDDEN && r != -ERROR_UNSUPPORTED) {
+    r = follower->read_frame(what, &frame, &problem);
+    if (r < 0 && !is_first && !frame.was_read && r != -ERROR_NOT_FOUND && r != -ERROR_FORBIDDEN &&
+        r != -ERROR_UNSUPPORTED) {
         show_problem(follower, problem);
         r = 0;
     } else if (r < 0 && err) {
         *err = STEAL(problem);
     } else if (r == 0) {
-        r = show_picture(follower, &picture, err);
-        *ret_end = end_of(&picture);
-        if (r == 0 && *ret_end == CTL_NOT_OVER)
-            r = tell_unattended(follower, &picture, err);
+        r = show_frame(follower, &frame, err);
+        *ret_end = frame.end;
+        if (r == 0 && frame.end == CTL_NOT_OVER)
+            tell_unattended(follower, frame.unattended);
     }
-    ctl_picture_done(&picture);
+    free(frame.text);
+    free(frame.line);
+    free(frame.unattended);
     return r;
 }
 
-int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error **err)
+int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, enum ctl_end *ret,
+               struct error **err)
 {
-    struct follower follower = {.what = follow, .attended_us = env_boot_us(follow->server->env)};
+    struct follower follower = {
+        .what = follow, .read_frame = read_frame, .attended_us = env_boot_us(follow->server->env)};
     int64_t begun_us = follower.attended_us;
     env_on_stop_signal(follow->server->env, stop, &follower);
     *ret = CTL_NOT_OVER;
@@ -344,8 +340,10 @@ int ctl_follow(const struct ctl_follow *follow, enum ctl_end *ret, struct error 
     while (r == 0 && *ret == CTL_NOT_OVER && !follower.is_stopped && out_is_read(follow->out)) {
         if (follow->limit_us > 0 && env_boot_us(follow->server->env) - begun_us >= follow->limit_us) {
             r = error_set(err, ERROR_TIMED_OUT,
-                          "NeoSet %s is not done within --timeout; for the cause: neosetctl why %s -n %s",
-                          follow->name, follow->name, follow->server->namespace);
+                          "%s %s is not done within --timeout; for the cause: neosetctl why %s%s -n %s",
+                          kube_resource_info(follow->resource)->kind, follow->name,
+                          follow->resource == KUBE_GITLABCORE ? "gitlabcore/" : "", follow->name,
+                          follow->server->namespace);
             break;
         }
         pause_between(&follower);

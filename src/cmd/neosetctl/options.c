@@ -16,6 +16,7 @@ enum {
     INDEX_CONTINUE,
     INDEX_SETTLE,
     INDEX_APPLY,
+    INDEX_BRIDGE,
     INDEX_RESIZE_JOB,
     INDEX_RESIZE_DECLARED,
     INDEX_RESIZE_SCRIPT,
@@ -33,14 +34,17 @@ static const struct option_command commands[] = {
                       .arguments = "NAME",
                       .help = "show a NeoSet's rollout progress and its pods",
                       .more = "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
-                              "fails or has no more pods to wait for. It does not wait for volume expansion.",
+                              "fails or has no more pods to wait for. It does not wait for volume "
+                              "expansion.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
+                              "instead; -w then waits until it fails or runs the selected version.",
                       .arguments_min = 1,
                       .arguments_max = 1},
     [INDEX_WHY] = {.name = "why",
                    .arguments = "NAME",
                    .help = "explain what a rollout is waiting for and how to unblock it",
                    .more = "Reads the cluster. With --journal, also shows open steps and waits from the "
-                           "controller's journal or a copy of it. Exits with 3 if the rollout has failed.",
+                           "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
+                           "With gitlabcore/NAME or glc/NAME, explains a GitLab instance instead.",
                    .arguments_min = 1,
                    .arguments_max = 1},
     [INDEX_HISTORY] = {.name = "history",
@@ -107,6 +111,12 @@ static const struct option_command commands[] = {
              "written. Unchanged objects are skipped. Namespaces and CRDs are applied first (objects that "
              "need them can only be checked after that), then the rest in input order. A StatefulSet with "
              "larger volumeClaimTemplates is resized as by `resize converge`. Nothing is pruned."},
+    [INDEX_BRIDGE] =
+        {.name = "bridge",
+         .help = "serve a local web page of GitLab instances and NeoSets",
+         .more =
+             "Listens on 127.0.0.1 and prints a URL with a secret token. The page updates by itself. Its "
+             "only write is Upgrade, which sets spec.version.version of a GitLabCore with your credentials."},
     [INDEX_RESIZE_JOB] =
         {.name = "resize job",
          .help = "print a Job that expands StatefulSet volumes before a GitOps apply",
@@ -161,7 +171,12 @@ static const struct option_spec specs[] = {
     {.name = "all-namespaces",
      .letter = 'A',
      .help = "include all namespaces",
-     .commands = OF(GET) | OF(CONTINUE)},
+     .commands = OF(GET) | OF(CONTINUE) | OF(BRIDGE)},
+    {.name = "port",
+     .value = "N",
+     .help = "port to listen on",
+     .fallback_text = "a free one",
+     .commands = OF(BRIDGE)},
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
@@ -277,6 +292,8 @@ static const struct option_example examples[] = {
     {"why", "Explain a stalled rollout", "neosetctl why mysql -n prod"},
     {"why", "Add detail from the controller's journal",
      "neosetctl why mysql -n prod --journal /var/lib/neoset/journal.db"},
+    {"why", "Explain a GitLab instance that waits or has failed",
+     "neosetctl why gitlabcore/gitlab -n gitlab"},
     {"history", "List revisions", "neosetctl history mysql -n prod"},
     {"history", "Also list rollouts from the controller's journal",
      "neosetctl history mysql --journal /var/lib/neoset/journal.db"},
@@ -295,6 +312,8 @@ static const struct option_example examples[] = {
      "neosetctl settle pod/mysql-2 --step 0123456789abcdef-46 --as absent --reason \"the node was gone\""},
     {"apply", "Preview the changes", "neosetctl apply -f deploy/ -n prod --dry-run"},
     {"apply", "Apply a rendered Helm chart", "helm template db ./chart | neosetctl apply -n prod -f -"},
+    {"bridge", "Show all namespaces", "neosetctl bridge -A"},
+    {"bridge", "Show one namespace, on a fixed port", "neosetctl bridge -n gitlab --port 8090"},
     {"resize job", "Generate a Job for Flux to run first",
      "neosetctl resize job -f render.yaml -n prod > pre/resize.yaml"},
     {"resize declared", "Inspect the script's input", "neosetctl resize declared -f render.yaml | jq ."},

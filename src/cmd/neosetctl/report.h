@@ -5,6 +5,7 @@
 #pragma once
 
 #include "audit/audit.h"
+#include "kube/resource.h"
 #include "neoset/view.h"
 
 /* A table (or any other format) of sets; objects is an array. Returns how many. */
@@ -60,12 +61,18 @@ struct findings {
     char *doubt; /* a sentence about a step whose fate is in doubt, or NULL */
     struct journals_view journals;
 };
+void findings_add(struct findings *findings, const char *source, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 void findings_done(struct findings *findings);
 /* Who is at work, as the journals tell: fills findings->journals, and finds what the Lease tells otherwise.
  */
 int ctl_find_controller(struct audit *audit, const struct set_view *set, struct findings *findings,
                         struct error **err);
-/* What the journals know of the set: open operations, waits with their budgets, steps in doubt, refusals. */
-int ctl_find_in_journal(struct audit *audit, const struct set_view *set, struct findings *findings,
+/* What the journals know of an object: open operations, waits with their budgets, steps in doubt, refusals.
+ */
+int ctl_find_in_journal(struct audit *audit, const struct kube_ref *object, struct findings *findings,
                         struct error **err);
 void ctl_add_findings(struct buf *text, const struct sheet_look *look, const struct findings *findings);
+/* `why` in a format for programs. */
+void ctl_add_why_rows(struct out *out, const struct sheet_look *look, const struct findings *findings,
+                      const char *cause, const char *next);

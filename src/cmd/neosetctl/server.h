@@ -12,6 +12,7 @@ struct ctl_server {
     struct kube_client *client;
     char *namespace;
     bool all_namespaces;
+    bool is_interrupted; /* a stop signal came, for a command that continues after ctl_write */
     int64_t timeout_us;
 };
 

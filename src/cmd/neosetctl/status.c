@@ -470,7 +470,8 @@ int ctl_report_status(struct out *out, const struct sheet_look *look, const stru
     CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
     int r = journal ? ctl_find_controller(journal, set, findings, err) : 0;
     if (r == 0 && journal)
-        r = ctl_find_in_journal(journal, set, findings, err);
+        r = ctl_find_in_journal(journal, &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name}, findings,
+                                err);
     CLEANUP_FREE char *next = set_view_next(set, pods, &findings->journals);
     if (r < 0)
         ;

@@ -13,10 +13,7 @@ enum { REFUSALS_SHOWN_MAX = 3 };
 
 /* --- findings --- */
 
-static void find(struct findings *findings, const char *source, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static void find(struct findings *findings, const char *source, const char *format, ...)
+void findings_add(struct findings *findings, const char *source, const char *format, ...)
 {
     if (findings->count == FINDINGS_MAX) {
         findings->left_out++;
@@ -50,30 +47,31 @@ void ctl_add_findings(struct buf *text, const struct sheet_look *look, const str
 static void find_in_set(const struct set_view *set, struct findings *findings)
 {
     if (set->away && !findings->journals.live)
-        find(findings, "controller", "%s", set->away);
+        findings_add(findings, "controller", "%s", set->away);
     if (set->is_deleting)
-        find(findings, "set", "the NeoSet is being deleted");
+        findings_add(findings, "set", "the NeoSet is being deleted");
     const char *question = findings->journals.live ? "" : ": is neoset-controller running?";
     if (!set->has_status)
-        find(findings, "set", "no controller has reconciled the NeoSet yet%s", question);
+        findings_add(findings, "set", "no controller has reconciled the NeoSet yet%s", question);
     else if (set->observed_generation < set->generation)
-        find(findings, "set",
-             "the controller has not seen generation %" PRId64
-             " of the NeoSet yet (observedGeneration is %" PRId64 ")%s",
-             set->generation, set->observed_generation, question);
+        findings_add(findings, "set",
+                     "the controller has not seen generation %" PRId64
+                     " of the NeoSet yet (observedGeneration is %" PRId64 ")%s",
+                     set->generation, set->observed_generation, question);
     CLEANUP_FREE char *outdated = ctl_outdated_text(set);
     if (outdated)
-        find(findings, "before", "%s", outdated);
+        findings_add(findings, "before", "%s", outdated);
     else if (*set->message)
-        find(findings, "status", "%s", set->message);
+        findings_add(findings, "status", "%s", set->message);
     if (set->is_adopting)
-        find(findings, "set",
-             "its adoption is not finished: `neosetctl continue -n %s` shows how to resume or undo it",
-             set->namespace);
+        findings_add(
+            findings, "set",
+            "its adoption is not finished: `neosetctl continue -n %s` shows how to resume or undo it",
+            set->namespace);
     if (set->recreates && set->is_rolling && !set->is_way_back)
-        find(findings, "revision", "pods are recreated: %s", set->recreates);
+        findings_add(findings, "revision", "pods are recreated: %s", set->recreates);
     if (set->is_paused && !*set->message)
-        find(findings, "set", "the NeoSet is paused: no update is started");
+        findings_add(findings, "set", "the NeoSet is paused: no update is started");
     const cJSON *condition = NULL;
     cJSON_ArrayForEach (condition, set->conditions) {
         const char *type = json_str(condition, "type");
@@ -83,8 +81,9 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
         bool is_bad = str_equal(type, "Stalled") ? str_equal(status, "True") : str_equal(status, "False");
         bool is_said = message && str_equal(message, set->message);
         if (type && is_bad && !is_said)
-            find(findings, "condition", "%s is %s: %s%s%s", type, status, reason ? reason : "no reason given",
-                 message && *message ? ": " : "", message ? message : "");
+            findings_add(findings, "condition", "%s is %s: %s%s%s", type, status,
+                         reason ? reason : "no reason given", message && *message ? ": " : "",
+                         message ? message : "");
     }
 }
 
@@ -106,9 +105,9 @@ static void find_line(const struct set_view *set, const struct pod_views *pods, 
         count++;
     }
     if (count == 1)
-        find(findings, "pod", "%s: %s", first->name, *first->waits_for ? first->waits_for : what);
+        findings_add(findings, "pod", "%s: %s", first->name, *first->waits_for ? first->waits_for : what);
     else if (count > 1)
-        find(findings, "pods", "%" PRId64 " of %" PRId64 " %s", count, set->wanted, what);
+        findings_add(findings, "pods", "%" PRId64 " of %" PRId64 " %s", count, set->wanted, what);
 }
 
 static void find_in_pods(const struct set_view *set, const struct pod_views *pods, int64_t now_us,
@@ -120,10 +119,10 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
             if (pod->is_trouble != (trouble == 1) || !*pod->waits_for || stands_in_line(pod))
                 continue;
             CLEANUP_FREE char *times = ctl_times_text(set, pod, now_us);
-            find(findings, "pod", "%s: %s%s%s", pod->name, pod->waits_for, *times ? "; " : "", times);
+            findings_add(findings, "pod", "%s: %s%s%s", pod->name, pod->waits_for, *times ? "; " : "", times);
             CLEANUP_FREE char *logs = pod_view_logs(set, pod);
             if (logs)
-                find(findings, "its log", "%s", logs);
+                findings_add(findings, "its log", "%s", logs);
         }
     }
     find_line(set, pods, POD_WAITING, "are queued for update", findings);
@@ -143,7 +142,8 @@ struct note {
 struct journal_search {
     struct audit *audit;
     const struct audit_journal *journal;
-    const struct set_view *set;
+    const struct kube_ref *object; /* when searching for operations */
+    const struct set_view *set;    /* when searching for the controller */
     struct findings *findings;
     int64_t operations[FINDINGS_MAX];
     size_t count;
@@ -163,8 +163,8 @@ static bool note_open_operation(void *context, const struct journal_operation_re
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - operation->begun_us, 0), age);
     CLEANUP_FREE char *change = audit_change_text(operation);
-    find(search->findings, "journal", "operation %" PRId64 ", %s%s%s, has been open for %s", operation->id,
-         operation->kind, *change ? " " : "", change, age);
+    findings_add(search->findings, "journal", "operation %" PRId64 ", %s%s%s, has been open for %s",
+                 operation->id, operation->kind, *change ? " " : "", change, age);
     return true;
 }
 
@@ -174,13 +174,14 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
     static const char tally[] = "retried-";
     if (str_starts_with(wait->begin.action, tally)) {
         /* No wait, but how often it was tried: it stays open as a count. */
-        find(search->findings, "journal", "%s/%s was recreated %s time(s), because it did not become ready",
-             wait->begin.object, wait->begin.name, wait->begin.action + strlen(tally));
+        findings_add(search->findings, "journal",
+                     "%s/%s was recreated %s time(s), because it did not become ready", wait->begin.object,
+                     wait->begin.name, wait->begin.action + strlen(tally));
         return true;
     }
     if (str_equal(wait->begin.action, JOURNAL_WAIT_FAILED)) {
-        find(search->findings, "journal", "%s/%s has failed: %s", wait->begin.object, wait->begin.name,
-             wait->begin.reason ? wait->begin.reason : "it did not become ready");
+        findings_add(search->findings, "journal", "%s/%s has failed: %s", wait->begin.object,
+                     wait->begin.name, wait->begin.reason ? wait->begin.reason : "it did not become ready");
         return true;
     }
     char spent[TIME_TEXT_SIZE];
@@ -189,9 +190,10 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
     duration_format(MAX(wait->budget_us, 0), budget);
     /* Of one that is gone only what it wrote down is known. */
     const char *as_of = search->journal->meta->lives ? "" : " as of the newest entry";
-    find(search->findings, "journal", "waits for %s of %s/%s: %s of %s spent%s%s%s%s", wait->begin.action,
-         wait->begin.object, wait->begin.name, spent, budget, as_of, wait->held ? ", on hold" : "",
-         wait->begin.reason ? ": " : "", wait->begin.reason ? wait->begin.reason : "");
+    findings_add(search->findings, "journal", "waits for %s of %s/%s: %s of %s spent%s%s%s%s",
+                 wait->begin.action, wait->begin.object, wait->begin.name, spent, budget, as_of,
+                 wait->held ? ", on hold" : "", wait->begin.reason ? ": " : "",
+                 wait->begin.reason ? wait->begin.reason : "");
     return true;
 }
 
@@ -215,9 +217,10 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
     /* The sentence is worth having without the reason too. */
     (void)journal_read_entries(search->journal->reader, &filter, note_unknown, search, NULL);
     const char *reason = search->doubt_reason ? search->doubt_reason : "no response was received";
-    find(search->findings, "journal", "step %s (%s of %s/%s) has been in doubt for %s, sent %d time%s: %s",
-         step->key, step->intent.action, step->intent.object, step->intent.name, age, step->attempts,
-         step->attempts == 1 ? "" : "s", reason);
+    findings_add(search->findings, "journal",
+                 "step %s (%s of %s/%s) has been in doubt for %s, sent %d time%s: %s", step->key,
+                 step->intent.action, step->intent.object, step->intent.name, age, step->attempts,
+                 step->attempts == 1 ? "" : "s", reason);
     if (!search->findings->doubt)
         search->findings->doubt = xasprintf("the outcome of %s of %s/%s has been unknown for %s; other "
                                             "writes to that object wait until it is resolved",
@@ -236,8 +239,8 @@ static bool note_step(void *context, const struct journal_step_record *step)
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - step->intent.at_us, 0), age);
     if (step->in_flight)
-        find(search->findings, "journal", "step %s (%s of %s/%s) has been in flight for %s", step->key,
-             step->intent.action, step->intent.object, step->intent.name, age);
+        findings_add(search->findings, "journal", "step %s (%s of %s/%s) has been in flight for %s",
+                     step->key, step->intent.action, step->intent.object, step->intent.name, age);
     else
         tell_doubt(search, step, age);
     return true;
@@ -260,8 +263,8 @@ static bool tell_refusal(void *context, const struct journal_entry *intent)
     struct journal_search *search = context;
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - search->refusal->at_us, 0), age);
-    find(search->findings, "journal", "the API server rejected %s of %s/%s %s ago: %s", intent->action,
-         intent->object, intent->name, age, search->refusal->reason);
+    findings_add(search->findings, "journal", "the API server rejected %s of %s/%s %s ago: %s",
+                 intent->action, intent->object, intent->name, age, search->refusal->reason);
     return true;
 }
 
@@ -287,9 +290,9 @@ static int find_refusals(struct journal_search *search, int64_t operation, struc
 static int search_journal(struct journal_search *search, struct error **err)
 {
     struct journal_reader *reader = search->journal->reader;
-    struct journal_operation_filter open = {.object = "NeoSet",
-                                            .namespace = search->set->namespace,
-                                            .name = search->set->name,
+    struct journal_operation_filter open = {.object = kube_resource_id(search->object->resource),
+                                            .namespace = search->object->namespace,
+                                            .name = search->object->name,
                                             .outcome = "open",
                                             .oldest_first = true};
     int r = journal_read_operations(reader, &open, note_open_operation, search, err);
@@ -354,21 +357,23 @@ static void tell_holder(struct journal_search *search, const struct journal_run_
     if (!set->away)
         return;
     if (holder == HOLDER_LOST)
-        find(search->findings, "controller",
-             "%s runs on %s (pid %" PRId64
-             ", since %s) and does not renew its Lease: it cannot reach the API "
-             "server, or cannot write its journal",
-             host, path, run->pid, since);
+        findings_add(search->findings, "controller",
+                     "%s runs on %s (pid %" PRId64
+                     ", since %s) and does not renew its Lease: it cannot reach the API "
+                     "server, or cannot write its journal",
+                     host, path, run->pid, since);
     else if (holder == HOLDER_WAITS)
-        find(search->findings, "controller",
-             "%s runs on %s (pid %" PRId64 ", since %s) and is idle until it acquires its Lease: it cannot "
-             "reach the API server, or lacks permission to write the Lease",
-             host, path, run->pid, since);
+        findings_add(search->findings, "controller",
+                     "%s runs on %s (pid %" PRId64
+                     ", since %s) and is idle until it acquires its Lease: it cannot "
+                     "reach the API server, or lacks permission to write the Lease",
+                     host, path, run->pid, since);
     else
-        find(search->findings, "controller",
-             "%s is active (pid %" PRId64 ", since %s): it holds the lock of %s. The Lease belongs to %s: %s",
-             host, run->pid, since, path,
-             lease_is_of_journal(search) ? "an earlier run" : "another controller", set->away);
+        findings_add(search->findings, "controller",
+                     "%s is active (pid %" PRId64
+                     ", since %s): it holds the lock of %s. The Lease belongs to %s: %s",
+                     host, run->pid, since, path,
+                     lease_is_of_journal(search) ? "an earlier run" : "another controller", set->away);
 }
 
 static bool judge_run(void *context, const struct journal_run_record *run)
@@ -400,12 +405,13 @@ static void tell_dead(const struct audit *audit, const struct journal_meta *meta
     char age[TIME_TEXT_SIZE];
     time_format_seconds(meta->head_at_us, at);
     duration_format(MAX(audit->now_us - meta->head_at_us, 0), age);
-    find(findings, "journal",
-         "no controller is running on %s (unless that is a copy); its newest entry is from %s (%s ago)",
-         meta->path, at, age);
+    findings_add(
+        findings, "journal",
+        "no controller is running on %s (unless that is a copy); its newest entry is from %s (%s ago)",
+        meta->path, at, age);
 }
 
-int ctl_find_in_journal(struct audit *audit, const struct set_view *set, struct findings *findings,
+int ctl_find_in_journal(struct audit *audit, const struct kube_ref *object, struct findings *findings,
                         struct error **err)
 {
     int r = 0;
@@ -414,7 +420,7 @@ int ctl_find_in_journal(struct audit *audit, const struct set_view *set, struct 
         if (!meta->lives)
             tell_dead(audit, meta, findings);
         struct journal_search search = {
-            .audit = audit, .journal = &audit->journals[i], .set = set, .findings = findings};
+            .audit = audit, .journal = &audit->journals[i], .object = object, .findings = findings};
         r = search_journal(&search, err);
     }
     return r;
@@ -514,8 +520,8 @@ static const struct sheet_column why_columns[WHY_COLUMNS] = {
     [WHY_TEXT] = {"text", "TEXT", SHEET_TEXT, IN_ALL, 2, 0},
 };
 
-static void why_rows(struct out *out, const struct sheet_look *look, const struct findings *findings,
-                     const char *cause, const char *next)
+void ctl_add_why_rows(struct out *out, const struct sheet_look *look, const struct findings *findings,
+                      const char *cause, const char *next)
 {
     struct sheet *sheet = sheet_begin(out, look, why_columns, WHY_COLUMNS);
     struct sheet_cell first[WHY_COLUMNS] = {cell_text("cause"), cell_text(cause)};
@@ -539,7 +545,8 @@ int ctl_report_why(struct out *out, const struct sheet_look *look, const struct 
     find_in_set(set, findings);
     find_in_pods(set, pods, now_us, findings);
     if (r == 0 && journal)
-        r = ctl_find_in_journal(journal, set, findings, err);
+        r = ctl_find_in_journal(journal, &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name}, findings,
+                                err);
     CLEANUP_FREE char *next = set_view_next(set, pods, &findings->journals);
     CLEANUP_FREE char *cause = cause_of(set, pods, findings);
     if (r == 0 && ctl_is_text(look)) {
@@ -549,7 +556,7 @@ int ctl_report_why(struct out *out, const struct sheet_look *look, const struct 
         ctl_add_findings(&out->text, look, findings);
         ctl_add_next(&out->text, look, next);
     } else if (r == 0) {
-        why_rows(out, look, findings, cause, next);
+        ctl_add_why_rows(out, look, findings, cause, next);
     }
     findings_done(findings);
     return r;

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// Building blocks of the page. Strings only ever become text nodes.
+
+/** @typedef {Node | string | false} Child */
+
+/** @param {string} id */
+export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/**
+ * @param {string} tag
+ * @param {string} className
+ * @param {Child[]} children false and '' are left out
+ */
+export function element(tag, className, ...children) {
+  const node = document.createElement(tag);
+  if (className) node.className = className;
+  for (const child of children) if (child) node.append(child);
+  return node;
+}
+
+/** @type {Record<string, string>} */
+const PHASE_TONES = { Running: 'good', Idle: 'good', Completed: 'good', Failed: 'bad', Paused: 'warn', Pending: '', Deleting: '' };
+
+/** @param {string} phase */
+export const phaseBadge = (phase) => element('span', `badge ${PHASE_TONES[phase] ?? 'busy'}`, phase);
+
+/** @param {string | false} text */
+export const note = (text) => text && element('div', 'muted', text);
+
+/** @param {string} text */
+export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * @param {string} tone
+ * @param {string} title
+ * @param {string} text nothing is shown without it
+ */
+export const callout = (tone, title, text) =>
+  text && element('p', `callout ${tone}`, title && element('strong', '', title), text);

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// A table of expandable rows. Only changed rows are redrawn, and they keep the keyboard focus.
+import { element, note } from './dom.js';
+
+/** @import {Child} from './dom.js' */
+/** @import {Row} from './types.js' */
+/**
+ * @template T
+ * @typedef {{cells: (row: T) => Child[][], details: (row: T) => Child[]}} Layout
+ */
+/** @typedef {{body: HTMLElement, json: string, search: string, expanded: boolean}} Entry */
+
+const { compare } = new Intl.Collator('en', { numeric: true });
+
+/** @param {Row} row */
+const keyOf = (row) => `${row.namespace}/${row.name}`;
+
+/** @template {Row} T */
+export class List {
+  /** @type {Map<string, Entry>} */
+  #entries = new Map();
+
+  /**
+   * @param {HTMLElement} table
+   * @param {Layout<T>} layout
+   */
+  constructor(table, layout) {
+    this.table = table;
+    this.layout = layout;
+  }
+
+  /** @param {T[]} rows */
+  update(rows) {
+    const keys = new Set(rows.map(keyOf));
+    for (const [key, entry] of this.#entries) {
+      if (keys.has(key)) continue;
+      entry.body.remove();
+      this.#entries.delete(key);
+    }
+    let previous = this.table.children[0];
+    for (const row of [...rows].sort((a, b) => compare(a.namespace, b.namespace) || compare(a.name, b.name))) {
+      const entry = this.#entries.get(keyOf(row)) ?? { body: element('tbody', ''), json: '', search: '', expanded: false };
+      this.#entries.set(keyOf(row), entry);
+      const json = JSON.stringify(row);
+      if (json !== entry.json) this.#draw(entry, row);
+      entry.json = json;
+      if (previous.nextElementSibling !== entry.body) previous.after(entry.body);
+      previous = entry.body;
+    }
+  }
+
+  /**
+   * Shows the rows that contain every word, and returns their number.
+   * @param {string} text
+   */
+  filter(text) {
+    const words = text.toLowerCase().split(/\s+/);
+    let shown = 0;
+    for (const { body, search } of this.#entries.values()) {
+      const matches = words.every((word) => search.includes(word));
+      body.toggleAttribute('hidden', !matches);
+      if (matches) shown++;
+    }
+    this.table.hidden = shown === 0;
+    return shown;
+  }
+
+  /**
+   * @param {Entry} entry
+   * @param {T} row
+   */
+  #draw(entry, row) {
+    const { body } = entry;
+    const buttons = () => [...body.querySelectorAll('button')];
+    const focused = buttons().findIndex((button) => button === document.activeElement);
+    const toggle = element('button', 'toggle', row.name);
+    toggle.setAttribute('aria-expanded', String(entry.expanded));
+    const cells = [[toggle, note(row.namespace)], ...this.layout.cells(row)].map((cell) => element('td', '', ...cell));
+    const summary = element('tr', 'summary', ...cells);
+    summary.addEventListener('click', (event) => {
+      if (event.target !== toggle && getSelection()?.toString()) return;
+      entry.expanded = !entry.expanded;
+      this.#draw(entry, row);
+    });
+    entry.search = [keyOf(row), ...cells.map((cell) => cell.textContent)].join(' ').toLowerCase();
+    body.replaceChildren(summary);
+    if (entry.expanded) {
+      const details = element('td', '', ...this.layout.details(row));
+      details.setAttribute('colspan', String(cells.length));
+      body.append(element('tr', 'details', details));
+    }
+    if (focused >= 0) (buttons()[focused] ?? toggle).focus({ preventScroll: true });
+  }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+// The frame of the page: tabs, filter, connection state and notices.
+import { follow } from './api.js';
+import { byId, capitalize, element } from './dom.js';
+import { List } from './list.js';
+import * as releases from './releases.js';
+import * as sets from './sets.js';
+
+/** @import {Source, State} from './types.js' */
+/** @typedef {{title: string, text?: string, command?: string, tone?: string}} Notice */
+
+const tabs = {
+  releases: { list: new List(byId('releases-table'), releases), plural: 'GitLab instances', kind: 'GitLabCore', folder: 'deploy/gitlabcore' },
+  sets: { list: new List(byId('sets-table'), sets), plural: 'NeoSets', kind: 'NeoSet', folder: 'deploy' },
+};
+const filter = /** @type {HTMLInputElement} */ (byId('filter'));
+/** @type {State | undefined} */
+let state;
+/** Why neosetctl cannot be reached. */
+let lost = '';
+
+const currentTab = () => (location.hash === '#neosets' ? 'sets' : 'releases');
+
+/**
+ * @param {Source} source
+ * @param {string} plural
+ * @returns {Notice | undefined}
+ */
+function sourceNotice(source, plural) {
+  const problem = capitalize(source.problem);
+  if (source.state === 'forbidden') {
+    const text = `${problem}\nYou need valid credentials with the list and watch permissions. To use another namespace, run:`;
+    return { tone: 'warn', title: `You may not view ${plural}`, text, command: 'neosetctl bridge -n NAMESPACE' };
+  }
+  if (source.state !== 'disconnected') return undefined;
+  return { tone: 'bad', title: 'Disconnected from the cluster', text: `${problem}\nThis page may be out of date. Bridge keeps retrying.` };
+}
+
+/**
+ * @param {'releases' | 'sets'} id
+ * @param {number} shown rows
+ * @returns {Notice | undefined}
+ */
+function chooseNotice(id, shown) {
+  const { plural, kind, folder } = tabs[id];
+  if (lost) return { tone: 'bad', title: 'Disconnected from Bridge', text: `${lost}\nThis page may be out of date.` };
+  if (!state || state[id].state === 'loading') return { title: `Loading ${plural}…` };
+  const source = state[id];
+  if (source.state === 'missing') {
+    return { title: `The ${kind} CRD is not installed`, text: 'Install it with:', command: `kubectl apply -f ${folder}/crd.yaml` };
+  }
+  if (source.state !== 'live') return sourceNotice(source, plural);
+  if (source.rows.length === 0 && state.namespace) {
+    return { title: `No ${plural} in namespace ${state.namespace}`, text: 'To see all namespaces, run:', command: 'neosetctl bridge -A' };
+  }
+  if (source.rows.length === 0) {
+    return { title: `No ${plural} yet`, text: 'Adapt the example, then run:', command: `kubectl apply -f ${folder}/example.yaml` };
+  }
+  if (shown === 0) return { title: `No ${plural} match the filter` };
+  return id === 'sets' ? sourceNotice(state.pods, 'pods') : undefined;
+}
+
+/**
+ * Leaves unchanged text alone, so that screen readers do not repeat it.
+ * @param {string} id
+ * @param {HTMLElement} content
+ */
+function announce(id, content) {
+  const region = byId(id);
+  region.className = content.className;
+  if (region.textContent !== content.textContent) region.replaceChildren(...content.childNodes);
+}
+
+const CONNECTIONS = {
+  loading: ['', 'Connecting'],
+  live: ['good', 'Live'],
+  missing: ['good', 'Live'],
+  forbidden: ['warn', 'No access'],
+  disconnected: ['bad', 'Disconnected'],
+};
+
+function render() {
+  const current = currentTab();
+  for (const id of Object.keys(tabs)) {
+    byId(id).hidden = id !== current;
+    byId(`${id}-tab`).tabIndex = id === current ? 0 : -1;
+    byId(`${id}-tab`).setAttribute('aria-selected', String(id === current));
+  }
+  const shown = tabs[current].list.filter(filter.value);
+  const { title = '', text = '', command = '', tone = '' } = chooseNotice(current, shown) ?? {};
+  announce('notice', element('div', `${shown ? 'callout' : 'blank'} ${tone}`,
+    title && element('h2', '', title), text && element('p', '', text), command && element('code', '', command)));
+
+  const connection = lost ? 'disconnected' : (state?.[current].state ?? 'loading');
+  const [badgeTone, label] = CONNECTIONS[connection];
+  announce('connection', element('span', `badge ${badgeTone}`, label));
+  byId(current).classList.toggle('stale', connection === 'disconnected');
+}
+
+/** @param {string} id */
+function selectTab(id) {
+  history.replaceState(null, '', id === 'sets' ? '#neosets' : location.pathname);
+  render();
+  byId(`${id}-tab`).focus();
+}
+
+/** @param {State} next */
+function showState(next) {
+  state = next;
+  lost = '';
+  byId('scope').textContent = `${next.cluster} / ${next.namespace || 'all namespaces'}`;
+  byId('releases-count').textContent = String(next.releases.rows.length || '');
+  byId('sets-count').textContent = String(next.sets.rows.length || '');
+  tabs.releases.list.update(next.releases.rows);
+  tabs.sets.list.update(next.sets.rows);
+  render();
+}
+
+for (const id of Object.keys(tabs)) byId(`${id}-tab`).addEventListener('click', () => selectTab(id));
+byId('tabs').addEventListener('keydown', ({ key }) => {
+  if (key === 'ArrowLeft' || key === 'ArrowRight') selectTab(currentTab() === 'sets' ? 'releases' : 'sets');
+});
+addEventListener('keydown', (event) => {
+  if (event.key !== '/' || event.target === filter) return;
+  event.preventDefault();
+  filter.focus();
+});
+addEventListener('hashchange', render);
+filter.addEventListener('input', render);
+render();
+follow(showState, (problem) => {
+  lost = problem;
+  render();
+});

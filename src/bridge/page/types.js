@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+// The document at api/state. A text that does not apply is ''.
+
+/**
+ * @typedef {{namespace: string, name: string, phase: string, message: string, observed: boolean}} Row
+ * @typedef {{version: string, hops: string[], problem: string}} Offer
+ * @typedef {{type: string, status: string, reason?: string}} Condition
+ * @typedef {Row & {
+ *   uid: string, resource_version: string, hostname: string, reason: string, upgrade_reason: string,
+ *   upgrade_detail: string, version: string, gitlab_version: string, target_version: string, policy: string,
+ *   config_map: string, versions_note: string, versions_problem: string, upgrades: Offer[], conditions: Condition[],
+ * }} Release
+ * @typedef {{name: string, state: string, images: string, waits_for: string}} Pod
+ * @typedef {Row & {
+ *   current_image: string, target_image: string, replicas: number, ready: number, updated: number, pods: Pod[],
+ * }} NeoSet
+ * @typedef {{state: 'loading' | 'live' | 'forbidden' | 'missing' | 'disconnected', problem: string}} Source
+ * @typedef {{
+ *   cluster: string, namespace: string, releases: Source & {rows: Release[]}, sets: Source & {rows: NeoSet[]}, pods: Source,
+ * }} State
+ */
+export {};

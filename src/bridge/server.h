@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Bridge's HTTP server: guards and routes (README.md). It never writes to the cluster. Its owner performs
+ * each requested upgrade. */
+#pragma once
+
+#include "kube/client.h"
+
+struct bridge;
+
+struct bridge_options {
+    struct env *env;
+    struct kube_client *client;
+    const char *namespace;    /* borrowed; NULL means all */
+    unsigned port;            /* 0 takes a free one */
+    env_callback *on_upgrade; /* an upgrade is now pending */
+    void *context;
+};
+
+struct bridge_upgrade {
+    const char *namespace, *name;
+    const char *uid, *resource_version; /* of the GitLabCore that the person saw */
+    const char *version;
+};
+
+/* Listens on 127.0.0.1. The listener lasts as long as env, so env must not run after bridge_free. */
+int bridge_start(const struct bridge_options *options, struct bridge **ret, struct error **err);
+void bridge_free(struct bridge *bridge);
+/* Includes the token. The caller's. */
+char *bridge_url(const struct bridge *bridge);
+
+/* NULL when there is none. Valid until bridge_finish_upgrade. */
+const struct bridge_upgrade *bridge_pending_upgrade(const struct bridge *bridge);
+/* failure: NULL on success. */
+void bridge_finish_upgrade(struct bridge *bridge, const struct error *failure);

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "bridge/state.h"
+
+#include "base/time_text.h"
+#include "kube/object.h"
+#include "neoset/view.h"
+#include "release/view/view.h"
+
+#include <inttypes.h>
+
+/* A pod's state also depends on the time. */
+#define DOCUMENT_AGE_MAX_US (5 * US_PER_S)
+
+void bridge_state_start(struct bridge_state *state, struct env *env, struct kube_client *client,
+                        const char *namespace)
+{
+    const char *context = kube_client_config(client)->context_name;
+    *state = (struct bridge_state){
+        .env = env, .cluster = context ? context : "in-cluster", .namespace = namespace};
+    struct kube_watch_spec spec = {.resource = KUBE_GITLABCORE, .namespace = namespace};
+    bridge_cache_start(&state->releases, client, &spec);
+    spec.resource = KUBE_NEOSET;
+    bridge_cache_start(&state->sets, client, &spec);
+    spec.resource = KUBE_POD;
+    spec.label_selector = KUBE_REVISION_LABEL;
+    bridge_cache_start(&state->pods, client, &spec);
+}
+
+void bridge_state_stop(struct bridge_state *state)
+{
+    bridge_cache_stop(&state->releases);
+    bridge_cache_stop(&state->sets);
+    bridge_cache_stop(&state->pods);
+    free(state->document);
+    free(state->etag);
+}
+
+static cJSON *release_row(const cJSON *object)
+{
+    CLEANUP_RELEASE_VIEW struct release_view view;
+    release_view_make(object, &view);
+    return release_view_json(&view);
+}
+
+static cJSON *pod_row(const struct pod_view *pod)
+{
+    static const char *const states[] = {
+#define X(name, text, sign) text,
+        POD_STATES(X)
+#undef X
+    };
+    cJSON *row = json_new_object();
+    json_add_str(row, "name", pod->name);
+    json_add_str(row, "state", states[pod->state]);
+    json_add_str(row, "images", pod->images);
+    json_add_str(row, "waits_for", pod->waits_for);
+    return row;
+}
+
+static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
+{
+    struct set_view set;
+    set_view_make(object, &set);
+    const char *phase = set.has_status ? set.phase : "Pending";
+    cJSON *row = json_new_object();
+    json_add_str(row, "namespace", set.namespace);
+    json_add_str(row, "name", set.name);
+    json_add_str(row, "phase", set.is_deleting ? "Deleting" : phase);
+    json_add_str(row, "message", set.message);
+    json_add_bool(row, "observed", set_view_is_observed(&set));
+    json_add_str(row, "current_image", set.current_image);
+    json_add_str(row, "target_image", set.target_image);
+    json_add_int64(row, "replicas", set.wanted);
+    json_add_int64(row, "ready", set.ready);
+    json_add_int64(row, "updated", set.updated);
+    cJSON *rows = json_add_array(row, "pods");
+    /* Pods that cannot be listed must not appear as missing. */
+    if (!str_equal(state->pods.state, "live") && !state->pods.groups->child)
+        return row;
+    CLEANUP_FREE char *group = xasprintf("%s/%s", set.namespace, set.name);
+    struct pod_views pods;
+    pod_views_make(&set, json_get(state->pods.groups, group), env_wall_us(state->env), &pods);
+    for (size_t i = pods.count; i > 0; i--)
+        json_append_item(rows, pod_row(&pods.items[i - 1]));
+    pod_views_done(&pods);
+    return row;
+}
+
+static cJSON *add_source(cJSON *document, const char *key, const struct bridge_cache *cache)
+{
+    cJSON *source = json_add_object(document, key);
+    json_add_str(source, "state", cache->state);
+    json_add_str(source, "problem", cache->problem ? cache->problem : "");
+    return source;
+}
+
+static void add_list(cJSON *document, const char *key, const struct bridge_state *state,
+                     const struct bridge_cache *cache)
+{
+    cJSON *rows = json_add_array(add_source(document, key, cache), "rows");
+    const cJSON *group = NULL, *object = NULL;
+    cJSON_ArrayForEach (group, cache->groups)
+        cJSON_ArrayForEach (object, group)
+            json_append_item(rows,
+                             cache->resource == KUBE_NEOSET ? set_row(state, object) : release_row(object));
+}
+
+void bridge_state_refresh(struct bridge_state *state)
+{
+    uint64_t changes = state->releases.changes + state->sets.changes + state->pods.changes;
+    int64_t now_us = env_boot_us(state->env);
+    if (state->document && changes == state->changes && now_us - state->built_us < DOCUMENT_AGE_MAX_US)
+        return;
+    state->changes = changes;
+    state->built_us = now_us;
+    CLEANUP_JSON cJSON *document = json_new_object();
+    json_add_str(document, "cluster", state->cluster);
+    json_add_str(document, "namespace", state->namespace ? state->namespace : "");
+    add_list(document, "releases", state, &state->releases);
+    add_list(document, "sets", state, &state->sets);
+    add_source(document, "pods", &state->pods);
+    CLEANUP_FREE char *text = json_print(document);
+    if (str_equal(text, state->document))
+        return;
+    free(state->document);
+    free(state->etag);
+    state->document = STEAL(text);
+    state->etag = xasprintf("\"%" PRIu64 "\"", ++state->revision);
+}

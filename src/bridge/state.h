@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Everything that the page shows, as one JSON document. page/types.js describes its fields. */
+#pragma once
+
+#include "bridge/cache.h"
+
+struct bridge_state {
+    struct env *env;
+    const char *cluster, *namespace;
+    struct bridge_cache releases, sets, pods;
+    char *document, *etag; /* as of the last refresh */
+    uint64_t changes, revision;
+    int64_t built_us;
+};
+
+/* Starts the watches. namespace is borrowed; NULL means all. */
+void bridge_state_start(struct bridge_state *state, struct env *env, struct kube_client *client,
+                        const char *namespace);
+void bridge_state_stop(struct bridge_state *state);
+/* Updates document and etag from the caches. Sends no request. */
+void bridge_state_refresh(struct bridge_state *state);

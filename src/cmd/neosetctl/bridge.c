@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cmd/neosetctl/bridge.h"
+
+#include "bridge/server.h"
+#include "cmd/neosetctl/write.h"
+#include "kube/object.h"
+#include "release/view/view.h"
+
+static bool is_requested(void *context, const cJSON *object)
+{
+    const struct bridge_upgrade *upgrade = context;
+    return str_equal(kube_object_uid(object), upgrade->uid) &&
+           str_equal(json_path_str(object, "spec", "version", "version", NULL), upgrade->version);
+}
+
+static int check_upgrade(const struct bridge_upgrade *upgrade, const cJSON *object, struct error **err)
+{
+    if (!str_equal(kube_object_uid(object), upgrade->uid) ||
+        !str_equal(kube_object_version(object), upgrade->resource_version))
+        return error_set(err, ERROR_CONFLICT,
+                         "GitLabCore %s changed after the page showed it, so nothing was written. Review it "
+                         "and choose Upgrade again.",
+                         upgrade->name);
+    CLEANUP_RELEASE_VIEW struct release_view view;
+    release_view_make(object, &view);
+    return release_view_check_upgrade(&view, upgrade->version, err);
+}
+
+static int fill_upgrade(void *context, const cJSON *object, struct step_request *request, struct error **err)
+{
+    const struct bridge_upgrade *upgrade = context;
+    /* After a lost response, the change may be our own. */
+    int r = is_requested(context, object) ? 0 : check_upgrade(upgrade, object, err);
+    if (r < 0)
+        return r;
+    request->body = json_new_object();
+    json_add_str(json_add_object(json_add_object(request->body, "spec"), "version"), "version",
+                 upgrade->version);
+    request->fingerprint = xasprintf("version=%s", upgrade->version);
+    request->reason =
+        xasprintf("%s: upgrade to chart %s requested in Bridge", upgrade->name, upgrade->version);
+    request->come_from = xstrdup_or_null(json_path_str(object, "spec", "version", "version", NULL));
+    request->go_to = xstrdup(upgrade->version);
+    return 0;
+}
+
+/* The journal is open only during this call. The loop keeps serving the page meanwhile. */
+static void write_upgrade(struct ctl_server *server, struct bridge *bridge, struct out *out)
+{
+    struct bridge_upgrade upgrade = *bridge_pending_upgrade(bridge);
+    struct ctl_change change = {.resource = KUBE_GITLABCORE,
+                                .kind = "settings",
+                                .is_done = is_requested,
+                                .fill = fill_upgrade,
+                                .context = &upgrade};
+    CLEANUP_ERROR struct error *err = NULL;
+    enum ctl_written written = CTL_ALREADY;
+    str_replace(&server->namespace, upgrade.namespace);
+    int r = ctl_write(server, upgrade.name, &change, &written, &err);
+    CLEANUP_FREE char *line =
+        xasprintf("gitlabcore/%s in %s: upgrade to %s: %s", upgrade.name, upgrade.namespace, upgrade.version,
+                  r < 0 ? error_text(err) : "requested");
+    out_say(out, line);
+    bridge_finish_upgrade(bridge, err);
+}
+
+static void on_upgrade(void *context)
+{
+    env_stop(context);
+}
+
+static void on_signal(void *context)
+{
+    struct ctl_server *server = context;
+    server->is_interrupted = true;
+    env_stop(server->env);
+}
+
+int ctl_bridge(struct ctl_server *server, const struct options *options, struct out *out, struct error **err)
+{
+    int64_t port = 0;
+    int r = option_number(options, "port", UINT16_MAX, &port, err);
+    if (r < 0)
+        return r;
+    CLEANUP_FREE char *namespace = server->all_namespaces ? NULL : xstrdup(server->namespace);
+    struct bridge_options wanted = {.env = server->env,
+                                    .client = server->client,
+                                    .namespace = namespace,
+                                    .port = (unsigned)port,
+                                    .on_upgrade = on_upgrade,
+                                    .context = server->env};
+    struct bridge *bridge = NULL;
+    r = bridge_start(&wanted, &bridge, err);
+    if (r < 0)
+        return error_wrap(err, r, "choose another --port");
+    env_on_stop_signal(server->env, on_signal, server);
+    CLEANUP_FREE char *url = bridge_url(bridge);
+    buf_addf(&out->text,
+             "Bridge is at %s\nKeep this URL private: it acts with your credentials. Press Ctrl-C to stop.\n",
+             url);
+    r = out_flush(out, err);
+    while (r == 0 && !server->is_interrupted) {
+        if (bridge_pending_upgrade(bridge)) {
+            write_upgrade(server, bridge, out);
+            /* A write installs its own handler. */
+            env_on_stop_signal(server->env, on_signal, server);
+        } else {
+            env_run(server->env);
+        }
+    }
+    bridge_free(bridge);
+    return r;
+}

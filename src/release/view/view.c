@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "release/view/view.h"
+
+#include "kube/object.h"
+#include "release/chart/versions.h"
+
+/* More than five years of minors. Each offer lists its hops, so the work grows with the square. */
+enum { OFFERS_MAX = 64 };
+
+static const char *text_at(const cJSON *object, const char *key)
+{
+    const char *text = json_str(object, key);
+    return text ? text : "";
+}
+
+static bool has_status(const cJSON *condition, const char *status)
+{
+    return str_equal(json_str(condition, "status"), status);
+}
+
+static const cJSON *unmet_condition(const cJSON *object)
+{
+    static const char *const types[] = {"Initialized", "Available"};
+    for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+        const cJSON *condition = kube_object_condition(object, types[i]);
+        if (condition && !has_status(condition, "True"))
+            return condition;
+    }
+    return NULL;
+}
+
+static const cJSON *upgrade_condition(const cJSON *object)
+{
+    const cJSON *progressing = kube_object_condition(object, "Progressing");
+    const cJSON *upgradeable = kube_object_condition(object, "Upgradeable");
+    if (has_status(progressing, "True") || (progressing && json_path(object, "status", "upgrade", NULL)))
+        return progressing;
+    return has_status(upgradeable, "False") ? upgradeable : NULL;
+}
+
+static bool is_unattended(const cJSON *wanted)
+{
+    const char *type = json_str(wanted, "type");
+    return type && !str_equal(type, "Static");
+}
+
+static char *policy_text(const cJSON *wanted)
+{
+    const cJSON *reference = json_get(wanted, "versionRef");
+    if (reference)
+        return xasprintf("Static, from key %s of ConfigMap %s", text_at(reference, "key"),
+                         text_at(reference, "name"));
+    if (!is_unattended(wanted))
+        return xasprintf("Static %s", text_at(wanted, "version"));
+    if (json_str(wanted, "minor"))
+        return xasprintf("%s in %s.x", text_at(wanted, "type"), text_at(wanted, "minor"));
+    return xasprintf("%s in %lld.x", text_at(wanted, "type"), (long long)json_int64_or(wanted, "major", 0));
+}
+
+static char *versions_note(const struct release_view *view, const cJSON *wanted,
+                           const struct chart_versions *listed)
+{
+    if (!*view->version)
+        return xstrdup("");
+    if (!kube_object_condition_is_true(view->object, "UpgradeVersionsListed"))
+        return xstrdup("Newer versions unknown");
+    if (listed->count == 0)
+        return xstrdup("Latest version");
+    const struct semver *newest = &listed->items[0];
+    struct semver selected;
+    bool moves_there =
+        chart_versions_select(listed, wanted, &selected, NULL) == 0 && semver_compare(&selected, newest) == 0;
+    if ((is_unattended(wanted) && !moves_there) || *view->config_map)
+        return xasprintf("%s available", newest->text);
+    return xstrdup("");
+}
+
+static cJSON *offer(const struct release_view *view, const struct chart_versions *listed, struct semver at,
+                    const struct semver *target)
+{
+    cJSON *entry = json_new_object();
+    json_add_str(entry, "version", target->text);
+    cJSON *hops = json_add_array(entry, "hops");
+    CLEANUP_ERROR struct error *err = NULL;
+    struct semver hop;
+    /* A hop that has begun always finishes. */
+    if (semver_parse(json_path_str(view->object, "status", "upgrade", "version", NULL), &hop) &&
+        semver_compare(&hop, &at) > 0) {
+        json_append_str(hops, hop.text);
+        at = hop;
+    }
+    while (semver_compare(&at, target) != 0 &&
+           chart_versions_next_hop(listed, &at, target, &hop, &err) == 0) {
+        json_append_str(hops, hop.text);
+        at = hop;
+    }
+    json_add_str(entry, "problem", error_text(err));
+    return entry;
+}
+
+static void add_versions(struct release_view *view, const cJSON *wanted)
+{
+    struct chart_versions listed = {0};
+    struct semver running;
+    chart_versions_add_json(&listed, json_path(view->object, "status", "upgradeVersions", NULL));
+    view->versions_note = versions_note(view, wanted, &listed);
+    view->upgrades = json_new_array();
+    if (!is_unattended(wanted) && !*view->config_map && !kube_object_is_deleting(view->object) &&
+        semver_parse(view->version, &running))
+        for (size_t i = listed.count - MIN(listed.count, (size_t)OFFERS_MAX); i < listed.count; i++)
+            if (semver_compare(&listed.items[i], &running) > 0)
+                json_append_item(view->upgrades, offer(view, &listed, running, &listed.items[i]));
+    chart_versions_done(&listed);
+}
+
+void release_view_make(const cJSON *object, struct release_view *ret)
+{
+    const cJSON *metadata = json_get(object, "metadata"), *status = json_get(object, "status");
+    const cJSON *wanted = json_path(object, "spec", "version", NULL);
+    const cJSON *unmet = unmet_condition(object), *upgrade = upgrade_condition(object);
+    const cJSON *listed = kube_object_condition(object, "UpgradeVersionsListed");
+    const char *phase = text_at(status, "phase");
+    *ret = (struct release_view){
+        .object = object,
+        .namespace = text_at(metadata, "namespace"),
+        .name = text_at(metadata, "name"),
+        .hostname = text_at(json_get(object, "spec"), "hostname"),
+        .phase = *phase ? phase : "Pending",
+        .reason = text_at(unmet, "reason"),
+        .message = text_at(unmet, "message"),
+        .upgrade_reason = text_at(upgrade, "reason"),
+        .upgrade_detail = text_at(upgrade, "message"),
+        .version = text_at(status, "version"),
+        .gitlab_version = text_at(status, "gitlabVersion"),
+        .target_version = text_at(status, "targetVersion"),
+        .config_map = text_at(json_get(wanted, "versionRef"), "name"),
+        .policy = policy_text(wanted),
+        .versions_problem = has_status(listed, "True") ? "" : text_at(listed, "message"),
+        .is_observed =
+            *phase && json_int64_or(status, "observedGeneration", 0) >= kube_object_generation(object),
+    };
+    if (str_equal(ret->target_version, ret->version))
+        ret->target_version = "";
+    ret->has_failed = ret->is_observed && str_equal(phase, "Failed");
+    if (kube_object_is_deleting(object) && !ret->has_failed)
+        ret->phase = "Deleting";
+    ret->is_settled =
+        ret->is_observed && str_equal(ret->phase, "Running") && !upgrade && !*ret->target_version;
+    add_versions(ret, wanted);
+}
+
+void release_view_done(struct release_view *view)
+{
+    free(view->policy);
+    free(view->versions_note);
+    json_delete(view->upgrades);
+    *view = (struct release_view){0};
+}
+
+int release_view_check_upgrade(const struct release_view *view, const char *version, struct error **err)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, view->upgrades) {
+        const char *problem = text_at(entry, "problem");
+        if (str_equal(json_str(entry, "version"), version))
+            return *problem ? error_set(err, ERROR_REFUSED, "%s", problem) : 0;
+    }
+    return error_set(err, ERROR_REFUSED,
+                     "GitLabCore %s offers no upgrade to %s. It needs a Static spec.version.version, and the "
+                     "version must be in status.upgradeVersions.",
+                     view->name, version);
+}
+
+static const char *cause_text(const struct release_view *view)
+{
+    if (str_equal(view->phase, "Deleting"))
+        return "The controller is deleting its objects. PVCs and Secrets are kept.";
+    if (!view->is_observed)
+        return "No controller has reconciled its current spec yet.";
+    if (*view->upgrade_detail &&
+        (!view->has_failed || !*view->message || str_equal(view->upgrade_reason, "MigrationsJobFailed")))
+        return view->upgrade_detail;
+    return *view->message ? view->message : "Its status gives no cause.";
+}
+
+char *release_view_cause(const struct release_view *view)
+{
+    if (view->is_settled)
+        return xasprintf("%s in %s is not waiting for anything.", view->name, view->namespace);
+    return xasprintf("%s in %s %s: %s", view->name, view->namespace,
+                     view->has_failed ? "has failed" : "is waiting", cause_text(view));
+}
+
+static bool has_reason(const struct release_view *view, const char *part)
+{
+    return strstr(view->reason, part) || strstr(view->upgrade_reason, part);
+}
+
+char *release_view_next(const struct release_view *view)
+{
+    if (!view->is_observed)
+        return xstrdup(
+            "kubectl get pods -n neoset-system   (is neoset-controller running with ENABLE_BRIDGE=true?)");
+    if (view->is_settled)
+        return xasprintf("neoset-audit list --for GitLabCore/%s -n %s", view->name, view->namespace);
+    if (has_reason(view, "WaitingForSecrets"))
+        return xasprintf("kubectl describe gitlabsecrets -n %s", view->namespace);
+    if (has_reason(view, "HooksFailed") || has_reason(view, "MigrationsJobFailed"))
+        return xasprintf("kubectl get jobs,pods -n %s", view->namespace);
+    if (view->has_failed || has_status(kube_object_condition(view->object, "Upgradeable"), "False"))
+        return xasprintf("kubectl describe gitlabcore/%s -n %s", view->name, view->namespace);
+    return xasprintf("kubectl get pods -n %s", view->namespace);
+}
+
+cJSON *release_view_json(const struct release_view *view)
+{
+    const cJSON *metadata = json_get(view->object, "metadata");
+    const char *const texts[][2] = {
+        {"namespace", view->namespace},
+        {"name", view->name},
+        {"uid", text_at(metadata, "uid")},
+        {"resource_version", text_at(metadata, "resourceVersion")},
+        {"hostname", view->hostname},
+        {"phase", view->phase},
+        {"reason", view->reason},
+        {"message", view->message},
+        {"upgrade_reason", view->upgrade_reason},
+        {"upgrade_detail", view->upgrade_detail},
+        {"version", view->version},
+        {"gitlab_version", view->gitlab_version},
+        {"target_version", view->target_version},
+        {"policy", view->policy},
+        {"config_map", view->config_map},
+        {"versions_note", view->versions_note},
+        {"versions_problem", view->versions_problem},
+    };
+    cJSON *row = json_new_object();
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        json_add_str(row, texts[i][0], texts[i][1]);
+    json_add_bool(row, "observed", view->is_observed);
+    json_add_item(row, "upgrades", json_copy(view->upgrades));
+    const cJSON *conditions = json_path(view->object, "status", "conditions", NULL);
+    json_add_item(row, "conditions", cJSON_IsArray(conditions) ? json_copy(conditions) : json_new_array());
+    return row;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What Bridge and neosetctl show of a GitLabCore (deploy/docs/bridge.md). No I/O. */
+#pragma once
+
+#include "base/json.h"
+
+/* A const pointer is borrowed from the object. A text that does not apply is "". */
+struct release_view {
+    const cJSON *object;
+    const char *namespace, *name, *hostname;
+    const char *phase;            /* status.phase, "Pending" without one, or "Deleting" */
+    const char *reason, *message; /* of Initialized if that is not True, else of Available if that is not */
+    const char *upgrade_reason, *upgrade_detail; /* of an upgrade that is running, failed or blocked */
+    const char *version, *gitlab_version;
+    const char *target_version;   /* when it differs from version */
+    const char *config_map;       /* of spec.version.versionRef */
+    char *policy;                 /* spec.version in words */
+    char *versions_note;          /* "Latest version", "Newer versions unknown" or "10.0.1 available" */
+    const char *versions_problem; /* why newer versions are unknown */
+    cJSON *upgrades;              /* offered, newest first: [{version, hops: [version...], problem}] */
+    bool is_observed;             /* the status describes the current spec */
+    bool has_failed;              /* with the current spec */
+    bool is_settled;              /* running the version that the current spec selects */
+};
+
+void release_view_make(const cJSON *object, struct release_view *ret);
+void release_view_done(struct release_view *view);
+#define CLEANUP_RELEASE_VIEW __attribute__((cleanup(release_view_done)))
+
+/* -ERROR_REFUSED, with the cause, unless the view offers this version without a problem. */
+int release_view_check_upgrade(const struct release_view *view, const char *version, struct error **err);
+
+/* Each result is the caller's. What the release waits for, or why it failed: */
+char *release_view_cause(const struct release_view *view);
+/* The command that helps most. */
+char *release_view_next(const struct release_view *view);
+/* A row of Bridge, and the "release" of `neosetctl status -o json`. */
+cJSON *release_view_json(const struct release_view *view);
