@@ -18,7 +18,7 @@ static bool has_status(const cJSON *condition, const char *status)
     return str_equal(json_str(condition, "status"), status);
 }
 
-static const cJSON *unmet_condition(const cJSON *object)
+static const cJSON *unmet_condition(const cJSON *object, bool is_upgrading)
 {
     static const char *const types[] = {"Initialized", "Available"};
     for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
@@ -26,14 +26,21 @@ static const cJSON *unmet_condition(const cJSON *object)
         if (condition && !has_status(condition, "True"))
             return condition;
     }
-    return NULL;
+    /* A release that is available may still be changing, or unable to. */
+    const cJSON *progressing = kube_object_condition(object, "Progressing");
+    const char *reason = json_str(progressing, "reason");
+    return is_upgrading || str_equal(reason, "Reconciled") || str_equal(reason, "UpgradeComplete")
+               ? NULL
+               : progressing;
 }
 
 static const cJSON *upgrade_condition(const cJSON *object)
 {
     const cJSON *progressing = kube_object_condition(object, "Progressing");
     const cJSON *upgradeable = kube_object_condition(object, "Upgradeable");
-    if (has_status(progressing, "True") || (progressing && json_path(object, "status", "upgrade", NULL)))
+    bool is_upgrading = json_path(object, "status", "upgrade", NULL) ||
+                        str_equal(json_path_str(object, "status", "phase", NULL), "Upgrading");
+    if (progressing && is_upgrading)
         return progressing;
     return has_status(upgradeable, "False") ? upgradeable : NULL;
 }
@@ -117,7 +124,7 @@ void release_view_make(const cJSON *object, struct release_view *ret)
 {
     const cJSON *metadata = json_get(object, "metadata"), *status = json_get(object, "status");
     const cJSON *wanted = json_path(object, "spec", "version", NULL);
-    const cJSON *unmet = unmet_condition(object), *upgrade = upgrade_condition(object);
+    const cJSON *upgrade = upgrade_condition(object), *unmet = unmet_condition(object, upgrade != NULL);
     const cJSON *listed = kube_object_condition(object, "UpgradeVersionsListed");
     const char *phase = text_at(status, "phase");
     *ret = (struct release_view){
@@ -145,7 +152,7 @@ void release_view_make(const cJSON *object, struct release_view *ret)
     if (kube_object_is_deleting(object) && !ret->has_failed)
         ret->phase = "Deleting";
     ret->is_settled =
-        ret->is_observed && str_equal(ret->phase, "Running") && !upgrade && !*ret->target_version;
+        ret->is_observed && str_equal(ret->phase, "Running") && !upgrade && !unmet && !*ret->target_version;
     add_versions(ret, wanted);
 }
 

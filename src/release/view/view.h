@@ -10,7 +10,7 @@ struct release_view {
     const cJSON *object;
     const char *namespace, *name, *hostname;
     const char *phase;            /* status.phase, "Pending" without one, or "Deleting" */
-    const char *reason, *message; /* of Initialized if that is not True, else of Available if that is not */
+    const char *reason, *message; /* of the first unmet of Initialized, Available and Progressing */
     const char *upgrade_reason, *upgrade_detail; /* of an upgrade that is running, failed or blocked */
     const char *version, *gitlab_version;
     const char *target_version;   /* when it differs from version */
