@@ -257,7 +257,7 @@ e2e: ## (real) test on a real control plane, built on first use (KUBERNETES="1.3
 	$(call with_deps,build,all crash-programs)
 	@for version in $(KUBERNETES); do \
 	    export NEOSET_E2E_KUBERNETES=$$version; \
-	    for part in crd run adopt apply-killed resize resize-killed; do tests/e2e/$$part; done; \
+	    for part in crd run adopt apply-killed resize resize-killed $(if $(LEFT_OUT),,gitlabsecrets); do tests/e2e/$$part; done; \
 	    NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server real $(STORY); \
 	done
 e2e-node: ## (real) test on a real kubelet and containerd; needs root (STORAGE=none: skip the CSI tests)
