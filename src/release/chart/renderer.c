@@ -139,7 +139,7 @@ static void end_work(void *context)
     free_work(STEAL(slot->failed));
     if (work->failure) {
         slot->failed = work;
-        slot->retry_us = env_boot_us(shared->env) + work->retry_delay_us;
+        slot->retry_us = INT64_MAX; /* until it is reported: the caller may have stopped waiting */
     } else {
         slot->loaded = true;
         stored_render_done(&slot->stored);
@@ -264,11 +264,14 @@ static int poll_render(struct render_slot *slot, struct archive *archive, const 
     CLEANUP_FREE char *setup =
         xasprintf("%s %s %s %s", archive->digest, helm_version, request->kube_version, kinds);
     const struct render_work *failed = slot->failed;
+    int64_t now_us = env_boot_us(shared_of(slot)->env);
     if (str_equal(slot->stored.inputs, inputs) && str_equal(slot->stored.setup, setup))
         return 0;
     if (failed && str_equal(failed->inputs, inputs) && str_equal(failed->setup, setup) &&
-        env_boot_us(shared_of(slot)->env) < slot->retry_us)
+        now_us < slot->retry_us) {
+        slot->retry_us = MIN(slot->retry_us, now_us + failed->retry_delay_us);
         return chart_repeat_error(failed->failure, err);
+    }
     if (slot->work)
         return CHART_PENDING;
     slot->work = xmalloc(sizeof(*slot->work));

@@ -138,6 +138,18 @@ static void test_full_disk(UNUSED void **state)
     assert_renders("9.8.4");
 }
 
+static void test_a_failure_waits_for_a_caller_that_gave_up(UNUSED void **state)
+{
+    env_sim_file_fail(scene.env, STORED, ENOSPC);
+    struct charts_call *call = start_render("9.8.4");
+    while (scene.helm.templates == 0)
+        assert_true(env_sim_step(scene.env));
+    charts_cancel(&call);
+    wait_seconds(30);
+    assert_fails("9.8.4", "RenderFailed", "No space left");
+    assert_int_equal(scene.helm.templates, 2);
+}
+
 static void test_missing_helm(UNUSED void **state)
 {
     env_sim_on_child(scene.env, NULL, NULL);
@@ -285,6 +297,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_failures_back_off_and_keep_the_last_render, make_scene,
                                         free_scene),
         cmocka_unit_test_setup_teardown(test_full_disk, make_scene, free_scene),
+        cmocka_unit_test_setup_teardown(test_a_failure_waits_for_a_caller_that_gave_up, make_scene,
+                                        free_scene),
         cmocka_unit_test_setup_teardown(test_missing_helm, make_scene, free_scene),
         cmocka_unit_test_setup_teardown(test_bundled_versions, make_scene, free_scene),
         cmocka_unit_test_setup_teardown(test_the_running_version_outlives_its_bundle, make_scene, free_scene),
