@@ -7,8 +7,9 @@
 #include <utlist.h>
 
 static const int64_t evict_every_us = 60 * US_PER_S;
-/* A listing waits this long for a refresh of the index, then makes do with the one before. */
-static const int64_t listing_patience_us = 3 * US_PER_S;
+/* How long a listing waits for the first index, and for a refresh. The pass's drift repair waits with it. */
+static const int64_t first_patience_us = 3 * US_PER_S;
+static const int64_t refresh_patience_us = US_PER_S;
 
 struct charts_call {
     struct charts *charts;
@@ -104,7 +105,8 @@ static bool deliver_listing(struct charts_call *call)
     const struct chart_shared *shared = &call->charts->shared;
     struct repository *repository = &call->charts->repository;
     if (shared->settings.pull && repository_poll(repository, NULL) == CHART_PENDING) {
-        int64_t left_us = repository->started_us + listing_patience_us - env_boot_us(shared->env);
+        int64_t patience_us = repository->known ? refresh_patience_us : first_patience_us;
+        int64_t left_us = repository->started_us + patience_us - env_boot_us(shared->env);
         if (left_us > 0) {
             poll_after(call, left_us);
             return false;
