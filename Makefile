@@ -287,6 +287,7 @@ chart-programs:
 	@tools/helm >/dev/null
 e2e-charts: chart-programs ## (real) pull, verify and render charts with real Helm and an HTTPS repository on loopback
 	@NEOSET_BUILD=$(BUILD) tests/release/pulls
+	@NEOSET_BUILD=$(BUILD) tests/release/versions || [ $$? = 77 ]
 bench-charts: chart-programs ## (measure) event-loop stalls and memory while rendering a chart and reading a 4 MB index
 	@NEOSET_BUILD=$(BUILD) tests/bench/charts
 

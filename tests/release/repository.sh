@@ -14,7 +14,7 @@ mkdir -p "$repo" "$HELM_CHARTS"
 mkdir -m 700 "$GNUPGHOME"
 
 clean_up() {
-    kill "${pids[@]}" ${client:+"$client"} 2>/dev/null || true
+    kill "${pids[@]}" ${client:+"$client"} ${controller:+"$controller"} 2>/dev/null || true
     gpgconf --kill gpg-agent || true # only the agent of our GNUPGHOME
     wait
     rm -rf "$work"
