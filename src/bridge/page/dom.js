@@ -28,7 +28,7 @@ export const phaseBadge = (phase) => element('span', `badge ${PHASE_TONES[phase]
 export const note = (text) => text && element('div', 'muted', text);
 
 /** @param {string} text */
-export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1).replace(/[^.]$/, '$&.');
 
 /**
  * @param {string} tone

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The frame of the page: tabs, filter, connection state and notices.
 import { follow } from './api.js';
-import { byId, capitalize, element } from './dom.js';
+import { byId, element, sentence } from './dom.js';
 import { List } from './list.js';
 import * as releases from './releases.js';
 import * as sets from './sets.js';
@@ -27,7 +27,7 @@ const currentTab = () => (location.hash === '#neosets' ? 'sets' : 'releases');
  * @returns {Notice | undefined}
  */
 function sourceNotice(source, plural) {
-  const problem = capitalize(source.problem);
+  const problem = sentence(source.problem);
   if (source.state === 'forbidden') {
     const text = `${problem}\nYou need valid credentials with the list and watch permissions. To use another namespace, run:`;
     return { tone: 'warn', title: `You may not view ${plural}`, text, command: 'neosetctl bridge -n NAMESPACE' };

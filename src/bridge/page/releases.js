@@ -49,7 +49,7 @@ export function details(release) {
     ...release.conditions.map(({ type, status, reason }) => [type, status === 'True' || !reason ? status : `${status} (${reason})`]),
   ];
   return [
-    callout(failed && !release.reason ? 'bad' : upgradeTone, 'Upgrade', release.upgrade_detail),
+    release.upgrade_detail !== release.message && callout(failed ? 'bad' : upgradeTone, 'Upgrade', release.upgrade_detail),
     callout(failed ? 'bad' : '', release.reason, release.message),
     callout('warn', 'Cannot list newer versions', release.versions_problem),
     element('dl', '', ...facts.map(([term, value]) => element('div', '', element('dt', 'muted', term), element('dd', '', value)))),

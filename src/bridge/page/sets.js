@@ -45,6 +45,7 @@ export function cells(set) {
   return [
     [
       phaseBadge(set.phase),
+      set.stalled && element('span', 'reason error', 'Stalled'),
       note(set.observed ? `${set.ready} of ${set.replicas} ready, ${set.updated} updated` : 'Waiting for the controller'),
     ],
     [element('span', 'version', [...images].join(' → '))],

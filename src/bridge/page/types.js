@@ -13,6 +13,7 @@
  * @typedef {{name: string, state: string, images: string, waits_for: string}} Pod
  * @typedef {Row & {
  *   current_image: string, target_image: string, replicas: number, ready: number, updated: number, pods: Pod[],
+ *   stalled: boolean,
  * }} NeoSet
  * @typedef {{state: 'loading' | 'live' | 'forbidden' | 'missing' | 'disconnected', problem: string}} Source
  * @typedef {{

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Upgrade dialog. It keeps the release as it was when the dialog opened, so a later change is a conflict.
 import { requestUpgrade } from './api.js';
-import { byId, capitalize, element, note } from './dom.js';
+import { byId, element, note, sentence } from './dom.js';
 
 /** @import {Release} from './types.js' */
 
@@ -26,7 +26,7 @@ function showOffer(release) {
   const path = problem ? [] : [release.version, ...hops];
   byId('upgrade-hops').replaceChildren(...path.map((hop, i) =>
     element('li', '', element('span', 'version', hop), note(i === 0 ? 'Running now' : `Step ${i} of ${hops.length}`))));
-  byId('upgrade-error').textContent = capitalize(problem);
+  byId('upgrade-error').textContent = sentence(problem);
   confirmButton.textContent = `Upgrade to ${version}`;
   confirmButton.disabled = problem !== '';
 }
@@ -44,7 +44,7 @@ async function submit(release) {
   }
   showOffer(release);
   picker.disabled = confirmButton.disabled = status === 409;
-  byId('upgrade-error').textContent = capitalize(text);
+  byId('upgrade-error').textContent = sentence(text);
   // Escape may have closed it during the write.
   if (!dialog.open) dialog.showModal();
   cancelButton.focus();

@@ -3,6 +3,7 @@
 
 #include "kube/object.h"
 #include "release/chart/versions.h"
+#include "release/plan/conditions.h"
 
 /* More than five years of minors. Each offer lists its hops, so the work grows with the square. */
 enum { OFFERS_MAX = 64 };
@@ -20,14 +21,14 @@ static bool has_status(const cJSON *condition, const char *status)
 
 static const cJSON *unmet_condition(const cJSON *object, bool is_upgrading)
 {
-    static const char *const types[] = {"Initialized", "Available"};
+    static const char *const types[] = {INITIALIZED, AVAILABLE};
     for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
         const cJSON *condition = kube_object_condition(object, types[i]);
         if (condition && !has_status(condition, "True"))
             return condition;
     }
     /* A release that is available may still be changing, or unable to. */
-    const cJSON *progressing = kube_object_condition(object, "Progressing");
+    const cJSON *progressing = kube_object_condition(object, PROGRESSING);
     const char *reason = json_str(progressing, "reason");
     return is_upgrading || str_equal(reason, "Reconciled") || str_equal(reason, "UpgradeComplete")
                ? NULL
@@ -36,8 +37,8 @@ static const cJSON *unmet_condition(const cJSON *object, bool is_upgrading)
 
 static const cJSON *upgrade_condition(const cJSON *object)
 {
-    const cJSON *progressing = kube_object_condition(object, "Progressing");
-    const cJSON *upgradeable = kube_object_condition(object, "Upgradeable");
+    const cJSON *progressing = kube_object_condition(object, PROGRESSING);
+    const cJSON *upgradeable = kube_object_condition(object, UPGRADEABLE);
     bool is_upgrading = json_path(object, "status", "upgrade", NULL) ||
                         str_equal(json_path_str(object, "status", "phase", NULL), "Upgrading");
     if (progressing && is_upgrading)
@@ -69,7 +70,7 @@ static char *versions_note(const struct release_view *view, const cJSON *wanted,
 {
     if (!*view->version)
         return xstrdup("");
-    if (!kube_object_condition_is_true(view->object, "UpgradeVersionsListed"))
+    if (!kube_object_condition_is_true(view->object, VERSIONS_LISTED))
         return xstrdup("Newer versions unknown");
     if (listed->count == 0)
         return xstrdup("Latest version");
@@ -125,7 +126,7 @@ void release_view_make(const cJSON *object, struct release_view *ret)
     const cJSON *metadata = json_get(object, "metadata"), *status = json_get(object, "status");
     const cJSON *wanted = json_path(object, "spec", "version", NULL);
     const cJSON *upgrade = upgrade_condition(object), *unmet = unmet_condition(object, upgrade != NULL);
-    const cJSON *listed = kube_object_condition(object, "UpgradeVersionsListed");
+    const cJSON *listed = kube_object_condition(object, VERSIONS_LISTED);
     const char *phase = text_at(status, "phase");
     *ret = (struct release_view){
         .object = object,
@@ -184,8 +185,11 @@ static const char *cause_text(const struct release_view *view)
         return "The controller is deleting its objects. PVCs and Secrets are kept.";
     if (!view->is_observed)
         return "No controller has reconciled its current spec yet.";
-    if (*view->upgrade_detail &&
-        (!view->has_failed || !*view->message || str_equal(view->upgrade_reason, "MigrationsJobFailed")))
+    const cJSON *condition = NULL;
+    cJSON_ArrayForEach (condition, json_path(view->object, "status", "conditions", NULL))
+        if (release_condition_is_failure(condition))
+            return text_at(condition, "message");
+    if (*view->upgrade_detail)
         return view->upgrade_detail;
     return *view->message ? view->message : "Its status gives no cause.";
 }
@@ -214,7 +218,7 @@ char *release_view_next(const struct release_view *view)
         return xasprintf("kubectl describe gitlabsecrets -n %s", view->namespace);
     if (has_reason(view, "HooksFailed") || has_reason(view, "MigrationsJobFailed"))
         return xasprintf("kubectl get jobs,pods -n %s", view->namespace);
-    if (view->has_failed || has_status(kube_object_condition(view->object, "Upgradeable"), "False"))
+    if (view->has_failed || has_status(kube_object_condition(view->object, UPGRADEABLE), "False"))
         return xasprintf("kubectl describe gitlabcore/%s -n %s", view->name, view->namespace);
     return xasprintf("kubectl get pods -n %s", view->namespace);
 }

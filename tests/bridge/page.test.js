@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page in headless Chromium.
+import assert from 'node:assert/strict';
+import { after, describe, test } from 'node:test';
+import { Scene, copies, launchBrowser, openPage, pathOf, rowOf, samples, screenshot, shows } from './scene.js';
+
+const { production, staging, sandbox } = samples;
+const browser = await launchBrowser();
+const template = (image) => ({ metadata: { labels: { app: 'db' } }, spec: { containers: [{ name: 'db', image }] } });
+const set = {
+  apiVersion: 'apps.neo.io/v1alpha1', kind: 'NeoSet', metadata: { namespace: 'default', name: 'my-db' },
+  spec: { replicas: 3, serviceName: 'db', selector: { matchLabels: { app: 'db' } }, template: template('db:1') },
+};
+
+async function open(t, options) {
+  const scene = await Scene.make(t, options);
+  const page = await openPage(t, browser, scene.url);
+  return { scene, page, notice: page.locator('#notice'), dialog: page.locator('dialog') };
+}
+
+const overflows = (page) => page.evaluate(() =>
+  [...document.querySelectorAll('body *')].some((node) => node.getBoundingClientRect().right > innerWidth));
+
+describe('the page', () => {
+  after(() => browser.close());
+
+  test('shows each state of an instance, in light, dark and at phone width', async (t) => {
+    const { page } = await open(t, { objects: Object.values(samples) });
+    const expected = {
+      production: /Running 9.7.1 GitLab 18.7.1 Upgrade$/,
+      staging: /Upgrading ?WorkloadsNotReady 9.7.1 → 9.9.1/,
+      canary: /18.11.2 10.0.1 available Automatic: Latest in 9.x$/,
+      docs: /18.9.1 Latest version$/,
+      edge: /18.8.4 Newer versions unknown$/,
+      research: /18.8.4 9.9.1 available Set in ConfigMap versions$/,
+      sandbox: /Failed ?HooksFailed 9.9.1 Not installed yet$/,
+      training: /Preparing ?WaitingForSecrets 9.9.1 Not installed yet$/,
+    };
+    for (const [name, text] of Object.entries(expected)) await shows(rowOf(page, name), text);
+    assert.deepEqual(await page.locator('.error').allInnerTexts(), ['HooksFailed']);
+    await rowOf(page, 'staging').click();
+    await shows(page.locator('.details'), /^Upgrade Upgrading from 9.7.1 to 9.8.4.* WorkloadsNotReady Deployment staging-webservice/);
+    await screenshot(page, 'light');
+
+    const brightness = () => page.evaluate(() => Number(getComputedStyle(document.body).backgroundColor.match(/\d+/)));
+    assert.ok((await brightness()) > 200);
+    await page.emulateMedia({ colorScheme: 'dark' });
+    assert.ok((await brightness()) < 50);
+    await rowOf(page, 'sandbox').click();
+    await screenshot(page, 'dark');
+    await page.setViewportSize({ width: 360, height: 700 });
+    await screenshot(page, 'phone');
+    assert.equal(await overflows(page), false);
+  });
+
+  test('upgrades by keyboard, after showing the hops', async (t) => {
+    const { scene, page, dialog } = await open(t, { objects: [production] });
+    const press = async (...keys) => {
+      for (const key of keys) await page.keyboard.press(key);
+    };
+    await shows(rowOf(page, 'production'), /Running/);
+    await press('Tab', 'ArrowRight');
+    await shows(page.locator('#notice'), /No NeoSets yet/);
+    await press('ArrowLeft', '/', 'Tab', 'Enter', 'Tab');
+    await scene.setStatus(production, { gitlabVersion: '18.7.2' });
+    await shows(rowOf(page, 'production'), /18.7.2.*production.example.com/);
+    await press('Enter');
+    await shows(dialog, /9.7.1 Running now 9.8.4 Step 1 of 2 9.9.1 Step 2 of 2/);
+    await screenshot(page, 'upgrade');
+    await press('Escape');
+    await shows(page.locator(':focus'), /^Upgrade$/);
+    assert.equal(await scene.wantedVersion(production), '9.7.1');
+    await press('Enter', 'ArrowDown');
+    await shows(dialog, /9.8.4 Step 1 of 1/);
+    await press('Tab', 'Tab', 'Enter');
+    await shows(page.locator('#toast'), /production to 9.8.4/);
+    assert.equal(await scene.wantedVersion(production), '9.8.4');
+    await shows(rowOf(page, 'production'), /Waiting for the controller/);
+  });
+
+  test('reports a stale Upgrade as a conflict, and a fresh click reaches the cluster', async (t) => {
+    const { scene, page, dialog } = await open(t, { objects: [production] });
+    await page.click('.upgrade');
+    await scene.call('PATCH', pathOf(production), { spec: { version: { version: '9.8.0' } } });
+    await shows(rowOf(page, 'production'), /Waiting for the controller/);
+    await page.click('#upgrade-confirm');
+    await shows(dialog, /changed after the page showed it/);
+    await screenshot(page, 'conflict');
+    assert.equal(await scene.wantedVersion(production), '9.8.0');
+    for (const button of ['#upgrade-cancel', '.upgrade', '#upgrade-confirm']) await page.click(button);
+    await shows(page.locator('#toast'), /production to 9.9.1/);
+    assert.equal(await scene.wantedVersion(production), '9.9.1');
+
+    await scene.setStatus(production, { upgradeVersions: ['9.9.1'], gitlabVersion: '18.7.2' });
+    await shows(rowOf(page, 'production'), /18.7.2/);
+    await page.click('.upgrade');
+    await shows(dialog, /needs a chart of minor 9.8/);
+    assert.ok(await page.isDisabled('#upgrade-confirm'));
+  });
+
+  test('keeps cluster text as text', async (t) => {
+    const markup = '<img src=x><b>"bold"</b>&amp;';
+    const conditions = [{ type: 'Initialized', status: 'False', reason: markup, message: markup + 'x'.repeat(500) }];
+    const { page } = await open(t, { objects: [{ ...sandbox, status: { phase: 'Failed', version: markup, conditions } }] });
+    await page.click('.toggle');
+    assert.equal(await page.innerText('.reason'), markup);
+    assert.ok((await page.innerText('.details')).includes(conditions[0].message));
+    assert.equal(await page.locator('main img, main b').count(), 0);
+    assert.equal(await overflows(page), false);
+  });
+
+  test('goes from empty to live to disconnected and back', async (t) => {
+    const { scene, page, notice } = await open(t, { objects: [staging], scope: ['-n', 'gitlab'] });
+    await shows(notice, /No GitLab instances in namespace gitlab/);
+    await screenshot(page, 'empty');
+    await scene.create(production);
+    await shows(rowOf(page, 'production'), /Running/);
+    await scene.cluster.stop();
+    await shows(notice, /Disconnected from the cluster/);
+    assert.ok(await rowOf(page, 'production').isVisible());
+    await screenshot(page, 'disconnected');
+    await scene.startCluster();
+    await shows(page.locator('#connection'), /Live/);
+    assert.equal(await scene.bridge.stop(), 0);
+    await shows(notice, /Disconnected from Bridge/);
+  });
+
+  test('names a missing permission, and does not call unreadable pods missing', async (t) => {
+    const faults = ['gitlabcores', 'pods'].map((resource) => `403,verb=list,resource=${resource},times=0`).join(';');
+    const { scene, page, notice } = await open(t, { objects: [set], faults });
+    await shows(notice, /You may not view GitLab instances No permission to list gitlabcores/);
+    await screenshot(page, 'forbidden');
+    await page.click('#sets-tab');
+    await shows(notice, /You may not view pods/);
+    await shows(rowOf(page, 'my-db'), /Pending.*Pods unknown$/);
+    const stalled = { type: 'Stalled', status: 'True', reason: 'Test', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' };
+    await scene.setStatus(set, { phase: 'Canary', conditions: [stalled] });
+    await shows(rowOf(page, 'my-db'), /Canary ?Stalled/);
+  });
+
+  test('follows the pods of a NeoSet, also without the GitLabCore CRD', async (t) => {
+    const { scene, page, notice } = await open(t, { objects: [set], crds: ['deploy/crd.yaml'] });
+    await shows(notice, /The GitLabCore CRD is not installed/);
+    await page.click('#sets-tab');
+    const row = rowOf(page, 'my-db');
+    await shows(row, /3 missing$/);
+    scene.start('neoset-controller', '--no-lease', '--listen', 'none', '--journal', `${scene.folder}/controller.db`);
+    await shows(row, /Idle 3 of 3 ready.*3 done$/);
+    await scene.call('PATCH', pathOf(set), { spec: { template: template('db:2'), updateStrategy: { partition: 2 } } });
+    await shows(row, /db:1 → db:2.*2 held back, 1 done$/);
+    assert.equal(await row.getByRole('img', { name: 'my-db-2: done' }).count(), 1);
+    await row.click();
+    await shows(row, /my-db-1 db:1.*my-db-2 db:2/);
+    await page.setViewportSize({ width: 360, height: 700 });
+    await screenshot(page, 'neosets-phone');
+    assert.equal(await overflows(page), false);
+  });
+
+  test('filters 500 rows, and redraws only those that change', async (t) => {
+    const objects = copies(500);
+    const { scene, page, notice } = await open(t, { objects });
+    await shows(page.locator('#releases-count'), /500/);
+    const untouched = await page.$('.summary');
+    await scene.setStatus(objects[499], { phase: 'Failed' });
+    await scene.call('DELETE', pathOf(objects[7]));
+    await shows(page.locator('#releases-count'), /499/);
+    assert.equal(await page.locator('tbody').count(), 499);
+    assert.ok(await untouched.evaluate((node) => node.isConnected));
+    await page.fill('#filter', 'failed');
+    assert.deepEqual(await page.locator('.toggle:visible').allInnerTexts(), ['site-499']);
+    await page.fill('#filter', 'no such name');
+    await shows(notice, /match the filter/);
+  });
+});

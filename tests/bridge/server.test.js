@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bridge's guards and its one write, over plain HTTP.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Scene, pathOf, samples, until } from './scene.js';
+
+const { production, canary, research } = samples;
+
+/** Unlike fetch, this can set Host and Origin. It always connects to the scene's Bridge. */
+async function send(scene, route, headers = {}, body = undefined) {
+  const [response] = await once(request(new URL(route, scene.url), { method: body ? 'POST' : 'GET', headers }).end(body), 'response');
+  return { status: response.statusCode, headers: response.headers, text: await text(response) };
+}
+
+async function open(t, faults) {
+  const scene = await Scene.make(t, { objects: [production, canary, research], faults });
+  await until(async () => (await send(scene, 'api/state')).text, /("live".*){3}/);
+  return scene;
+}
+
+async function bodyFor(scene, object, fields) {
+  const { namespace, name, uid, resourceVersion } = (await scene.call('GET', pathOf(object))).metadata;
+  return JSON.stringify({ namespace, name, uid, resource_version: resourceVersion, version: '9.9.1', ...fields });
+}
+
+const post = (scene, body) => send(scene, 'api/upgrades', { Origin: new URL(scene.url).origin }, body);
+
+async function upgrade(scene, object, fields) {
+  let response = await post(scene, await bodyFor(scene, object, fields));
+  for (; response.status === 202; await sleep(50)) response = await send(scene, response.text);
+  return response;
+}
+
+const patches = (scene) => scene.requests().filter(({ verb, objectRef }) =>
+  verb === 'patch' && objectRef.resource === 'gitlabcores' && !objectRef.subresource);
+const audit = async (scene, ...args) =>
+  (await scene.run('neoset-audit', ...args, '--journal', `${scene.folder}/neoset/neosetctl.db`)).output;
+
+test('refuses a request without the token, or with a foreign Host or Origin', async (t) => {
+  const scene = await open(t);
+  const { origin, port, pathname } = new URL(scene.url);
+  const body = await bodyFor(scene, production);
+  for (const prefix of ['/', `/${'0'.repeat(32)}/`, `${pathname.slice(0, -2)}/`, `${pathname.slice(0, -1)}0/`]) {
+    for (const route of ['', 'main.js', 'api/state']) assert.equal((await send(scene, prefix + route)).status, 403);
+    assert.equal((await send(scene, `${prefix}api/upgrades`, { Origin: origin }, body)).status, 403);
+  }
+  const other = `other.example:${port}`;
+  for (const headers of [{ Host: other }, { Host: other, Origin: `http://${other}` }, { Origin: `${origin}0` }, { Origin: 'null' }]) {
+    assert.equal((await send(scene, 'api/state', headers)).status, 403);
+    assert.equal((await send(scene, 'api/upgrades', headers, body)).status, 403);
+  }
+  assert.equal((await send(scene, 'api/upgrades', {}, body)).status, 403);
+  assert.deepEqual(patches(scene), []);
+
+  const page = await send(scene, '', { Host: `localhost:${port}` });
+  assert.equal(page.status, 200);
+  assert.match(page.headers['content-security-policy'], /default-src 'none'.*frame-ancestors 'none'/);
+  assert.equal((await send(scene, 'other.js')).status, 404);
+});
+
+test('writes nothing for a bad or stale upgrade request', async (t) => {
+  const scene = await open(t);
+  for (const body of ['{', '[]', '{"name":1}']) assert.equal((await post(scene, body)).status, 400);
+  assert.equal((await post(scene, ' '.repeat(100000))).status, 413);
+  for (const [object, fields, status] of [
+    [production, { name: '' }, 404], [production, { uid: 'other' }, 409], [production, { resource_version: '1' }, 409],
+    [production, { version: '9.6.0' }, 422], [canary, { version: '10.0.1' }, 422], [research, {}, 422],
+  ]) assert.equal((await upgrade(scene, object, fields)).status, status, JSON.stringify(fields));
+  assert.deepEqual(patches(scene), []);
+});
+
+test('journals an upgrade, sends it once if the response is lost, and releases the journal', async (t) => {
+  const scene = await open(t, 'lost,verb=patch,resource=gitlabcores/');
+  assert.equal((await upgrade(scene, production)).status, 200);
+  assert.equal(await scene.wantedVersion(production), '9.9.1');
+  assert.equal(patches(scene).length, 1);
+  assert.match(await audit(scene, 'list'), /GitLabCore\/production.*9\.7\.1 +9\.9\.1 +completed/);
+  assert.equal((await scene.run('neosetctl', 'apply', '-f', 'deploy/gitlabcore/example.yaml')).code, 0);
+  assert.equal(await scene.bridge.stop(), 0);
+});
+
+test('does not overwrite a change that overtakes the patch', async (t) => {
+  const scene = await open(t, 'late=8s,verb=patch,resource=gitlabcores/');
+  const result = upgrade(scene, production);
+  await until(() => audit(scene, 'in-doubt'), /production/);
+  const object = await scene.call('GET', pathOf(production));
+  object.spec.version.version = '9.8.0';
+  await scene.call('PUT', pathOf(production), object, 'json');
+  assert.equal((await result).status, 409);
+  assert.equal(await scene.wantedVersion(production), '9.8.0');
+});
+
+test('names a missing patch permission', async (t) => {
+  const response = await upgrade(await open(t, '403,verb=patch,resource=gitlabcores/'), production);
+  assert.equal(response.status, 403);
+  assert.match(response.text, /patch gitlabcores.apps.gitlab.com/);
+});
+
+test('serves, and stops on a signal, while a write hangs', async (t) => {
+  const scene = await open(t, 'late=600s,verb=patch,resource=gitlabcores/');
+  const body = await bodyFor(scene, production);
+  assert.equal((await post(scene, body)).status, 202);
+  await until(() => audit(scene, 'in-doubt'), /production/);
+  assert.equal((await post(scene, body)).status, 429);
+  assert.equal(await scene.bridge.stop(), 0);
+  assert.match(scene.bridge.output, /interrupted/);
+});
+
+test('answers the page from its watches', async (t) => {
+  const scene = await open(t);
+  const reads = () => scene.requests().filter(({ verb }) => verb === 'list' || verb === 'get').length;
+  const before = reads();
+  const known = { 'If-None-Match': (await send(scene, 'api/state')).headers.etag };
+  assert.equal((await send(scene, 'api/state', known)).status, 304);
+  await scene.setStatus(production, { phase: 'Failed' });
+  await until(async () => (await send(scene, 'api/state', known)).text, /Failed/);
+  assert.ok(before >= 3);
+  assert.equal(reads(), before);
+});
+
+test('refuses a port that is taken or invalid', async (t) => {
+  const scene = await open(t);
+  for (const [port, expected] of [[new URL(scene.url).port, 1], ['65536', 64]]) {
+    const { code, output } = await scene.run('neosetctl', 'bridge', '--port', port);
+    assert.equal(code, expected);
+    assert.match(output, /--port/);
+  }
+});

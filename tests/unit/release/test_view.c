@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What a person is shown of a GitLabCore: the view, and neosetctl's status and why. */
+#include "../cmd/stage.h"
+
+#include "release/view/view.h"
+
+#define CONDITION(type, status, reason)                                                                      \
+    "{'type':'" type "','status':'" status "','reason':'" reason "','message':'About " reason ".'}"
+#define READY                                                                                                \
+    CONDITION("Initialized", "True", "ChartRendered") "," CONDITION("Available", "True", "WorkloadsReady")
+#define NOT_READY CONDITION("Available", "False", "WorkloadsNotReady")
+#define HOOKS_FAILED CONDITION("Initialized", "False", "HooksFailed")
+#define LISTED CONDITION("UpgradeVersionsListed", "True", "Listed")
+#define UNLISTED CONDITION("UpgradeVersionsListed", "False", "RepositoryUnreachable")
+#define STATIC "'type':'Static','version':'9.10.1'"
+#define NEWER "'version':'9.10.1','upgradeVersions':['10.0.1','9.11.2','9.10.3']"
+#define CORES "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabcores"
+
+static cJSON *core(const char *version, const char *status, const char *conditions)
+{
+    CLEANUP_FREE char *loose =
+        xasprintf("{'metadata':{'name':'g','namespace':'n','generation':1},'spec':{'version':{%s}},'status':{"
+                  "'observedGeneration':1,%s,'conditions':[%s]}}",
+                  version, status, conditions);
+    CLEANUP_FREE char *text = program_quoted(loose);
+    cJSON *object = NULL;
+    assert_int_equal(json_parse(text, strlen(text), &object, NULL), 0);
+    return object;
+}
+
+static void the_reason_and_the_cause_follow_the_conditions(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *status, *conditions, *reason, *upgrade_reason, *cause;
+    } cases[] = {
+        {"'phase':'Running'", READY "," CONDITION("Progressing", "False", "Reconciled"), "", "",
+         "is not waiting for anything."},
+        {"'phase':'Preparing'", NOT_READY, "WorkloadsNotReady", "", "is waiting: About WorkloadsNotReady."},
+        {"'phase':'Failed'", NOT_READY "," HOOKS_FAILED, "HooksFailed", "", "has failed: About HooksFailed."},
+        {"'phase':'Failed','observedGeneration':0", HOOKS_FAILED, "HooksFailed", "",
+         "is waiting: No controller has reconciled its current spec yet."},
+        {"'phase':'Running'", READY "," CONDITION("Progressing", "True", "ApplyPending"), "ApplyPending", "",
+         "is waiting: About ApplyPending."},
+        {"'phase':'Running'", READY "," CONDITION("Upgradeable", "False", "DowngradeRefused"), "",
+         "DowngradeRefused", "is waiting: About DowngradeRefused."},
+        {"'phase':'Upgrading'", NOT_READY "," CONDITION("Progressing", "True", "UpgradingRails"),
+         "WorkloadsNotReady", "UpgradingRails", "is waiting: About UpgradingRails."},
+        {"'phase':'Failed','upgrade':{}",
+         NOT_READY "," CONDITION("Progressing", "False", "MigrationsJobFailed"), "WorkloadsNotReady",
+         "MigrationsJobFailed", "has failed: About MigrationsJobFailed."},
+        {"'phase':7,'upgradeVersions':[1,'x']", "1,{}", "", "",
+         "is waiting: No controller has reconciled its current spec yet."},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *object = core(STATIC, cases[i].status, cases[i].conditions);
+        CLEANUP_RELEASE_VIEW struct release_view view;
+        release_view_make(object, &view);
+        CLEANUP_FREE char *cause = release_view_cause(&view);
+        assert_string_equal(cause + strlen("g in n "), cases[i].cause);
+        assert_string_equal(view.reason, cases[i].reason);
+        assert_string_equal(view.upgrade_reason, cases[i].upgrade_reason);
+    }
+}
+
+static void only_a_static_instance_is_offered_upgrades(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *version, *status, *conditions, *note;
+        int offers;
+    } cases[] = {
+        {STATIC, NEWER, LISTED, "", 3},
+        {STATIC, NEWER, UNLISTED, "Newer versions unknown", 3},
+        {STATIC, "'version':'9.10.1'", LISTED, "Latest version", 0},
+        {STATIC, "'version':'9.10.1'", "", "Newer versions unknown", 0},
+        {STATIC, "'phase':'Preparing'", "", "", 0},
+        {"'versionRef':{'name':'c','key':'k'}", NEWER, LISTED, "10.0.1 available", 0},
+        {"'type':'Patch','minor':'9.10'", NEWER, LISTED, "10.0.1 available", 0},
+        {"'type':'Patch','minor':'10.0'", NEWER, LISTED, "", 0},
+        {"'type':'Latest','major':9", NEWER, LISTED, "10.0.1 available", 0},
+        {"'type':'Latest','major':9", NEWER, UNLISTED, "Newer versions unknown", 0},
+        {"'type':'Latest','major':10", NEWER, LISTED, "", 0},
+        {"'type':'Previous','major':9", "'version':'9.8.4','upgradeVersions':['9.9.1']", LISTED,
+         "9.9.1 available", 0},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *object = core(cases[i].version, cases[i].status, cases[i].conditions);
+        CLEANUP_RELEASE_VIEW struct release_view view;
+        release_view_make(object, &view);
+        assert_string_equal(view.versions_note, cases[i].note);
+        assert_int_equal(cJSON_GetArraySize(view.upgrades), cases[i].offers);
+        assert_int_equal(release_view_check_upgrade(&view, "10.0.1", NULL),
+                         cases[i].offers ? 0 : -ERROR_REFUSED);
+    }
+}
+
+static void an_offer_lists_its_hops_or_its_problem(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *status, *hops, *refused, *problem;
+    } cases[] = {
+        {NEWER, "[\"9.11.2\",\"10.0.1\"]", "9.11.0", "offers no upgrade"},
+        {NEWER ",'upgrade':{'version':'9.11.1'}", "[\"9.11.1\",\"10.0.1\"]", "9.10.3", "downgrade"},
+        {"'version':'9.7.1','upgradeVersions':['9.9.1']", "[]", "9.9.1", "minor 9.8"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *object = core(STATIC, cases[i].status, LISTED);
+        CLEANUP_RELEASE_VIEW struct release_view view;
+        release_view_make(object, &view);
+        CLEANUP_FREE char *hops = json_print(json_get(view.upgrades->child, "hops"));
+        assert_string_equal(hops, cases[i].hops);
+        CLEANUP_ERROR struct error *err = NULL;
+        assert_int_equal(release_view_check_upgrade(&view, cases[i].refused, &err), -ERROR_REFUSED);
+        assert_non_null(strstr(error_text(err), cases[i].problem));
+    }
+}
+
+static const char failed[] =
+    "{'status':{'observedGeneration':1,'phase':'Failed','conditions':[" HOOKS_FAILED "]}}";
+static const char running[] = "{'status':{'observedGeneration':2,'phase':'Running'," NEWER
+                              ",'gitlabVersion':'18\\u001b[2J','conditions':[" READY "," LISTED "]}}";
+
+static void write_status(pid_t program, void *stage, const void *status)
+{
+    (void)program;
+    stage_write(stage, "PATCH", CORES "/g/status", status);
+}
+
+static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
+{
+    struct stage *stage = *state;
+    stage_serve(stage, (const char *[]){"--crd", "deploy/gitlabcore/crd.yaml", NULL});
+    expect_run(stage, "status glc/g", 1, NULL, "no GitLabCore g in namespace default");
+    stage_write(stage, "POST", CORES,
+                "{'apiVersion':'apps.gitlab.com/"
+                "v2alpha1','kind':'GitLabCore','metadata':{'name':'g'},'spec':{'hostname':'g.example.com','"
+                "version':{" STATIC "}}}");
+    expect_run(stage, "why glc/g", 0, "ENABLE_BRIDGE=true", NULL);
+    expect_run(stage, "status glc/g -w --timeout 1ms", 1, "Pending", "neosetctl why gitlabcore/g -n default");
+    expect_run(stage, "status glc/g -w -o json", 64, NULL, "-w");
+
+    stage->run.cue = (struct program_cue){"Pending", write_status, stage, failed};
+    expect_run(stage, "status glc/g -w", 3, "Failed - About HooksFailed.", NULL);
+    expect_run(stage, "why gitlabcore/g", 3, "g in default has failed: About HooksFailed.", NULL);
+    expect_run(stage, "why glc/g -o csv", 3, "kubectl get jobs,pods -n default", NULL);
+    expect_run(stage, "status glc/g -o csv", 3, "\"g\",\"default\",\"Failed\",\"HooksFailed\"", NULL);
+    expect_run(stage, "status glc/g -o json", 3, NULL, NULL);
+    CLEANUP_JSON cJSON *document = NULL;
+    assert_int_equal(json_parse(stage->run.output, strlen(stage->run.output), &document, NULL), 0);
+    assert_string_equal(json_path_str(document, "release", "reason", NULL), "HooksFailed");
+
+    /* The failure of an earlier spec does not end the watch. */
+    stage_write(stage, "PATCH", CORES "/g", "{'spec':{'edition':'ce'}}");
+    stage->run.cue = (struct program_cue){"not reconciled yet", write_status, stage, running};
+    expect_run(stage, "status glc/g -w", 0, "GitLabCore g in default: Running\n", NULL);
+    expect_run(stage, "status glc/g", 0, "10.0.1, 9.11.2, 9.10.3 available", NULL);
+    assert_null(strchr(stage->run.output, '\x1b'));
+}
+
+static void a_missing_crd_is_named(void **state)
+{
+    stage_serve(*state, (const char *[]){NULL});
+    expect_run(*state, "why glc/g", 1, NULL, "deploy/gitlabcore/crd.yaml");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_reason_and_the_cause_follow_the_conditions),
+        cmocka_unit_test(only_a_static_instance_is_offered_upgrades),
+        cmocka_unit_test(an_offer_lists_its_hops_or_its_problem),
+        cmocka_unit_test_setup_teardown(status_and_why_exit_as_they_do_for_a_neoset, stage_setup,
+                                        stage_teardown),
+        cmocka_unit_test_setup_teardown(a_missing_crd_is_named, stage_setup, stage_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
