@@ -216,7 +216,8 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     flight->key = xasprintf("%s-%lld", journal_nonce(journal), (long long)seq);
     flight->body = preconditions_make_bytes(request, flight->key);
     /* Not even a digest of it: uid and version name the content (README.md, "Secrets"). */
-    bool is_secret = step_is_secret(flight->resource);
+    /* A block holds none of its data, and recovery needs the bytes to send it again. */
+    bool is_secret = step_is_secret(flight->resource) && flight->kind != STEP_BLOCK;
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-1", flight->key);
     CLEANUP_FREE char *detail = intent_detail(flight);
     flight->step = journal_append_intent(journal,
