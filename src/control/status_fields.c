@@ -6,9 +6,9 @@ static const char *const neoset[] = {"currentRevisionName", "currentRevisionProv
                                      "collisionCount",      "doneOrdinals",
                                      "leftStableOrdinals",  "currentImage",
                                      "targetImage",         NULL};
-static const char *const gitlabcore[] = {"version",          "targetVersion", "rejectedVersion",
-                                         "uncheckedVersion", "renderedKinds", "hooks",
-                                         "upgrade",          "finishedJobs",  NULL};
+static const char *const gitlabcore[] = {
+    "version", "targetVersion", "rejectedVersion", "uncheckedVersion", "renderedKinds",
+    "hooks",   "upgrade",       "finishedJobs",    "valuesDigest",     NULL};
 /* A release proceeds when Ready is True at the current generation. */
 static const char *const gitlabsecrets[] = {"secrets", "conditions", "observedGeneration", NULL};
 

@@ -114,7 +114,8 @@ static enum progress finish_stage(struct pass *pass)
     enum progress progress = await_stage(pass);
     if (progress == PENDING)
         return PENDING;
-    enum upgrade_stage stage = progress == DONE ? pass->stage + 1 : pass->stage;
+    enum upgrade_stage stage =
+        progress == DONE ? stage_after(pass->stage, pass->core, pass->chart) : pass->stage;
     CLEANUP_FREE char *text = describe_stage(pass, stage);
     if (progress != DONE) {
         pass_condition(pass, PROGRESSING, progress == WAITING,
@@ -137,7 +138,7 @@ static enum progress record_version(struct pass *pass)
     status_set_text(pass->status, "gitlabVersion", pass->chart->gitlab_version);
     if (!pass->is_hop && *pass->target.running.text)
         return DONE;
-    bool is_last = semver_compare(&pass->target.next, &pass->target.goal) == 0;
+    bool is_last = !target_has_further_hop(&pass->target);
     CLEANUP_JSON cJSON *fields = json_new_object();
     status_set_text(fields, "version", version);
     status_set_text(fields, "gitlabVersion", pass->chart->gitlab_version);

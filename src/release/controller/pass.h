@@ -84,7 +84,8 @@ struct writing {
     char *digest; /* of an apply of a whole manifest */
     char *reason;
     char *server_error;
-    struct env_timer *doubt_timer;
+    bool is_in_doubt;
+    struct env_timer *timer;
 };
 
 struct pass {
@@ -106,6 +107,7 @@ struct pass {
 
     cJSON *core;
     bool is_gone;
+    bool is_orphaned;
     struct charts_call *listing;
     struct target target;
     struct rendering next, running;

@@ -20,7 +20,7 @@ struct resize {
     struct drive *drive; /* NULL: it has ended */
     bool is_obsolete;
     char *activity;
-    char *failure;
+    char *failure; /* while a retry runs, that of the run before */
     int64_t retry_us;
     struct resize *next;
 };
@@ -74,11 +74,18 @@ static void end_operation(const struct manager_services *services, const char *n
     gateway_settle_unwanted(services->gateway, KUBE_STATEFULSET, namespace, name);
 }
 
+static bool has_begun(const struct resize *resize)
+{
+    const struct converge *converge = drive_converge(resize->drive);
+    return converge && converge_has_written(converge);
+}
+
 static void ended(void *context, enum error_code code, const char *sentence)
 {
     struct resize *resize = context;
     struct release *release = resize->release;
-    bool has_written = drive_converge(resize->drive) && converge_has_written(drive_converge(resize->drive));
+    bool has_written = has_begun(resize);
+    free(STEAL(resize->failure));
     if (code == ERROR_NONE && has_written)
         release_event(release, false, "VolumesExpanded", "%s", sentence);
     if (code != ERROR_NONE && code != ERROR_CANCELLED)
@@ -97,6 +104,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
 
 static enum progress report_running(struct pass *pass, const struct resize *resize)
 {
+    if (resize->failure && !resize->activity && !has_begun(resize))
+        return pass_because(pass, FAILED, "%s", resize->failure);
     return pass_because(pass, WAITING, "Expanding the volumes of StatefulSet %s%s%s.", resize->name,
                         resize->activity ? ": " : "", resize->activity ? resize->activity : "");
 }
@@ -111,12 +120,14 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
         return report_running(pass, resize);
     if (resize && str_equal(resize->digest, digest) && pass->started_us < resize->retry_us)
         return resize->failure ? pass_because(pass, FAILED, "%s", resize->failure) : DONE;
+    char *failure = resize && object && str_equal(resize->digest, digest) ? STEAL(resize->failure) : NULL;
     if (resize) {
         LL_DELETE(release->resizes, resize);
         resize_free(resize);
     }
     resize = xcalloc(1, sizeof(*resize));
     resize->release = release;
+    resize->failure = failure;
     resize->namespace = xstrdup(ref->namespace);
     resize->name = xstrdup(ref->name);
     resize->digest = xstrdup_or_null(digest);
@@ -176,12 +187,12 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
         end_operation(pass->services, ref->namespace, ref->name, "completed", NULL);
     if (!is_immutable || pass->scope != SCOPE_CONVERGE)
         return progress;
-    AWAIT(start(pass, ref, statefulset));
-    return pass_because(
-        pass, FAILED,
-        "The chart changes an immutable field of StatefulSet %s, such as selector, serviceName "
-        "or podManagementPolicy. Restore the previous value in spec.chart.values.",
-        ref->name);
+    if (resize_changes_sizes(statefulset, live))
+        AWAIT(start(pass, ref, statefulset));
+    return pass_because(pass, FAILED,
+                        "The chart changes an immutable field of StatefulSet %s, such as selector, "
+                        "serviceName or a storage class. Restore the previous value in spec.chart.values.",
+                        ref->name);
 }
 
 enum progress resize_finish_all(struct pass *pass, const char *namespace)

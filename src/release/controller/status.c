@@ -52,6 +52,10 @@ bool task_check_readiness(struct pass *pass)
     const cJSON *old = kube_object_condition(pass->core, AVAILABLE);
     if (!plan || !json_str(pass_status(pass), "version"))
         return true;
+    /* Just after a stage was applied, no workload has observed it yet. That is not an outage. */
+    if (json_get(pass_status(pass), "upgrade") && pass->is_applied &&
+        pass->release->progress_us > pass->started_us && kube_object_condition_is_true(pass->core, AVAILABLE))
+        return true;
     for (; pass->cursor < plan->count; pass->cursor++)
         if (!pass_collect(pass,
                           status_check_workload(pass, plan->items[pass->cursor], workload_why_not_ready)))
@@ -114,7 +118,9 @@ static void announce_changes(struct pass *pass)
             is_news = is_news && !str_equal(quiet[i], reason);
         bool is_warning = release_condition_is_failure(condition) || str_equal(reason, "CleanupFailed") ||
                           str_equal(type, UPGRADEABLE) || str_equal(type, VERSIONS_LISTED);
-        if (is_news)
+        bool is_repeated = !str_equal(type, UPGRADEABLE) &&
+                           str_equal(json_path_str(pass->conditions, UPGRADEABLE, "reason", NULL), reason);
+        if (is_news && !is_repeated)
             release_event(pass->release, is_warning, reason, "%s", json_str(condition, "message"));
     }
 }

@@ -62,13 +62,26 @@ static enum progress remove_object(struct pass *pass, const struct response *obj
     bool is_owned = kube_object_is_owned_by(live, kube_object_uid(pass->core));
     if (is_owned && policy_keeps(ref->resource, live))
         return disown(pass, ref, live);
-    /* kubectl delete --cascade=orphan: the garbage collector removes our references, then its finalizer. */
-    bool is_orphaned = kube_object_has_finalizer(pass->core, "orphan") ||
-                       (!is_owned && str_equal(ref->namespace, pass->release->namespace));
-    if (is_orphaned || !policy_may_prune(pass->core, ref->resource, live))
+    if (pass->is_orphaned || !policy_may_prune(pass->core, ref->resource, live))
         return DONE;
     CLEANUP_FREE char *reason = xasprintf("Delete %s %s", kube_resource_info(ref->resource)->kind, ref->name);
     return pass_delete(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason});
+}
+
+/* kubectl delete --cascade=orphan: the garbage collector removes our owner references, then its finalizer. */
+static bool is_orphaned(const struct pass *pass)
+{
+    size_t owned = 0, unowned = 0;
+    for (const struct response *object = pass->objects; object; object = object->hh.next) {
+        if (!str_equal(object->namespace, pass->release->namespace) ||
+            !policy_may_prune(pass->core, object->ref.resource, object->body))
+            continue;
+        if (kube_object_is_owned_by(object->body, kube_object_uid(pass->core)))
+            owned++;
+        else
+            unowned++;
+    }
+    return kube_object_has_finalizer(pass->core, "orphan") || (unowned > 0 && owned == 0);
 }
 
 static enum progress uninstall(struct pass *pass)
@@ -81,7 +94,10 @@ static enum progress uninstall(struct pass *pass)
     enum progress resizes = resize_finish_all(pass, pass->release->namespace);
     if (resizes != FAILED)
         AWAIT(resizes);
-    list_everything(pass);
+    if (!pass->visited) {
+        list_everything(pass);
+        pass->is_orphaned = is_orphaned(pass);
+    }
     AWAIT(pass_visit_objects(pass, remove_object));
     const struct write write = {OPERATION_UNINSTALL, &pass->release->ref, pass->core, "Remove the finalizer"};
     return pass_set_finalizer(pass, &write, RELEASE_FINALIZER, false);

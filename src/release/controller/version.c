@@ -15,6 +15,11 @@ static bool has_begun_hop(const struct pass *pass)
     return json_get(pass_status(pass), "upgrade") != NULL;
 }
 
+static bool has_applied_values(const struct pass *pass)
+{
+    return str_equal(pass->values_digest, json_str(pass_status(pass), "valuesDigest"));
+}
+
 /* --- choosing --- */
 
 static enum progress read_source(struct pass *pass, const cJSON **ret)
@@ -207,6 +212,9 @@ bool task_render(struct pass *pass)
         pass_condition(pass, INITIALIZED, false, next->reason, "%s", next->message);
         pass_condition(pass, UPGRADEABLE, false, next->reason, "%s", next->message);
         pass->is_hop = false;
+        /* Values that were written for the new chart must not reach the running one. */
+        if (!pass->target.is_unattended && !has_applied_values(pass))
+            pass_limit(pass, SCOPE_REPAIR);
     }
     return true;
 }
@@ -264,8 +272,7 @@ bool task_preflight(struct pass *pass)
 static bool recall_running(struct pass *pass)
 {
     struct release *release = pass->release;
-    if (release->running || !*pass->target.running.text ||
-        !str_equal(pass->values_digest, json_str(pass_status(pass), "valuesDigest")))
+    if (release->running || !*pass->target.running.text || !has_applied_values(pass))
         return true;
     if (pass->is_hop && !render(&pass->running, pass->target.running.text))
         return false;

@@ -8,13 +8,15 @@
 enum { TRIES_MAX = 3 };
 /* How long a step in doubt may hold up the rest of the pass. */
 #define DOUBT_US (2 * US_PER_S)
+/* The same for an intent that a full or stalled disk does not take. */
+#define WRITE_US (15 * US_PER_S)
 
 /* --- outcomes --- */
 
 void writing_clear(struct pass *pass)
 {
     struct writing *writing = &pass->writing;
-    env_timer_cancel(pass->services->env, &writing->doubt_timer);
+    env_timer_cancel(pass->services->env, &writing->timer);
     free(writing->what);
     free(writing->digest);
     free(writing->reason);
@@ -62,16 +64,16 @@ static void stop_waiting(struct pass *pass, bool is_last_try)
     end_write(pass, NULL);
 }
 
-static void doubt_expired(void *context)
+static void wait_expired(void *context)
 {
     struct pass *pass = context;
-    pass->writing.doubt_timer = NULL;
+    pass->writing.timer = NULL;
     stop_waiting(pass, true);
 }
 
 void pass_wake(struct pass *pass)
 {
-    if (pass->writing.doubt_timer)
+    if (pass->writing.is_in_doubt)
         stop_waiting(pass, pass->writing.attempt->tries == TRIES_MAX);
 }
 
@@ -81,8 +83,9 @@ static void step_ended(void *context, const struct step_outcome *outcome)
     struct writing *writing = &pass->writing;
     if (outcome->kind == JOURNAL_UNKNOWN) {
         str_replace(&writing->server_error, outcome->http >= 500 ? outcome->summary : NULL);
-        if (!writing->doubt_timer)
-            writing->doubt_timer = env_timer_start(pass->services->env, DOUBT_US, doubt_expired, pass);
+        writing->is_in_doubt = true;
+        env_timer_cancel(pass->services->env, &writing->timer);
+        writing->timer = env_timer_start(pass->services->env, DOUBT_US, wait_expired, pass);
         return;
     }
     bool is_applied = outcome->kind == JOURNAL_APPLIED;
@@ -142,6 +145,7 @@ static enum progress submit(struct pass *pass, const struct write *write, struct
                                      .what = STEAL(what),
                                      .digest = xstrdup_or_null(digest),
                                      .reason = xstrdup(write->reason)};
+    pass->writing.timer = env_timer_start(pass->services->env, WRITE_US, wait_expired, pass);
     pass->pending++;
     journal_commit(pass->services->journal);
     return PENDING;

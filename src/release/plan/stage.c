@@ -37,6 +37,13 @@ enum upgrade_stage stage_current(const cJSON *core, const struct object_set *cha
     return object_set_find_role(chart, ROLE_MIGRATIONS) ? STAGE_DEPENDENCIES : STAGE_FINISH;
 }
 
+enum upgrade_stage stage_after(enum upgrade_stage stage, const cJSON *core, const struct object_set *chart)
+{
+    PRE(stage < STAGE_FINISH);
+    bool checks = object_set_find_role(chart, ROLE_WAIT) && !target_skips_batched_check(core);
+    return stage == STAGE_RESTART && !checks ? STAGE_FINISH : stage + 1;
+}
+
 /* Sets the variable to "true" in the named container of a list, or in all if name is NULL. */
 static void enable_variable(cJSON *tree, const char *list, const char *name, const char *variable)
 {

@@ -25,6 +25,7 @@ const struct stage_info *stage_info(enum upgrade_stage stage);
 
 /* The stage that status.upgrade names, else the first one for this chart. */
 enum upgrade_stage stage_current(const cJSON *core, const struct object_set *chart);
+enum upgrade_stage stage_after(enum upgrade_stage stage, const cJSON *core, const struct object_set *chart);
 /* What to apply. Sidekiq and webservice come from `previous` until their stage; if it is NULL they are left
  * alone. The caller drops the reference. */
 struct object_set *stage_objects(enum upgrade_stage stage, const cJSON *core, const struct object_set *chart,

@@ -20,6 +20,12 @@ bool target_is_hop(const struct target *target)
     return *target->running.text && is_above(&target->next, &target->running);
 }
 
+bool target_has_further_hop(const struct target *target)
+{
+    return target_is_hop(target) &&
+           (is_above(&target->goal, &target->next) || is_above(&target->available, &target->next));
+}
+
 bool target_skips_batched_check(const cJSON *core)
 {
     return json_bool_or(json_path(core, "spec", "upgrade", NULL), "skipBatchedMigrationCheck", false);
@@ -126,6 +132,24 @@ static void choose_hop(struct target *target, const cJSON *core, const struct ch
     }
 }
 
+/* A partly applied install may have migrated the database, so it can only move to a newer patch. */
+static void choose_install(struct target *target, const cJSON *status)
+{
+    struct semver begun = version_at(status, "targetVersion");
+    if (json_str(status, "valuesDigest") && *begun.text &&
+        (begun.major != target->goal.major || begun.minor != target->goal.minor ||
+         is_above(&begun, &target->goal))) {
+        refuse(
+            target, "InstallUnfinished",
+            xasprintf(
+                "Chart %s is partly applied, and must finish installing before the version changes. Fix what "
+                "Available reports, or delete the GitLabCore and create it again.",
+                begun.text));
+        target->goal = begun;
+    }
+    target->next = target->goal;
+}
+
 struct target target_decide(const cJSON *core, const cJSON *config_map, const char *read_problem,
                             const struct chart_listing *listing)
 {
@@ -144,7 +168,7 @@ struct target target_decide(const cJSON *core, const cJSON *config_map, const ch
         follow_static(&target, spec, config_map, read_problem);
 
     if (!*target.running.text) {
-        target.next = target.goal;
+        choose_install(&target, status);
     } else if (is_above(&target.next, &target.goal)) {
         refuse(&target, "DowngradeRefused",
                xasprintf("spec.version selects chart %s, but the release %s %s and cannot be downgraded. "

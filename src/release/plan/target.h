@@ -22,4 +22,5 @@ struct target target_decide(const cJSON *core, const cJSON *config_map, const ch
                             const struct chart_listing *listing);
 /* The pass upgrades an installed release to `next`. */
 bool target_is_hop(const struct target *target);
+bool target_has_further_hop(const struct target *target);
 bool target_skips_batched_check(const cJSON *core);

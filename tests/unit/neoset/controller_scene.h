@@ -42,6 +42,7 @@ struct scene {
     struct env *world;
     struct sim_server *server;
     struct program program;
+    const char *own_namespace;
     bool with_lease;
     bool once;
     bool server_is_away; /* for a route that a test makes */
@@ -85,6 +86,7 @@ static inline void make_program(struct scene *scene, struct program *program, co
         .env = program->env,
         .client = program->client,
         .journal = program->journal,
+        .own_namespace = scene->own_namespace,
         .lease_namespace = scene->with_lease ? "neo" : NULL,
         .lease_name = "neoset",
         .identity = identity,

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The controller with its GitLabCore reconciler on kubesim, in virtual time. Helm replays the recordings of
+ * tests/release/renders, which a test may edit. Request bodies are YAML. NEOSET_TEST_LOG=1 prints the log. */
+#pragma once
+
+#include "../neoset/controller_scene.h"
+#include "fake_helm.h"
+#include "whole_file.h"
+
+#include "base/yaml.h"
+#include "kube/object.h"
+#include "release/controller/reconciler.h"
+#include "release/names.h"
+
+#define V1 "/api/v1/namespaces/default"
+#define APPS "/apis/apps/v1/namespaces/default"
+#define JOBS "/apis/batch/v1/namespaces/default/jobs"
+#define CORES "/apis/apps.gitlab.com/v2alpha1/namespaces/default/gitlabcores"
+#define CORE CORES "/gitlab"
+#define SETTINGS V1 "/configmaps/gitlab-settings"
+#define WEBSERVICE APPS "/deployments/gitlab-webservice"
+#define SIDEKIQ APPS "/deployments/gitlab-sidekiq"
+#define GITALY APPS "/statefulsets/gitlab-gitaly"
+#define HOOK JOBS "/gitlab-shared-secrets"
+#define MIGRATIONS JOBS "/gitlab-migrations-9-9-1"
+
+static struct {
+    struct scene *scene;
+    struct kubesim *sim;
+    struct fake_helm helm;
+    const char *policy; /* YAML: {namespaces: [...], kinds: [...]} */
+    bool pulls;
+    cJSON *texts; /* owns the strings that helpers return */
+    int touches;
+} lab;
+
+static inline const char *keep_text(char *text)
+{
+    cJSON *item = json_new_str(text);
+    json_append_item(lab.texts, item);
+    free(text);
+    return item->valuestring;
+}
+#define TEXT(...) keep_text(xasprintf(__VA_ARGS__))
+
+static inline cJSON *from_yaml(const char *text)
+{
+    cJSON *tree = NULL;
+    CLEANUP_ERROR struct error *err = NULL;
+    if (yaml_parse_one(text, strlen(text), "test", &tree, &err) < 0)
+        fail_msg("%s", error_text(err));
+    return tree;
+}
+
+#define assert_contains(text, part)                                                                          \
+    do {                                                                                                     \
+        if (!strstr(text, part))                                                                             \
+            fail_msg("\"%s\" is not in: %s", part, text);                                                    \
+    } while (0)
+
+/* --- the cluster --- */
+
+static inline void run_for(int seconds)
+{
+    sim_server_poke(lab.scene->server);
+    pass(lab.scene, seconds * US_PER_S);
+}
+
+static inline void request(const char *method, const char *path, const char *content_type, const char *yaml)
+{
+    CLEANUP_JSON cJSON *body = from_yaml(yaml);
+    CLEANUP_JSON cJSON *answer = NULL;
+    if (sim_server_ask(lab.scene->server, method, path, content_type, keep_text(json_print(body)), &answer) >=
+        300)
+        fail_msg("%s %s: %s", method, path, json_str(answer, "message"));
+}
+
+static inline void create(const char *collection, const char *yaml)
+{
+    request("POST", TEXT("%s?fieldManager=kubectl-create", collection), KUBE_JSON, yaml);
+}
+
+static inline void edit(const char *path, const char *yaml)
+{
+    request("PATCH", TEXT("%s?fieldManager=kubectl-edit", path),
+            strstr(path, "gitlab.com") ? KUBE_MERGE : KUBE_STRATEGIC, yaml);
+}
+
+static inline void delete_object(const char *path)
+{
+    request("DELETE", path, KUBE_JSON,
+            "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Background}");
+}
+
+/* The value at "a.b.c": a string as it is, anything else as JSON, "" when absent. In a list, a step is the
+ * name or type of an item. */
+static inline const char *field(const char *path, const char *steps)
+{
+    CLEANUP_JSON cJSON *object = sim_server_get(lab.scene->server, path);
+    CLEANUP_FREE char *copy = xstrdup(steps);
+    const cJSON *node = object;
+    for (char *rest = copy; node && rest;) {
+        const char *step = strsep(&rest, ".");
+        const cJSON *item = node->child;
+        while (item && !str_equal(json_str(item, "name"), step) && !str_equal(json_str(item, "type"), step))
+            item = item->next;
+        node = cJSON_IsArray(node) ? item : json_get(node, step);
+    }
+    if (!node)
+        return "";
+    return keep_text(cJSON_IsString(node) ? xstrdup(node->valuestring) : json_print(node));
+}
+
+static inline const char *uid_of(const char *path)
+{
+    return field(path, "metadata.uid");
+}
+
+static inline bool exists(const char *path)
+{
+    return *uid_of(path) != '\0';
+}
+
+static inline const char *status_of(const char *steps)
+{
+    return field(CORE, TEXT("status.%s", steps));
+}
+
+static inline const char *message_of(const char *type)
+{
+    return status_of(TEXT("conditions.%s.message", type));
+}
+
+#define assert_reason(type, reason) assert_string_equal(status_of("conditions." type ".reason"), reason)
+
+static inline bool status_becomes(const char *steps, const char *value)
+{
+    for (int i = 0; i < 300 && !str_equal(status_of(steps), value); i++)
+        run_for(1);
+    return str_equal(status_of(steps), value);
+}
+
+#define await_status(steps, value)                                                                           \
+    do {                                                                                                     \
+        if (!status_becomes(steps, value))                                                                   \
+            fail_msg("%s is not %s: %s", steps, value, field(CORE, "status"));                               \
+    } while (0)
+
+/* How often the server created an object by a request to this path. */
+static inline int creations(const char *path)
+{
+    const char *prefix = TEXT("%s?", path);
+    int count = 0;
+    for (size_t i = 0; i < sim_server_write_count(lab.scene->server); i++) {
+        const struct sim_write *write = sim_server_write(lab.scene->server, i);
+        count += write->status == 201 && str_starts_with(write->path, prefix);
+    }
+    return count;
+}
+
+/* Only hook Jobs are created by POST. */
+static inline int hook_runs(void)
+{
+    return creations(JOBS);
+}
+
+static inline void finish_job(const char *path, bool succeeded)
+{
+    assert_true(kubesim_mark(lab.sim, "Job", "default", strrchr(path, '/') + 1, succeeded));
+}
+
+static inline const char *events(void)
+{
+    return field(V1 "/events", "items");
+}
+
+static inline const char *history(void)
+{
+    return TEXT("%s",
+                sql(lab.scene, "SELECT group_concat(kind || ' ' || coalesce(outcome, 'open'), ', ') FROM "
+                               "(SELECT kind, outcome FROM operation ORDER BY id)"));
+}
+
+/* Journal entries that satisfy an SQL condition. */
+static inline long entries(const char *condition)
+{
+    return strtol(sql(lab.scene, TEXT("SELECT count(*) FROM entry WHERE %s", condition)), NULL, 10);
+}
+
+/* --- charts --- */
+
+static inline const char *archive_path(const char *version)
+{
+    return TEXT(FAKE_HELM_CHARTS "/gitlab-%s.tgz", version);
+}
+
+/* Replaces every occurrence in what a version renders. */
+static inline void chart_replace(const char *version, const char *old, const char *replacement)
+{
+    const char *rest = env_sim_file_get(lab.scene->world, archive_path(version));
+    assert_contains(rest, old);
+    CLEANUP_BUF struct buf text = BUF_INIT(1 << 20);
+    for (const char *at = strstr(rest, old); at; at = strstr(rest, old)) {
+        buf_addf(&text, "%.*s%s", (int)(at - rest), rest, replacement);
+        rest = at + strlen(old);
+    }
+    buf_add_text(&text, rest);
+    env_sim_file_put(lab.scene->world, archive_path(version), buf_text(&text));
+}
+
+static inline void chart_add(const char *version, const char *yaml)
+{
+    const char *path = archive_path(version);
+    env_sim_file_put(lab.scene->world, path,
+                     TEXT("%s\n---\n# Source: gitlab/templates/extra.yaml\n%s\n",
+                          env_sim_file_get(lab.scene->world, path), yaml));
+}
+
+static inline void chart_reset(const char *version)
+{
+    fake_helm_bundle_file(lab.scene->world, version, TEXT("tests/release/renders/%s.yaml", version));
+}
+
+/* These Jobs then run until finish_job(). */
+static inline void hold_hook(const char *version)
+{
+    chart_replace(version, "helm.sh/hook-weight: \"0\"", "kubesim/outcome: hold");
+}
+
+static inline void hold_migrations(const char *version)
+{
+    chart_replace(version, "annotations: {}", "annotations: {kubesim/outcome: hold}");
+}
+
+/* --- the controller and the release --- */
+
+static inline void start_controller(void)
+{
+    struct program *program = &lab.scene->program;
+    make_program(lab.scene, program, lab.scene->files.path, "pod-0");
+    fake_helm_attach(&lab.helm, program->env);
+    struct chart_settings settings;
+    assert_int_equal(chart_settings_read(program->env, "/state", &settings, NULL), 0);
+    settings.pull = lab.pulls;
+    CLEANUP_JSON cJSON *allowed = from_yaml(lab.policy);
+    struct release_policy policy = {json_copy(json_get(allowed, "namespaces")),
+                                    json_copy(json_get(allowed, "kinds"))};
+    release_reconciler_add(program->manager, &settings, &policy);
+    manager_start(program->manager);
+}
+
+static inline void restart_controller(void)
+{
+    kill_program(&lab.scene->program);
+    start_controller();
+}
+
+/* version: the YAML of spec.version. */
+static inline void create_core(const char *name, const char *version)
+{
+    create(CORES, TEXT("{apiVersion: apps.gitlab.com/v2alpha1, kind: GitLabCore, metadata: {name: %s}, "
+                       "spec: {hostname: gitlab.example.com, version: %s}}",
+                       name, version));
+}
+
+static inline void begin_install(const char *version)
+{
+    create_core("gitlab", TEXT("{type: Static, version: %s}", version));
+    start_controller();
+}
+
+static inline void install(const char *version)
+{
+    begin_install(version);
+    await_status("phase", "Running");
+    run_for(30);
+}
+
+static inline void set_version(const char *version)
+{
+    edit(CORE, TEXT("spec: {version: {version: %s}}", version));
+}
+
+static inline void change_values(void)
+{
+    edit(CORE, TEXT("spec: {chart: {values: {touched: %d}}}", ++lab.touches));
+}
+
+static inline void assert_drift_is_repaired(void)
+{
+    delete_object(V1 "/services/gitlab-webservice");
+    run_for(30);
+    assert_true(exists(V1 "/services/gitlab-webservice"));
+}
+
+static inline int release_setup(void **state)
+{
+    use_memory_for_journals();
+    setup(state);
+    memset(&lab, 0, sizeof(lab));
+    lab.scene = *state;
+    lab.sim = sim_server_kubesim(lab.scene->server);
+    lab.texts = json_new_array();
+    lab.policy = "{namespaces: [], kinds: []}";
+    sim_server_apply_file(lab.scene->server, "deploy/gitlabcore/crd.yaml");
+    kubesim_mark_automatically(lab.sim, 2 * US_PER_S);
+    chart_reset("9.7.1");
+    chart_reset("9.8.4");
+    chart_reset("9.9.1");
+    return 0;
+}
+
+static inline void run_volumes(void)
+{
+    sim_server_apply_file(lab.scene->server, "tools/kubesim/storage-class.yaml");
+    kubesim_run_statefulsets(lab.sim);
+    kubesim_run_volumes(lab.sim);
+}
+
+static inline int release_teardown(void **state)
+{
+    json_delete(lab.texts);
+    return teardown(state);
+}
+
+#define SCENARIO(name) static void name(void **state __attribute__((unused)))
+#define release_test(name) cmocka_unit_test_setup_teardown(name, release_setup, release_teardown)
