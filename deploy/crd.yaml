@@ -356,7 +356,9 @@ spec:
                       default: {}
                       properties:
                         readiness:
-                          description: "Probe: every container is ready. Ready: the pod's Ready condition."
+                          description: >-
+                            Ready: the pod's Ready condition. Probe: every container is ready, and a pod that was
+                            Ready before its update is Ready again.
                           type: string
                           enum: [Probe, Ready]
                           default: Probe
@@ -376,7 +378,7 @@ spec:
                           default: 0
                         prefetch:
                           description: >-
-                            Whether a new image is pulled to the node before a pod is patched. If the prefetch pod
+                            Whether a new image is pulled to the node before a pod is updated. If the prefetch pod
                             cannot run (because of a quota, for example), IfPossible updates without it and Required waits.
                           type: string
                           enum: [IfPossible, Never, Required]
@@ -444,6 +446,11 @@ spec:
                   items: {type: integer, format: int32}
                 leftStableOrdinals:
                   description: Ordinals selected for update since the last completed rollout.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items: {type: integer, format: int32}
+                gatedOrdinals:
+                  description: Ordinals that another controller's readiness gate kept from being Ready before their update.
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}

@@ -117,9 +117,38 @@ static void check_decision(struct judge *judge, struct seen_set *set, const stru
     if (old && now->epoch == old->epoch && old->present && now->stage > old->stage)
         judge_break(judge, 10, "the stage of %s rises from %d to %d for one target", set_name(set->index),
                     old->stage, now->stage);
-    if (old && old->proven && !now->proven)
+}
+
+/* At some moment since then it was scaled to zero, or may have had no pod. */
+static bool may_have_been_stopped(const struct seen_set *set, int64_t since_us)
+{
+    unsigned at = 0;
+    for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
+        if (spec->replicas == 0)
+            return true;
+    for (int i = 0; i < POD_ORDINALS_MAX; i++)
+        if (set->pods[i].there && set->pods[i].created_us < since_us)
+            return false;
+    return true;
+}
+
+/* A set starts over without a canary if, and only if, it gets a template while stopped outside a rollout. */
+static void check_cold_start(struct judge *judge, struct seen_set *set, const struct seen_status *old,
+                             const struct seen_status *now, const struct seen_key *key)
+{
+    if (!old || !old->proven)
+        return;
+    bool begins = strcmp(old->stable, old->target) == 0 && strcmp(old->target, now->target) != 0;
+    if (now->proven) {
+        if (begins && seen_spec_now(set)->replicas == 0)
+            judge_break(judge, 10, "%s got a template at zero replicas, and would start on the old one",
+                        set_name(set->index));
+        return;
+    }
+    if (!begins || !key || !may_have_been_stopped(set, judge_since_us(judge, key->decided_us)))
         judge_break(judge, 10, "the stable revision of %s was proven and is not any more",
                     set_name(set->index));
+    set->was_proven = set->proven_at_epoch = false;
 }
 
 /* The first of the pods first..last that is not there and good on the target, or -1. */
@@ -248,10 +277,11 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
                 set_name(set->index), now.stable, now.target, now.stage, now.done, now.left);
     if (by_us && new_target)
         check_new_target(judge, set, old, &now);
-    if (by_us)
+    if (by_us) {
         check_decision(judge, set, old, &now);
-    if (by_us)
+        check_cold_start(judge, set, old, &now, judge_key_of(judge, audit_id));
         check_fall(judge, set, old, &now, judge_key_of(judge, audit_id));
+    }
     if (exempt)
         judge_break(judge, 10, "a write that only describes changes what %s has decided",
                     set_name(set->index));

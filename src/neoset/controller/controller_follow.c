@@ -193,7 +193,7 @@ static bool judges_template(const struct kube_answer *answer)
 }
 
 /* A name that is taken was looked at after the template was found good; so was a quota: an update in place
- * makes no pod more. */
+ * makes no pod more, and plan/replacement.c checks the quota before a recreation. */
 static bool accepts_template(const struct kube_answer *answer)
 {
     return answer->outcome == KUBE_OK || answer->http == 409 ||
@@ -212,8 +212,10 @@ static void probe_answered(void *context, const struct kube_answer *answer)
         enum probe_state state = accepts_template(answer)  ? PROBE_ACCEPTED
                                  : judges_template(answer) ? PROBE_REFUSED
                                                            : PROBE_UNANSWERED;
+        /* The summary may cut off a quota's numbers. */
+        const char *words = state == PROBE_ACCEPTED ? answer->message : answer->summary;
         if (group->memory)
-            neoset_note_probe(group->memory, asked->revision, state, answer->summary, now_us);
+            neoset_note_probe(group->memory, asked->revision, state, words, now_us);
         if (state == PROBE_UNANSWERED)
             turn->probe_not_before_boot_us =
                 now_us + kube_backoff_us(controller->env, turn->probe_failures++, answer->retry_after_us);

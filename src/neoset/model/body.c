@@ -41,8 +41,7 @@ cJSON *body_owners(cJSON *adopt, const char *release)
     return body;
 }
 
-/* The object that text holds, or an empty one. */
-static cJSON *parse_object(const char *text)
+cJSON *body_parse(const char *text)
 {
     cJSON *tree = NULL;
     if (text && json_parse(text, strlen(text), &tree, NULL) == 0 && cJSON_IsObject(tree))
@@ -136,7 +135,7 @@ static void add_metadata(cJSON *metadata, const cJSON *of_template)
 cJSON *body_pod(const struct neoset_fact *set, const char *template_text, const char *revision, int ordinal,
                 const char *name)
 {
-    CLEANUP_JSON cJSON *template = parse_object(template_text);
+    CLEANUP_JSON cJSON *template = body_parse(template_text);
     /* What makes no revision must make no refusal: a correction would not end it. */
     defaults_drop_empty(template);
     CLEANUP_FREE char *own_name = body_pod_name(set, ordinal);
@@ -158,74 +157,11 @@ cJSON *body_pod(const struct neoset_fact *set, const char *template_text, const 
     return pod;
 }
 
-/* --- pods that fetch images --------------------------------------------------------------------------- */
-
-/* What the strictest cluster lets in; a user id of its own, or images of root would not be tried. */
-static void add_restrictions(cJSON *pod_spec)
-{
-    enum { NOBODY = 65534 };
-    cJSON *context = json_add_object(pod_spec, "securityContext");
-    json_add_bool(context, "runAsNonRoot", true);
-    json_add_int64(context, "runAsUser", NOBODY);
-    json_add_int64(context, "runAsGroup", NOBODY);
-    json_add_str(json_add_object(context, "seccompProfile"), "type", "RuntimeDefault");
-}
-
-static void add_fetching_container(cJSON *containers, const struct prefetch_image *image)
-{
-    static const char *const policies[] = {
-        [PULL_IF_NOT_PRESENT] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
-    cJSON *container = json_new_object();
-    json_append_item(containers, container);
-    json_add_str(container, "name", image->container);
-    json_add_str(container, "image", image->image);
-    if (image->policy != PULL_UNSAID)
-        json_add_str(container, "imagePullPolicy", policies[image->policy]);
-    json_append_item(json_add_array(container, "command"), json_new_str("/neoset-prefetch"));
-    cJSON *context = json_add_object(container, "securityContext");
-    json_add_bool(context, "allowPrivilegeEscalation", false);
-    json_add_bool(context, "readOnlyRootFilesystem", true);
-    json_append_item(json_add_array(json_add_object(context, "capabilities"), "drop"), json_new_str("ALL"));
-}
-
-cJSON *body_prefetch(const struct neoset_fact *set, const char *template_text, const char *name,
-                     const char *node, const struct prefetch_image *images, size_t count)
-{
-    CLEANUP_JSON cJSON *template = parse_object(template_text);
-    const cJSON *template_spec = json_get(template, "spec");
-    cJSON *pod = kube_manifest(KUBE_POD, set->namespace, name);
-    cJSON *metadata = json_get(pod, "metadata");
-    json_add_str(json_add_object(metadata, "labels"), NEOSET_PREFETCH_LABEL, set->name);
-    json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
-    cJSON *spec = json_add_object(pod, "spec");
-    json_add_str(spec, "nodeName", node);
-    json_add_str(spec, "restartPolicy", "Never");
-    json_add_str(spec, "hostname", "prefetch");
-    json_add_bool(spec, "automountServiceAccountToken", false);
-    json_add_bool(spec, "enableServiceLinks", false);
-    json_add_int64(spec, "terminationGracePeriodSeconds", 0);
-    /* The account, because pull secrets hang on it. */
-    static const char *const kept[] = {"serviceAccountName", "imagePullSecrets"};
-    for (size_t i = 0; i < ARRAY_SIZE(kept); i++) {
-        const cJSON *value = json_get(template_spec, kept[i]);
-        if (value && !cJSON_IsNull(value))
-            json_add_item(spec, kept[i], json_copy(value));
-    }
-    cJSON *toleration = json_new_object();
-    json_add_str(toleration, "operator", "Exists");
-    json_append_item(json_add_array(spec, "tolerations"), toleration);
-    add_restrictions(spec);
-    cJSON *containers = json_add_array(spec, "containers");
-    for (size_t i = 0; i < count; i++)
-        add_fetching_container(containers, &images[i]);
-    return pod;
-}
-
 /* --- claims --------------------------------------------------------------------------------------------- */
 
 cJSON *body_claim(const struct neoset_fact *set, const struct claim_template *template, int ordinal)
 {
-    CLEANUP_JSON cJSON *tree = parse_object(template->text);
+    CLEANUP_JSON cJSON *tree = body_parse(template->text);
     CLEANUP_FREE char *name = body_claim_name(set, template, ordinal);
     cJSON *claim = kube_manifest(KUBE_CLAIM, set->namespace, name);
     cJSON *metadata = json_get(claim, "metadata");
@@ -235,7 +171,7 @@ cJSON *body_claim(const struct neoset_fact *set, const struct claim_template *te
     const cJSON *labels = json_path(tree, "metadata", "labels", NULL);
     cJSON *all = cJSON_IsObject(labels) ? json_copy(labels) : json_new_object();
     json_add_item(metadata, "labels", all);
-    CLEANUP_JSON cJSON *match = parse_object(set->match_labels);
+    CLEANUP_JSON cJSON *match = body_parse(set->match_labels);
     const cJSON *label = NULL;
     cJSON_ArrayForEach (label, match)
         json_set_item(all, label->string, json_copy(label));

@@ -78,6 +78,7 @@ void neoset_deciding_copy(struct neoset_deciding *to, const struct neoset_decidi
     to->target_image = xstrdup_or_null(from->target_image);
     ordinals_copy(&to->done, &from->done);
     ordinals_copy(&to->left, &from->left);
+    ordinals_copy(&to->gated, &from->gated);
 }
 
 bool neoset_deciding_equal(const struct neoset_deciding *a, const struct neoset_deciding *b)
@@ -97,6 +98,7 @@ void neoset_deciding_done(struct neoset_deciding *deciding)
     free(deciding->target_image);
     ordinals_done(&deciding->done);
     ordinals_done(&deciding->left);
+    ordinals_done(&deciding->gated);
     *deciding = (struct neoset_deciding){0};
 }
 
@@ -117,6 +119,10 @@ cJSON *neoset_deciding_json(const struct neoset_deciding *deciding)
     json_add_int64(status, "collisionCount", deciding->collision_count);
     add_ordinals(status, "doneOrdinals", &deciding->done);
     add_ordinals(status, "leftStableOrdinals", &deciding->left);
+    cJSON *gated = json_add_array(status, "gatedOrdinals");
+    for (size_t i = 0; i < deciding->gated.count; i++)
+        if (ordinals_has(&deciding->left, deciding->gated.items[i]))
+            json_append_int64(gated, deciding->gated.items[i]);
     json_add_str(status, "currentImage", deciding->current_image ? deciding->current_image : "");
     json_add_str(status, "targetImage", deciding->target_image ? deciding->target_image : "");
     return status;

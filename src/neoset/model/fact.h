@@ -98,8 +98,11 @@ struct neoset_deciding {
     int collision_count;
     struct ordinals done; /* doneOrdinals */
     struct ordinals left; /* leftStableOrdinals */
-    char *current_image;  /* or NULL */
-    char *target_image;   /* or NULL */
+    /* gatedOrdinals: those of `left` that another controller's readiness gate held when they were selected.
+     * It changes only with other fields and is not compared, because an older CRD drops it. */
+    struct ordinals gated;
+    char *current_image; /* or NULL */
+    char *target_image;  /* or NULL */
 };
 void neoset_deciding_copy(struct neoset_deciding *to, const struct neoset_deciding *from);
 bool neoset_deciding_equal(const struct neoset_deciding *a, const struct neoset_deciding *b);
@@ -177,6 +180,7 @@ struct container_fact {
 };
 
 enum pull_policy { PULL_UNSAID, PULL_IF_NOT_PRESENT, PULL_ALWAYS, PULL_NEVER };
+enum pull_policy fact_read_pull_policy(const cJSON *container);
 
 enum pod_phase { POD_PHASE_NONE, POD_PENDING, POD_RUNNING, POD_SUCCEEDED, POD_FAILED };
 enum tristate { IS_UNKNOWN, IS_FALSE, IS_TRUE };
@@ -196,6 +200,8 @@ struct pod_fact {
     const char *reason;      /* status.reason, e.g. "Evicted"; pool; NULL */
     const char *words;       /* of a prefetch pod: what its kubelet says of an image that it cannot get; the
                                 pod's block; NULL */
+    const char *usage;       /* quota_usage(); pool; NULL */
+    const char *claims;      /* "/data/logs/": the volumes backed by a PVC "<volume>-<pod>"; pool; NULL */
     const char *drained_for; /* the revision that our False condition was written for; pool; NULL: it is
                                 not False, or does not say */
     int64_t generation;
@@ -209,11 +215,11 @@ struct pod_fact {
     uint8_t phase;               /* enum pod_phase */
     uint8_t ready;               /* enum tristate: the Ready condition */
     uint8_t scheduled;
-    uint8_t gate;           /* the status of our condition; IS_UNKNOWN: it is not there */
-    bool has_gate;          /* our gate is among spec.readinessGates */
-    bool foreign_gate_down; /* another readiness gate of the spec is not True */
-    bool deleting;
-    bool witnessed; /* our condition names the update of the state annotation: `witness` counts */
+    uint8_t gate;               /* the status of our condition; IS_UNKNOWN: it is not there */
+    bool has_gate : 1;          /* our gate is among spec.readinessGates */
+    bool foreign_gate_down : 1; /* another readiness gate of the spec is not True */
+    bool deleting : 1;
+    bool witnessed : 1; /* our condition names the update of the state annotation: `witness` counts */
     uint8_t container_count;
     uint8_t witness_count;
     struct container_fact *containers; /* spec.containers in their order, then sidecars */
@@ -225,6 +231,7 @@ struct pod_fact {
 struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object);
 void pod_fact_free(struct pod_fact *fact);
 const struct container_fact *pod_fact_container(const struct pod_fact *pod, const char *name);
+bool pod_fact_has_claim(const struct pod_fact *pod, const char *template_name);
 /* Every container, sidecars too, is `ready`. */
 bool pod_fact_probes_ready(const struct pod_fact *pod);
 /* No container of this name was started since we patched its image: what is said of it is of the one before.

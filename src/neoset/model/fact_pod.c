@@ -4,6 +4,7 @@
 #include "kube/object.h"
 #include "neoset/model/fact_read.h"
 #include "neoset/model/kubelet_reason.h"
+#include "neoset/model/quota.h"
 #include "neoset/model/selector.h"
 
 /* Of what a kubelet says, in bytes. */
@@ -123,7 +124,7 @@ static char *trouble_text(const cJSON *status)
                      is_plain ? "" : reason, *line ? "; " : "", line);
 }
 
-static enum pull_policy read_pull_policy(const cJSON *container)
+enum pull_policy fact_read_pull_policy(const cJSON *container)
 {
     static const char *const names[] = {"", "IfNotPresent", "Always", "Never"};
     const char *policy = json_str(container, "imagePullPolicy");
@@ -138,7 +139,7 @@ static void read_container(struct container_fact *fact, struct intern *pool, str
 {
     fact->name = intern_get(pool, json_str(container, "name"));
     fact->spec_image = intern_get(pool, json_str(container, "image"));
-    fact->pull_policy = (uint8_t)read_pull_policy(container);
+    fact->pull_policy = (uint8_t)fact_read_pull_policy(container);
     const cJSON *probe = json_get(container, "startupProbe");
     if (cJSON_IsObject(probe))
         fact->startup_period_s = fact_read_int(probe, "periodSeconds", 1, 10);
@@ -291,6 +292,31 @@ static void read_owner(struct pod_fact *fact, const cJSON *object)
     }
 }
 
+static void read_claims(struct pod_fact *fact, const cJSON *spec, const char *pod_name)
+{
+    CLEANUP_FREE char *names = NULL;
+    const cJSON *volume = NULL;
+    cJSON_ArrayForEach (volume, json_get(spec, "volumes")) {
+        const char *name = json_str(volume, "name");
+        const char *claim = json_path_str(volume, "persistentVolumeClaim", "claimName", NULL);
+        CLEANUP_FREE char *expected = name && claim ? xasprintf("%s-%s", name, pod_name) : NULL;
+        if (!expected || !str_equal(claim, expected))
+            continue;
+        CLEANUP_FREE char *before = names;
+        names = xasprintf("%s%s/", before ? before : "/", name);
+    }
+    fact->claims = intern_get(fact->pool, names);
+}
+
+bool pod_fact_has_claim(const struct pod_fact *pod, const char *template_name)
+{
+    size_t length = strlen(template_name);
+    for (const char *slash = pod->claims; slash; slash = strchr(slash + 1, '/'))
+        if (str_starts_with(slash + 1, template_name) && slash[length + 1] == '/')
+            return true;
+    return false;
+}
+
 static void read_rest(struct pod_fact *fact, const cJSON *object)
 {
     struct intern *pool = fact->pool;
@@ -318,6 +344,9 @@ static void read_rest(struct pod_fact *fact, const cJSON *object)
     fact->state =
         in_place_state_parse(pool, json_str(json_get(metadata, "annotations"), NEOSET_STATE_ANNOTATION));
     read_conditions(fact, object);
+    read_claims(fact, spec, json_str(metadata, "name"));
+    CLEANUP_FREE char *usage = quota_usage(spec);
+    fact->usage = intern_get(pool, usage);
 }
 
 struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object)
@@ -370,6 +399,8 @@ void pod_fact_free(struct pod_fact *fact)
     intern_put(pool, fact->node);
     intern_put(pool, fact->reason);
     intern_put(pool, fact->drained_for);
+    intern_put(pool, fact->usage);
+    intern_put(pool, fact->claims);
     in_place_state_free(fact->state);
     free(fact);
 }

@@ -331,6 +331,9 @@ static void read_deciding(struct neoset_deciding *deciding, const cJSON *status)
     deciding->collision_count = fact_read_int(status, "collisionCount", 0, 0);
     read_ordinals(&deciding->done, json_get(status, "doneOrdinals"));
     read_ordinals(&deciding->left, json_get(status, "leftStableOrdinals"));
+    /* An older controller or CRD did not record it: no pod is known to have been Ready. */
+    const cJSON *gated = json_get(status, "gatedOrdinals");
+    read_ordinals(&deciding->gated, gated ? gated : json_get(status, "leftStableOrdinals"));
     deciding->current_image = filled_copy(status, "currentImage");
     deciding->target_image = filled_copy(status, "targetImage");
 }

@@ -59,6 +59,8 @@ struct neoset_memory {
     int64_t generation; /* of the set, in its last turn */
     enum probe_state probe_state;
     int probe_refused; /* in a row */
+    bool probe_is_failing;
+    int64_t probe_answered_boot_us;
     int64_t probe_again_boot_us;
 };
 
@@ -510,6 +512,7 @@ void neoset_note_outcome(struct neoset_memory *memory, const struct step_outcome
 void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum probe_state state,
                        const char *words, int64_t boot_us)
 {
+    memory->probe_is_failing = state == PROBE_UNANSWERED;
     if (!str_equal(memory->probe_revision, revision)) {
         str_replace(&memory->probe_revision, revision);
         memory->probe_refused = 0;
@@ -517,6 +520,7 @@ void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum 
         return; /* what was said before stands, in the same words */
     }
     memory->probe_state = state;
+    memory->probe_answered_boot_us = boot_us;
     memory->probe_refused = state == PROBE_REFUSED ? memory->probe_refused + 1 : 0;
     str_replace(&memory->probe_words, words);
     memory->probe_again_boot_us =
@@ -534,7 +538,8 @@ struct probe neoset_memory_probe(const struct neoset_memory *memory, const char 
 {
     if (!revision || !str_equal(memory->probe_revision, revision))
         return (struct probe){.state = PROBE_UNKNOWN};
-    return (struct probe){memory->probe_state, memory->probe_words, memory->probe_again_boot_us};
+    return (struct probe){memory->probe_state, memory->probe_words, memory->probe_again_boot_us,
+                          memory->probe_answered_boot_us, memory->probe_is_failing};
 }
 
 /* --- revisions looked up, owners of claims -------------------------------------------------------------- */

@@ -126,5 +126,7 @@ struct probe {
     enum probe_state state;
     const char *words;     /* the server's, or NULL; they live until the next answer is noted */
     int64_t again_boot_us; /* of a refusal: not asked again before */
+    int64_t answered_boot_us;
+    bool is_failing; /* the latest dry run did not complete; state may be that of an earlier one */
 };
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision);

@@ -29,30 +29,57 @@ char *plan_version_text(const struct plan *plan, const struct revision_fact *rev
 
 /* --- stable --------------------------------------------------------------------------------------------- */
 
-/* Status is lost, or was never written: stable is the revision of the lowest ordinal whose object exists. */
-static const struct revision_fact *guess_stable(const struct plan *plan)
+/* The API server cannot update every revision, so the current one may have to stay an orphan. */
+static const struct revision_fact *find_stable(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].ours && plan->slots[i].revision)
-            return plan->slots[i].revision;
-    return plan->wanted;
+    const struct revision_fact *owned = find(plan, plan->next.stable);
+    return owned ? owned : revision_find(plan->at->orphans, plan->at->orphan_count, plan->next.stable);
 }
 
-/* Pods that tell themselves of an update which is not done have left what they were proven on, whatever they
- * are said to be on now. */
-static void leave_unfinished(struct plan *plan)
+/* The revision of the lowest ordinal whose object exists, or NULL. A terminating orphan is never adopted, but
+ * it still shows what its ordinal ran. */
+static const struct revision_fact *lowest_revision(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (slot->ours && slot->pod->state && slot->pod->state->step && !slot->completion.done)
-            ordinals_add(&plan->next.left, slot->ordinal);
+        if (slot->revision && (slot->ours || (slot->pod->deleting && slot->revision->owner_uid)))
+            return slot->revision;
+    }
+    return NULL;
+}
+
+/* Status is lost, or was never written. */
+static const struct revision_fact *guess_stable(const struct plan *plan)
+{
+    const struct revision_fact *lowest = lowest_revision(plan);
+    return lowest && !str_equal(lowest->template_digest, plan->set->template_digest) ? lowest : plan->wanted;
+}
+
+void plan_select(struct plan *plan, const struct slot *slot)
+{
+    if (slot->pod->foreign_gate_down && !ordinals_has(&plan->now.left, slot->ordinal))
+        ordinals_add(&plan->next.gated, slot->ordinal);
+    ordinals_add(&plan->next.left, slot->ordinal);
+}
+
+/* Pods that tell themselves of an update which is not done have left what they were proven on, whatever they
+ * are said to be on now. So have pods of a newer revision: if lost, they must not go back. */
+static void leave_unfinished(struct plan *plan, const struct revision_fact *stable)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        bool is_newer = slot->revision && slot->revision->number > stable->number &&
+                        !str_equal(slot->revision->template_digest, stable->template_digest);
+        if (slot->ours &&
+            (is_newer || (slot->pod->state && slot->pod->state->step && !slot->completion.done)))
+            plan_select(plan, slot);
     }
 }
 
 static void settle_stable(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
-    if ((next->stable && find(plan, next->stable)) || plan->restoring)
+    if ((next->stable && find_stable(plan)) || plan->restoring)
         return;
     bool lost = next->stable != NULL;
     const struct revision_fact *stable = lost ? find(plan, next->target) : guess_stable(plan);
@@ -64,8 +91,8 @@ static void settle_stable(struct plan *plan)
         plan_event(plan, -1, true, "StableRevisionLost", NULL,
                    "The current revision %s was deleted; using %s instead.", next->stable, stable->name);
     } else {
-        next->stable_proven = plan_has_pods(plan);
-        leave_unfinished(plan);
+        next->stable_proven = lowest_revision(plan) != NULL;
+        leave_unfinished(plan, stable);
     }
     str_replace(&next->stable, stable->name);
 }
@@ -131,7 +158,8 @@ static void complete(struct plan *plan)
 static bool is_untouched(const struct plan *plan, const struct slot *slot)
 {
     const char *stable = plan->next.stable;
-    if (!plan->next.stable_proven || !is_on(slot, stable) || slot->is_open || slot->chosen)
+    if (!plan->next.stable_proven || !is_on(slot, stable) || slot->is_open || slot->chosen ||
+        slot->awaits_gate)
         return false;
     return slot->available || (slot->proven && !slot->ready && slot->pod->gate != IS_FALSE &&
                                !str_equal(plan->now.target, stable));
@@ -144,12 +172,26 @@ void plan_take_back(struct plan *plan)
             ordinals_remove(&plan->next.left, plan->slots[i].ordinal);
 }
 
+/* No rollout is in progress, and there is no pod for a canary to protect. */
+static bool is_stopped(const struct plan *plan)
+{
+    const struct neoset_deciding *now = &plan->now;
+    return now->present && str_equal(now->stable, now->target) &&
+           plan_count_in_range(plan, &now->left) == 0 &&
+           (plan->spec->replicas == 0 || plan->at->pod_count == 0);
+}
+
 static void take_target(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
     if (!plan->wanted || plan->on_trial || str_equal(next->target, plan->wanted->name))
         return;
     plan_take_back(plan);
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].live && plan->slots[i].pod->ready == IS_TRUE)
+            ordinals_remove(&next->gated, plan->slots[i].ordinal);
+    if (is_stopped(plan))
+        next->stable_proven = false; /* it starts like a new set */
     next->stage = first_stage(plan, plan->wanted->name);
     ordinals_done(&next->done);
     str_replace(&next->target, plan->wanted->name);
@@ -296,7 +338,7 @@ static void rest_stage(struct plan *plan)
 static void name_images(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
-    plan->stable = find(plan, next->stable);
+    plan->stable = find_stable(plan);
     plan->target = find(plan, next->target);
     /* "" is how an empty image is stored, and read as none. */
     if (plan->stable && plan->stable->first_image)
@@ -406,7 +448,6 @@ static void tell_canary(struct plan *plan, int step, const char *version)
 static void announce(struct plan *plan, int step)
 {
     const struct neoset_deciding *now = &plan->now, *next = &plan->next;
-    CLEANUP_FREE char *from = plan_version_text(plan, plan->stable, plan->target);
     CLEANUP_FREE char *to = plan_version_text(plan, plan->target, plan->stable);
     if (now->present && !str_equal(now->target, next->target)) {
         /* A way back to stable comes from what was left half way. */
@@ -418,7 +459,7 @@ static void announce(struct plan *plan, int step)
                    come_from, go_to, plan->spec->budget);
     } else if (now->present && next->stable_proven &&
                (!now->stable_proven || !str_equal(now->stable, next->stable)))
-        plan_event(plan, step, false, now->stable_proven ? "RolloutCompleted" : "Created", NULL,
+        plan_event(plan, step, false, plan_was_available(plan) ? "RolloutCompleted" : "Created", NULL,
                    "All %d pods run %s.", plan->spec->replicas, to);
     else if (is_canary_done(plan))
         tell_canary(plan, step, to);

@@ -33,6 +33,11 @@ bool plan_has_pods(const struct plan *plan)
     return false;
 }
 
+bool plan_was_available(const struct plan *plan)
+{
+    return plan->now.stable && neoset_fact_was_stable(plan->set, plan->now.stable);
+}
+
 bool plan_is_advancing(const struct plan *plan)
 {
     struct neoset_open_step open;
@@ -125,17 +130,18 @@ static void set_available(const struct plan *plan, struct slot *slot)
 
 /* --- broken --------------------------------------------------------------------------------------------- */
 
-/* We made it anew for a target that was given up, and it never ran: nothing is lost with it. */
+/* It is on an update revision that was given up, and it never became ready there. */
 static bool is_abandoned(const struct plan *plan, const struct slot *slot)
 {
     const struct neoset_deciding *now = &plan->now;
-    if (!now->present || !ordinals_has(&now->left, slot->ordinal) || str_equal(slot->carries, now->target) ||
-        str_equal(slot->carries, now->stable))
+    bool started_cold = !now->stable_proven && plan_was_available(plan);
+    if (!now->present || !(started_cold || ordinals_has(&now->left, slot->ordinal)) ||
+        str_equal(slot->carries, now->target) || str_equal(slot->carries, now->stable))
         return false;
-    for (size_t i = 0; i < slot->pod->container_count; i++)
-        if (slot->pod->containers[i].container_id)
-            return false;
-    return true;
+    if (slot->awaits_gate && slot->pod->gate != IS_FALSE)
+        return true;
+    bool was_ready = slot->seen && slot->seen->not_ready_boot_us > slot->seen->seen_boot_us;
+    return !was_ready && !pod_fact_probes_ready(slot->pod);
 }
 
 /* Broken: not Ready, not terminating, and a container waits with an error, or our own update of it is
@@ -207,7 +213,9 @@ static void fill_slot(struct plan *plan, struct slot *slot)
                      (now->stable_proven && str_equal(slot->carries, now->stable) && slot->in_range &&
                       !ordinals_has(&now->left, pod->ordinal));
     slot->proven = slot->live && (slot->completion.done || was_proven || slot->was_done);
-    slot->ready = slot->live && is_ready(plan, pod);
+    slot->awaits_gate = pod->foreign_gate_down && ordinals_has(&now->left, pod->ordinal) &&
+                        !ordinals_has(&now->gated, pod->ordinal);
+    slot->ready = slot->live && !slot->awaits_gate && is_ready(plan, pod);
     set_available(plan, slot);
     if (!slot->available && slot->available_boot_us != INT64_MAX)
         plan_wake(plan, slot->available_boot_us);

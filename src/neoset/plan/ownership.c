@@ -159,10 +159,17 @@ static void relabel_pod(struct plan *plan, const struct slot *slot)
     plan_emit(plan, request);
 }
 
-void plan_ownership(struct plan *plan)
+/* Status names a revision that is about to be adopted. It must not be taken for deleted. */
+static bool is_orphan(const struct plan *plan, const char *name)
+{
+    return revision_find(plan->at->orphans, plan->at->orphan_count, name) != NULL;
+}
+
+bool plan_ownership(struct plan *plan)
 {
     struct match last = {0};
     bool revisions_are_ours = adopt_revisions(plan, &last);
+    bool pods_are_ours = true;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (!slot->pod || slot->pod->deleting || (slot->pod->owner_uid && !slot->ours))
@@ -174,5 +181,9 @@ void plan_ownership(struct plan *plan)
             relabel_pod(plan, slot);
         else if (!slot->ours && matches && revisions_are_ours)
             adopt_pod(plan, slot);
+        pods_are_ours = pods_are_ours && (slot->ours || !matches);
     }
+    if (!plan->now.present)
+        return revisions_are_ours && pods_are_ours;
+    return revisions_are_ours || !(is_orphan(plan, plan->now.stable) || is_orphan(plan, plan->now.target));
 }

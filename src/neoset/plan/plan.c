@@ -5,7 +5,6 @@
  * part ends that part only. */
 static void plan_writes(struct plan *plan)
 {
-    plan_ownership(plan);
     plan_restore(plan);
     plan_target(plan);
     plan_trial(plan);
@@ -24,7 +23,8 @@ static void plan_writes(struct plan *plan)
     plan_ends(plan);
 }
 
-/* A set that is being deleted, or whose spec cannot be used: its pods must not stay out of service for that.
+/* A set that is being deleted, has an invalid spec or is still adopting orphans: its pods must not stay out
+ * of service for that.
  */
 static void plan_upkeep(struct plan *plan)
 {
@@ -51,7 +51,7 @@ void neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision 
     neoset_deciding_copy(&plan.now, &snapshot->set->deciding);
     neoset_deciding_copy(&plan.next, &snapshot->set->deciding);
     plan_model_build(&plan);
-    if (snapshot->set->deleting || snapshot->set->problem)
+    if (snapshot->set->deleting || snapshot->set->problem || !plan_ownership(&plan))
         plan_upkeep(&plan);
     else
         plan_writes(&plan);

@@ -8,7 +8,7 @@
  *   ownership.c  pods and revisions that are taken over or let go
  *   retention.c  who owns the claims; volumes.c: how large they are
  *   target.c   the revision of the template: found, made, numbered; history cut
- *   trial.c    what the server says to a pod of it
+ *   trial.c    what the server says to a pod of it; replacement.c: the same before each recreation
  *   decide.c   stable, target, stage, done and left ordinals
  *   create.c   missing pods and their claims, failed pods
  *   scale.c    pods outside the range
@@ -35,18 +35,19 @@ struct slot {
     const char *carries; /* its name, or that of the target or of stable where these mean the same template */
     struct completion completion;
     struct neoset_open_step open;
-    bool is_open;                           /* a step is open on the pod's name */
-    bool ours;                              /* the set's uid controls it */
-    bool failed;                            /* phase Failed or Succeeded */
-    bool live;                              /* ours, not terminating, not failed */
-    bool was_done;                          /* status says that it was done on the target that it carries */
-    bool proven;                            /* live, and no update of it is unfinished */
-    bool ready;                             /* as readiness asks, now */
-    bool available;                         /* see set_available() */
-    int64_t available_boot_us;              /* when its window is over; INT64_MAX: time alone does not help */
-    bool broken;                            /* see is_broken() */
-    bool unprovable;                        /* see is_unprovable() */
-    bool past_proof;                        /* unprovable, and the budget lets it be updated all the same */
+    bool is_open;              /* a step is open on the pod's name */
+    bool ours;                 /* the set's uid controls it */
+    bool failed;               /* phase Failed or Succeeded */
+    bool live;                 /* ours, not terminating, not failed */
+    bool was_done;             /* status says that it was done on the target that it carries */
+    bool proven;               /* live, and no update of it is unfinished */
+    bool ready;                /* as readiness asks, now */
+    bool awaits_gate;          /* Ready before its update, and now held by another controller's gate */
+    bool available;            /* see set_available() */
+    int64_t available_boot_us; /* when its window is over; INT64_MAX: time alone does not help */
+    bool broken;               /* see is_broken() */
+    bool unprovable;           /* see is_unprovable() */
+    bool past_proof;           /* unprovable, and the budget lets it be updated all the same */
     const struct container_fact *broken_by; /* the container that waits with an error, or NULL */
     bool on_target;                         /* ours and labelled with next.target */
     bool moved;                             /* we moved it to the target, or are about to */
@@ -124,6 +125,8 @@ bool plan_is_in_range(const struct plan *plan, int ordinal);
 size_t plan_count_in_range(const struct plan *plan, const struct ordinals *list);
 /* One at least is the set's own, in the range or not. */
 bool plan_has_pods(const struct plan *plan);
+/* All pods were available on the current revision once, perhaps before the set was scaled to zero. */
+bool plan_was_available(const struct plan *plan);
 /* A step on the set itself is unanswered or in doubt. */
 bool plan_is_advancing(const struct plan *plan);
 /* The pod's name, also of a missing one; the caller's. */
@@ -133,8 +136,9 @@ char *slot_name(const struct plan *plan, const struct slot *slot);
  */
 
 /* Orphans that match are adopted, what does not match any more is released, a label that names another
- * revision of the same meaning is put right. */
-void plan_ownership(struct plan *plan);
+ * revision of the same meaning is put right. False: nothing may be decided about revisions until orphans are
+ * adopted. */
+bool plan_ownership(struct plan *plan);
 void plan_retention(struct plan *plan);
 /* The owners of the pod's claims are as the retention policy wants them; else the steps are made. */
 bool plan_retain_claims(struct plan *plan, const struct slot *slot);
@@ -153,6 +157,8 @@ void plan_restore(struct plan *plan);
 void plan_target(struct plan *plan);
 void plan_history(struct plan *plan);
 void plan_decide(struct plan *plan);
+/* Records that the pod is selected for update. */
+void plan_select(struct plan *plan, const struct slot *slot);
 /* Pods that may leave stable, and were not touched yet, stay: should one be lost now, it comes back on what
  * it ran, and not on what was wanted of it a moment ago. */
 void plan_take_back(struct plan *plan);
@@ -165,6 +171,9 @@ char *plan_version_text(const struct plan *plan, const struct revision_fact *rev
 
 /* --- trial.c -------------------------------------------------------------------------------------------- */
 
+void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision);
+/* False: the update would delete the pod, and its replacement is not known to be admitted. */
+bool plan_check_replacement(struct plan *plan, const struct slot *slot);
 /* Whether wanted may become the target. */
 void plan_trial(struct plan *plan);
 /* Asks while the revision is being made: then the target is written together with the pod that goes first. */
@@ -201,6 +210,7 @@ bool plan_fetch(struct plan *plan, const struct slot *slot, bool begin);
 void plan_rollout(struct plan *plan);
 /* The next write of a chosen pod's update. */
 void plan_update_pod(struct plan *plan, struct slot *slot);
+bool plan_is_recreation(const struct plan *plan, const struct slot *slot);
 /* The pod can be patched, and images are among what changes: ret is made, and to be freed in any case. */
 bool plan_image_changes(const struct plan *plan, const struct slot *slot, struct template_diff *ret);
 /* The difference between what the pod carries and the target is in its labels and annotations only. */

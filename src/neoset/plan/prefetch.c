@@ -63,7 +63,9 @@ struct need {
     char *name; /* of the pod that fetches it */
     const char *node;
     struct template_diff diff;
-    struct prefetch_image *images; /* as diff has them */
+    cJSON *template;
+    size_t image_count;
+    struct prefetch_image *images; /* their strings belong to diff or template */
     const struct pod_fact *pod;    /* that is named so, whoever owns it; NULL */
     const char *words;             /* of the registry, or NULL */
 };
@@ -72,6 +74,7 @@ static void need_done(struct need *need)
 {
     free(need->name);
     free(need->images);
+    json_delete(need->template);
     template_diff_done(&need->diff);
 }
 
@@ -89,24 +92,43 @@ static bool is_ours(const struct plan *plan, const struct pod_fact *pod)
     return !pod->owner_uid || str_equal(pod->owner_uid, plan->set->uid);
 }
 
+static void need_for_patch(const struct plan *plan, const struct pod_fact *pod, struct need *need)
+{
+    need->image_count = need->diff.image_count;
+    need->images = xcalloc(need->image_count, sizeof(*need->images));
+    for (size_t i = 0; i < need->image_count; i++) {
+        const struct image_difference *change = &need->diff.images[i];
+        const struct container_fact *container = pod_fact_container(pod, change->container);
+        /* The live pod's own policy: a patch of the image leaves it as it is. */
+        enum pull_policy policy = container ? (enum pull_policy)container->pull_policy : PULL_UNSAID;
+        need->images[i] = (struct prefetch_image){change->container, change->to, policy};
+    }
+    need->name = prefetch_name(plan->set, need->node, need->images, need->image_count);
+}
+
+static void need_for_recreation(const struct plan *plan, const struct slot *slot, struct need *need)
+{
+    CLEANUP_JSON cJSON *from = body_parse(slot->revision ? slot->revision->template_text : NULL);
+    need->template = body_parse(plan->target->template_text);
+    need->images = prefetch_recreation_images(from, need->template, &need->image_count);
+    /* Another revision may pull the same images with other credentials. */
+    CLEANUP_FREE char *scope = xasprintf("%s/%s", need->node, plan->target->name);
+    need->name = prefetch_name(plan->set, scope, need->images, need->image_count);
+}
+
 /* False: its update fetches nothing, or nobody asks for it. need_done() in any case. */
 static bool need_make(const struct plan *plan, const struct slot *slot, struct need *ret)
 {
     *ret = (struct need){0};
-    const struct pod_fact *pod = slot->pod;
-    if (plan->spec->prefetch == NEOSET_PREFETCH_NEVER || !slot->live || !pod->node ||
-        !plan_image_changes(plan, slot, &ret->diff))
+    if (plan->spec->prefetch == NEOSET_PREFETCH_NEVER || !slot->live || !slot->pod->node)
         return false;
-    ret->node = pod->node;
-    ret->images = xcalloc(ret->diff.image_count, sizeof(*ret->images));
-    for (size_t i = 0; i < ret->diff.image_count; i++) {
-        const struct image_difference *change = &ret->diff.images[i];
-        const struct container_fact *container = pod_fact_container(pod, change->container);
-        /* The live pod's own policy: a patch of the image leaves it as it is. */
-        enum pull_policy policy = container ? (enum pull_policy)container->pull_policy : PULL_UNSAID;
-        ret->images[i] = (struct prefetch_image){change->container, change->to, policy};
-    }
-    ret->name = prefetch_name(plan->set, pod->node, ret->images, ret->diff.image_count);
+    ret->node = slot->pod->node;
+    if (plan_image_changes(plan, slot, &ret->diff))
+        need_for_patch(plan, slot->pod, ret);
+    else if (plan_is_recreation(plan, slot))
+        need_for_recreation(plan, slot, ret);
+    if (ret->image_count == 0)
+        return false;
     ret->pod = find_pod(plan, ret->name);
     const struct prefetch_observation *seen = neoset_memory_prefetch(plan->at->memory, ret->name);
     ret->words = seen ? seen->words : NULL;
@@ -116,9 +138,9 @@ static bool need_make(const struct plan *plan, const struct slot *slot, struct n
 /* "mysql:8.1", "mysql:8.1 and 2 more"; the caller's. */
 static char *images_text(const struct need *need)
 {
-    if (need->diff.image_count == 1)
+    if (need->image_count == 1)
         return xstrdup(need->images[0].image);
-    return xasprintf("%s and %zu more", need->images[0].image, need->diff.image_count - 1);
+    return xasprintf("%s and %zu more", need->images[0].image, need->image_count - 1);
 }
 
 /* A pod that was moved already runs these images there. */
@@ -126,7 +148,8 @@ static bool runs_on_node(const struct plan *plan, const char *node)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (slot->live && slot->on_target && slot->proven && str_equal(slot->pod->node, node))
+        if (slot->live && slot->on_target && slot->proven && (slot->pod->state || slot->ready) &&
+            str_equal(slot->pod->node, node))
             return true;
     }
     return false;
@@ -141,6 +164,24 @@ static bool is_met(const struct plan *plan, const struct need *need)
     return found || runs_on_node(plan, need->node);
 }
 
+/* A step with a new fingerprint is sent at once. After the first round the last one stays, so the forms take
+ * turns under one back-off. */
+static const char *const fingerprints[PREFETCH_FORM_COUNT] = {"prefetch/fetch", "prefetch/small",
+                                                              "prefetch/any"};
+
+static bool is_admission_error(const struct refusal *refusal)
+{
+    return refusal->http == 400 || refusal->http == 403 || refusal->http == 422;
+}
+
+static int rejected_forms(const struct refusal *refusal)
+{
+    for (int form = 0; refusal && form < PREFETCH_FORM_COUNT; form++)
+        if (str_equal(refusal->fingerprint, fingerprints[form]))
+            return form + (!is_admission_error(refusal) ? 0 : form == PREFETCH_FULL ? refusal->count : 1);
+    return 0;
+}
+
 /* Why the pod that fetches cannot do its work, whatever the registry says; the caller's, or NULL. */
 static char *hindrance(struct plan *plan, const struct need *need)
 {
@@ -151,6 +192,8 @@ static char *hindrance(struct plan *plan, const struct need *need)
         /* A name that is taken is soon seen, unless somebody else's pod has it. */
         bool taken = refusal && refusal->http == 409 && refusal->count < TAKEN_MAX;
         if (!refusal || taken || plan->at->boot_us >= refusal->again_boot_us + REFUSED_FOR_US)
+            return NULL;
+        if (is_admission_error(refusal) && rejected_forms(refusal) < PREFETCH_FORM_COUNT)
             return NULL;
         return xasprintf("the API server rejected the prefetch pod: %s",
                          *refusal->words ? refusal->words : "no reason given");
@@ -239,9 +282,13 @@ static void create(struct plan *plan, const struct slot *slot, const struct need
     CLEANUP_FREE char *images = images_text(need);
     struct step_request *request =
         plan_request(plan, STEP_CREATE_POD, KUBE_POD, need->name, NULL, NULL, "rollout");
-    request->body = body_prefetch(plan->set, plan->target->template_text, need->name, need->node,
-                                  need->images, need->diff.image_count);
-    request->fingerprint = xstrdup("prefetch/fetch");
+    const struct refusal *refusal =
+        neoset_memory_refusal(plan->at->memory, KUBE_POD, need->name, STEP_CREATE_POD);
+    int rejected = rejected_forms(refusal);
+    CLEANUP_JSON cJSON *template = body_parse(plan->target->template_text);
+    request->body = prefetch_pod(plan->set, template, need->name, slot->pod, need->images, need->image_count,
+                                 (enum prefetch_form)(rejected % PREFETCH_FORM_COUNT));
+    request->fingerprint = xstrdup(fingerprints[MIN(rejected, (int)PREFETCH_FULL)]);
     request->reason = xasprintf("%s: prefetch %s to node %s", slot->pod->name, images, need->node);
     plan_emit(plan, request);
 }

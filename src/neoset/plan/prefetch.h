@@ -7,7 +7,7 @@
  * (plan_model.h). Pure. */
 #pragma once
 
-#include "neoset/model/body.h"
+#include "neoset/model/prefetch_pod.h"
 #include "neoset/model/prefetch_state.h"
 
 /* "<set>-prefetch-<hash>": the same for the same set (uid), node and images; the caller's. */

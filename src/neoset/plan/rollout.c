@@ -88,7 +88,7 @@ static bool is_to_serve_again(struct plan *plan, const struct slot *slot)
     if (str_equal(slot->pod->drained_for, plan->target->name))
         return false;
     /* An open step can only be sent again as it was. */
-    bool is_untried = !slot->is_open && !plan_target_has_passed(plan);
+    bool is_untried = !slot->is_open && !(plan_target_has_passed(plan) && plan_check_replacement(plan, slot));
     return is_untried || (!slot->broken && !plan_fetch(plan, slot, false));
 }
 
@@ -191,7 +191,7 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
         if (!slot->broken && !plan_fetch(plan, slot, false))
             return;
         slot->chosen = true;
-        ordinals_add(&plan->next.left, slot->ordinal);
+        plan_select(plan, slot);
         expect(ahead, slot);
     }
 }
@@ -201,7 +201,7 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
 static void begin(struct plan *plan, struct slot *slot, struct outlook *ahead)
 {
     slot->chosen = true;
-    ordinals_add(&plan->next.left, slot->ordinal);
+    plan_select(plan, slot);
     expect(ahead, slot);
     if (!is_allowed(plan, slot))
         decide_ahead(plan, ahead);
@@ -221,7 +221,8 @@ static void begin_next(struct plan *plan)
         /* Budget or fence may have changed since more were let go. */
         if (plan->target != plan->stable)
             plan_take_back(plan);
-    } else if (has_passed && (slot->broken || plan_fetch(plan, slot, true))) {
+    } else if (has_passed && plan_check_replacement(plan, slot) &&
+               (slot->broken || plan_fetch(plan, slot, true))) {
         begin(plan, slot, &ahead);
     }
     if (slot)

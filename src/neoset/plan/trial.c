@@ -7,9 +7,12 @@
 
 #include "base/plant.h"
 
-static void ask(struct plan *plan, const char *template_text, const char *revision)
+void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision)
 {
-    PRE(!plan->out->probe_pod);
+    if (plan->out->probe_pod) {
+        PRE(str_equal(plan->out->probe_revision, revision));
+        return;
+    }
     CLEANUP_FREE char *name = xasprintf("%s-try", plan->set->name);
     plan->out->probe_pod = body_pod(plan->set, template_text, revision, plan->spec->start, name);
     plan->out->probe_revision = xstrdup(revision);
@@ -81,20 +84,20 @@ enum probe_state plan_try(struct plan *plan, const struct revision_fact *revisio
     if (probe.state == PROBE_REFUSED && probe.again_boot_us > plan->at->boot_us)
         plan_wake(plan, probe.again_boot_us);
     else
-        ask(plan, revision->template_text, revision->name);
+        plan_request_dry_run(plan, revision->template_text, revision->name);
     return probe.state;
 }
 
 /* A set that has nothing to lose tries its template with its first pod. */
 static bool has_something_to_lose(const struct plan *plan)
 {
-    return plan->now.present && (plan->now.stable_proven || plan_has_pods(plan));
+    return plan->now.present && (plan->now.stable_proven || plan_has_pods(plan) || plan_was_available(plan));
 }
 
 void plan_try_early(struct plan *plan, const char *revision)
 {
     if (has_something_to_lose(plan) && look_up(plan, revision).state == PROBE_UNKNOWN)
-        ask(plan, plan->set->template_text, revision);
+        plan_request_dry_run(plan, plan->set->template_text, revision);
 }
 
 void plan_trial(struct plan *plan)

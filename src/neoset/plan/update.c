@@ -86,6 +86,14 @@ bool plan_is_metadata_update(const struct plan *plan, const struct slot *slot)
     return metadata;
 }
 
+bool plan_is_recreation(const struct plan *plan, const struct slot *slot)
+{
+    struct template_diff diff = {0};
+    CLEANUP_FREE char *why = why_recreate(plan, slot, &diff);
+    template_diff_done(&diff);
+    return why != NULL;
+}
+
 bool plan_image_changes(const struct plan *plan, const struct slot *slot, struct template_diff *ret)
 {
     *ret = (struct template_diff){0};

@@ -334,6 +334,30 @@ static void tell_progress(struct volumes *volumes)
     free(progress);
 }
 
+/* An adopted pod may predate a claim template. Recreating it would discard the data in the volume that the
+ * claim replaces, so that is left to the user. */
+static bool tell_unmounted(struct plan *plan)
+{
+    const struct neoset_fact *set = plan->set;
+    for (size_t i = plan->slot_count; i-- > 0;) {
+        const struct slot *slot = &plan->slots[i];
+        for (size_t k = 0; slot->in_range && slot->ours && k < set->claim_template_count; k++) {
+            if (pod_fact_has_claim(slot->pod, set->claim_templates[k].name))
+                continue;
+            CLEANUP_FREE char *claim = body_claim_name(set, &set->claim_templates[k], slot->ordinal);
+            /* A rollout may be about to recreate it. */
+            bool needs_user = slot->live && slot->on_target && plan->wanted == plan->target;
+            tell(
+                plan, "ClaimNotMounted", needs_user ? SAY_BLOCKED : SAY_NOTHING,
+                xasprintf("%s was created without the PVC %s. Save the pod's data, then recreate it: kubectl "
+                          "delete pod %s -n %s",
+                          slot->pod->name, claim, slot->pod->name, set->namespace));
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_volumes(struct plan *plan)
 {
     const struct neoset_fact *set = plan->set;
@@ -351,6 +375,6 @@ void plan_volumes(struct plan *plan)
     grow_claims(&volumes, &decision.claims);
     if (decision.refused.count > 0)
         tell(plan, reason_of(decision.outcome), SAY_BLOCKED, volume_decision_words(&decision));
-    else
+    else if (!tell_unmounted(plan))
         tell_progress(&volumes);
 }

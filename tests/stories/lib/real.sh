@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Stories on a real kube-apiserver and kube-controller-manager; kubesim's kubelet plays the nodes. One control plane, a
 # namespace and a controller a story.
-SERVER_HAS="behaviours claims audit policies clock cel"
+SERVER_HAS="behaviours claims audit policies clock cel compute-quotas"
 
 open_server() { # once, by `run`
     start_control_plane "$work/cluster"

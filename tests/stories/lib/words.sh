@@ -47,6 +47,8 @@ path_of() { # kind [name] [subresource]
     service-account) base=/api/v1/namespaces/$namespace/serviceaccounts ;;
     service) base=/api/v1/namespaces/$namespace/services ;;
     configmap) base=/api/v1/namespaces/$namespace/configmaps ;;
+    quota) base=/api/v1/namespaces/$namespace/resourcequotas ;;
+    limit-range) base=/api/v1/namespaces/$namespace/limitranges ;;
     revision) base=/apis/apps/v1/namespaces/$namespace/controllerrevisions ;;
     statefulset) base=/apis/apps/v1/namespaces/$namespace/statefulsets ;;
     *) fail "no kind named $1" ;;

@@ -190,7 +190,7 @@ static void a_quota_is_one_where_it_is_required(void **state)
 {
     struct scene *scene = begin(state, 3, "Required", 30);
     assert_int_equal(kubesim_fault_add(sim_server_kubesim(scene->server),
-                                       "403,verb=create,resource=pods,nth=2,times=6", NULL),
+                                       "403,verb=create,resource=pods,nth=2,times=8", NULL),
                      0);
     set_image(scene, "mysql:8.1");
     assert_int_equal(serve(scene, 10 * US_PER_S, 3, 3), 0);

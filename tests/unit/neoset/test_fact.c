@@ -156,9 +156,10 @@ static void a_set_is_read_with_its_status(void **state)
     CLEANUP_JSON cJSON *deciding = neoset_deciding_json(&set->deciding);
     CLEANUP_FREE char *text = json_print(deciding);
     assert_string_equal(
-        text, "{\"currentRevisionName\":\"db-1\",\"currentRevisionProven\":true,\"updateRevisionName\":"
-              "\"db-2\",\"currentPartition\":4,\"collisionCount\":1,\"doneOrdinals\":[3,5],"
-              "\"leftStableOrdinals\":[],\"currentImage\":\"a:1\",\"targetImage\":\"a:2\"}");
+        text,
+        "{\"currentRevisionName\":\"db-1\",\"currentRevisionProven\":true,\"updateRevisionName\":"
+        "\"db-2\",\"currentPartition\":4,\"collisionCount\":1,\"doneOrdinals\":[3,5],"
+        "\"leftStableOrdinals\":[],\"gatedOrdinals\":[],\"currentImage\":\"a:1\",\"targetImage\":\"a:2\"}");
     neoset_fact_free(set);
 }
 

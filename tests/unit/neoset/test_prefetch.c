@@ -163,13 +163,13 @@ static void of_several_images_all_must_be_there(void **state)
     CLEANUP_FAKE struct fake *fake = make_running(1, "IfPossible");
     fake_edit(fake, "[{\"name\":\"main\",\"image\":\"db:1\"},{\"name\":\"log\",\"image\":\"log:1\"}]",
               "template", "spec", "containers", NULL);
-    assert_true(fake_run_until(fake, "Completed", 60)); /* made anew: nothing is fetched for that */
-    assert_int_equal(fake->counts.prefetches, 0);
+    assert_true(fake_run_until(fake, "Completed", 60));
+    assert_int_equal(fake->counts.prefetches, 1);
     int drains = fake->counts.drains;
     fake_edit(fake, "[{\"name\":\"main\",\"image\":\"db:2\"},{\"name\":\"log\",\"image\":\"log:none\"}]",
               "template", "spec", "containers", NULL);
     fake_run(fake, 20);
-    assert_int_equal(fake->counts.prefetches, 1);
+    assert_int_equal(fake->counts.prefetches, 2);
     assert_int_equal(fake->counts.drains, drains);
     assert_int_equal(cJSON_GetArraySize(json_path(fake->prefetches->child, "spec", "containers", NULL)), 2);
 }
@@ -270,7 +270,7 @@ static void nothing_is_fetched_where_no_image_changes(void **state)
     fake_edit(fake, "\"Recreate\"", "updateStrategy", "type", NULL);
     fake_set_image(fake, "db:2");
     assert_true(fake_run_until(fake, "Completed", 60));
-    assert_int_equal(fake->counts.prefetches, 0);
+    assert_int_equal(fake->counts.prefetches, 1); /* here one does change */
 }
 
 static void the_canary_alone_is_fetched_for_then_as_many_as_the_budget_lets_go(void **state)
@@ -444,7 +444,8 @@ static void if_possible_goes_on_without_what_cannot_be_had(void **state)
         fake_set_image(fake, images[i]);
         assert_true(fake_run_until(fake, "Completed", 90));
         assert_non_null(strstr(fake->events, "PrefetchSkipped"));
-        assert_int_equal(fake->counts.prefetches, 1); /* then a pod of the set runs the image there */
+        /* then a pod of the set runs the image there */
+        assert_int_equal(fake->counts.prefetches, i == 0 ? PREFETCH_FORM_COUNT : 1);
         assert_int_equal(cJSON_GetArraySize(fake->prefetches), 0);
     }
 }

@@ -596,10 +596,12 @@ static void scaling_to_nothing_completes_nothing_and_forgets_nothing(void **stat
     let_the_rest_follow(fake);
 }
 
-static void a_target_that_comes_without_pods_begins_with_a_canary(void **state)
+static void a_target_that_comes_without_pods_in_mid_rollout_begins_with_a_canary(void **state)
 {
     (void)state;
     CLEANUP_FAKE struct fake *fake = make_running(3, "db:1");
+    fake_set_image(fake, "db:unready");
+    fake_run(fake, 5);
     fake_scale(fake, 0);
     fake_run(fake, 30);
     fake_set_image(fake, "db:2");
@@ -902,7 +904,7 @@ int main(void)
         cmocka_unit_test(scaling_out_uses_the_stable_image),
         cmocka_unit_test(a_moved_pod_that_dies_comes_back_on_the_target),
         cmocka_unit_test(scaling_to_nothing_completes_nothing_and_forgets_nothing),
-        cmocka_unit_test(a_target_that_comes_without_pods_begins_with_a_canary),
+        cmocka_unit_test(a_target_that_comes_without_pods_in_mid_rollout_begins_with_a_canary),
         cmocka_unit_test(a_pod_that_ran_out_of_time_stops_the_rollout_and_is_named),
         cmocka_unit_test(a_lost_status_is_made_up_for_by_the_pods),
         cmocka_unit_test(a_lost_status_proves_no_unfinished_update),

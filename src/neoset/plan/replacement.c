@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A pod is deleted for an update only if a recent dry run shows that its replacement will be admitted. */
+#include "neoset/plan/plan_model.h"
+
+#include "base/plant.h"
+#include "base/time_text.h"
+#include "neoset/model/quota.h"
+
+#define DRY_RUN_VALID_US (15 * US_PER_S)
+/* A quota goes on charging for a deleted pod until its controller has noticed. */
+#define QUOTA_LAG_US (3 * US_PER_S)
+
+static char *usage_of(const struct revision_fact *revision)
+{
+    CLEANUP_JSON cJSON *template = body_parse(revision ? revision->template_text : NULL);
+    return quota_usage(json_get(template, "spec"));
+}
+
+static bool changes_usage(const struct plan *plan, const struct slot *slot)
+{
+    CLEANUP_FREE char *old = usage_of(slot->revision), *new = usage_of(plan->target);
+    return !str_equal(old, new);
+}
+
+/* No quota charges for that replacement yet, so a dry run would count its share as free. */
+static bool is_replacement_pending(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->in_range && slot->moved && !slot->live)
+            return true;
+    }
+    return false;
+}
+
+static int64_t newest_pod_boot_us(const struct plan *plan)
+{
+    int64_t newest_us = NEOSET_NEVER;
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].on_target && plan->slots[i].seen)
+            newest_us = MAX(newest_us, plan->slots[i].seen->seen_boot_us);
+    return newest_us;
+}
+
+static void report_rejection(struct plan *plan, const struct slot *slot, const char *message)
+{
+    const char *quota = strstr(message, QUOTA_EXCEEDED);
+    CLEANUP_FREE char *text =
+        xasprintf("%s is not recreated: the API server would reject its replacement: %.500s", slot->pod->name,
+                  quota ? quota : message);
+    plan_note_refusal(plan, text);
+    plan_say(plan, SAY_REFUSED, "%s. %s a corrected template.", text,
+             quota ? "Raise the quota, or apply" : "Apply");
+    plan_event(plan, -1, true, "TemplateRefused", NULL, "%s.", text);
+    plan_take_back(plan);
+}
+
+bool plan_check_replacement(struct plan *plan, const struct slot *slot)
+{
+    if (!plan->at->can_probe || PLANT("template-not-tried") || !plan_is_recreation(plan, slot))
+        return true;
+    bool resized = changes_usage(plan, slot);
+    if (resized && !slot->broken && is_replacement_pending(plan))
+        return false;
+    struct probe probe = neoset_memory_probe(plan->at->memory, plan->target->name);
+    bool answered = probe.state == PROBE_ACCEPTED || probe.state == PROBE_REFUSED;
+    bool fits = probe.state == PROBE_ACCEPTED && quota_fits_after_delete(probe.words, slot->pod->usage);
+    int64_t changed_us = resized ? newest_pod_boot_us(plan) : NEOSET_NEVER;
+    bool may_lag = !fits && probe.answered_boot_us < changed_us + QUOTA_LAG_US;
+    int64_t until_us = probe.answered_boot_us + (may_lag ? QUOTA_LAG_US : DRY_RUN_VALID_US);
+    bool fresh = answered && probe.answered_boot_us >= changed_us && plan->at->boot_us < until_us;
+    if (fresh && fits)
+        return true;
+    if (fresh)
+        plan_wake(plan, until_us);
+    else
+        plan_request_dry_run(plan, plan->target->template_text, plan->target->name);
+    if (answered && !fits && !may_lag)
+        report_rejection(plan, slot, probe.words ? probe.words : "no reason given");
+    else
+        plan_repeat_refusal(plan);
+    if (probe.is_failing)
+        plan_say(
+            plan, SAY_BLOCKED,
+            "%s is not recreated: the server-side dry run of its replacement did not complete. Check the "
+            "API server and its admission webhooks for pods.",
+            slot->pod->name);
+    return false;
+}

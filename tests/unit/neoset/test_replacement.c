@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What is checked before a running pod is taken down. */
+#include "fake_set.h"
+
+#include "neoset/model/body.h"
+#include "neoset/model/prefetch_pod.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static struct fake *make_running(void)
+{
+    struct fake *fake = fake_make(2, "db:1");
+    fake->node = "node-a";
+    fake_edit(fake, "\"Recreate\"", "updateStrategy", "type", NULL);
+    fake_run(fake, 15);
+    assert_int_equal(fake_number(fake, "availableReplicas"), 2);
+    return fake;
+}
+
+static const char *prefetch_name(const struct fake *fake)
+{
+    assert_int_equal(cJSON_GetArraySize(fake->prefetches), 1);
+    return json_path_str(fake->prefetches->child, "metadata", "name", NULL);
+}
+
+static void a_missing_init_image_deletes_no_pod(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running();
+    fake_edit(fake, "[{\"name\":\"init\",\"image\":\"init:none\"}]", "template", "spec", "initContainers",
+              NULL);
+    fake_run(fake, 30);
+    CLEANUP_FREE char *first = xstrdup(prefetch_name(fake));
+    assert_int_equal(cJSON_GetArraySize(json_path(fake->prefetches->child, "spec", "containers", NULL)), 1);
+
+    /* New credentials are tried at once, on every image. */
+    fake_edit(fake, "[{\"name\":\"login\"}]", "template", "spec", "imagePullSecrets", NULL);
+    fake_run(fake, 5);
+    assert_string_not_equal(prefetch_name(fake), first);
+    assert_int_equal(cJSON_GetArraySize(json_path(fake->prefetches->child, "spec", "containers", NULL)), 2);
+    assert_int_equal(fake->counts.deletes, 0);
+}
+
+static void a_rejection_after_the_canary_deletes_no_more_pods(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running();
+    fake_set_fence(fake, 1);
+    fake_set_image(fake, "db:2");
+    fake_run(fake, 40);
+    fake->probe_refused = true;
+    fake_set_fence(fake, 0);
+    for (int i = 0; i < 40; i++) {
+        if (i == 20)
+            fake_restart(fake);
+        fake_run(fake, 1);
+        assert_string_equal(fake_text(fake, "phase"), "Failed");
+    }
+    assert_int_equal(fake->counts.deletes, 1);
+    fake->probe_refused = false;
+    assert_true(fake_run_until(fake, "Completed", 60));
+}
+
+static void a_crd_without_gated_ordinals_blocks_no_rollout(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = fake_make(2, "db:1");
+    fake_edit(fake, "[{\"conditionType\":\"example.com/leader\"}]", "template", "spec", "readinessGates",
+              NULL);
+    fake_run(fake, 15);
+    fake_set_image(fake, "db:2");
+    for (int i = 0; i < 60; i++) {
+        fake_run(fake, 1);
+        json_remove(json_get(fake->set, "status"), "gatedOrdinals");
+        assert_int_equal(fake_turn(fake), 0);
+    }
+    assert_string_equal(fake_text(fake, "currentImage"), "db:2");
+}
+
+static void assert_json(const cJSON *tree, const char *expected)
+{
+    CLEANUP_FREE char *text = json_print_sorted(tree);
+    assert_string_equal(text, expected);
+}
+
+static void the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = fake_make(1, "db:1");
+    CLEANUP_JSON cJSON *template = body_parse(
+        "{\"metadata\":{\"labels\":{\"app\":\"db\",\"team\":\"a\"}},\"spec\":{\"runtimeClassName\":\"kata\","
+        "\"securityContext\":{\"runAsUser\":999},\"containers\":[{\"name\":\"main\","
+        "\"resources\":{\"limits\":{\"memory\":\"1Gi\",\"example.com/gpu\":1}}}]}}");
+    struct neoset_fact *set = neoset_fact_make(fake->pool, fake->set);
+    CLEANUP_JSON cJSON *pod =
+        prefetch_pod(set, template, "p", &(struct pod_fact){.node = "n"},
+                     &(struct prefetch_image){"main", "db:2", PULL_UNSAID}, 1, PREFETCH_FULL);
+    neoset_fact_free(set);
+    const cJSON *spec = json_get(pod, "spec");
+    assert_json(json_path(pod, "metadata", "labels", NULL),
+                "{\"app\":\"neoset-prefetch\",\"apps.neo.io/prefetch-for\":\"db\",\"team\":\"a\"}");
+    assert_json(json_get(spec, "securityContext"), "{\"runAsUser\":999}");
+    assert_json(json_path(json_get(spec, "containers")->child, "resources", "limits", NULL),
+                "{\"memory\":\"1Gi\"}");
+    assert_string_equal(json_str(spec, "runtimeClassName"), "kata");
+    assert_null(json_get(spec, "tolerations"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_missing_init_image_deletes_no_pod),
+        cmocka_unit_test(a_rejection_after_the_canary_deletes_no_more_pods),
+        cmocka_unit_test(a_crd_without_gated_ordinals_blocks_no_rollout),
+        cmocka_unit_test(the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
