@@ -313,9 +313,11 @@ int write_delete_collection(struct call *call)
     return 0;
 }
 
-/* POST pods/NAME/eviction. PodDisruptionBudgets are not served, so none can stand in the way. */
+/* POST pods/NAME/eviction. PodDisruptionBudgets are stored but not evaluated. */
 int write_evict(struct call *call)
 {
+    if (kind_find(call->sim, "policy", "poddisruptionbudgets")->object_count > 0)
+        return refuse_not_modelled(call, "an eviction while a PodDisruptionBudget exists");
     if (decode_body(call) < 0)
         return -1;
     struct object *object = store_find(call->kind, call->namespace, call->name);

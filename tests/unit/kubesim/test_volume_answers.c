@@ -379,6 +379,7 @@ static void check_left_out(const struct recorded *recorded, const cJSON *line)
         return;
     CLEANUP_JSON cJSON *request = spelt_out(recorded, json_get(line, "request"));
     WORLD world = world_make();
+    prepare(world, json_str(line, "left out"), json_get(line, "given"));
     submit(world, request);
     if (!strstr(message(world), "kubesim does not model"))
         fail_msg("%s: not refused loudly: %d %s", json_str(line, "left out"), world->response.status,
