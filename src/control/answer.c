@@ -106,3 +106,10 @@ enum answer_class answer_classify(enum step_kind kind, const struct answer_targe
     }
     UNREACHABLE();
 }
+
+void answer_redact_summary(enum kube_resource resource, char *summary)
+{
+    char *denial = step_is_secret(resource) ? strstr(summary, " denied ") : NULL;
+    if (denial)
+        denial[strcspn(denial, ":")] = '\0';
+}

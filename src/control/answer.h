@@ -36,3 +36,6 @@ char *answer_foreign_sentence(const struct kube_answer *answer, const struct ans
 
 enum answer_class answer_classify(enum step_kind kind, const struct answer_target *target,
                                   const struct kube_answer *answer);
+
+/* Cuts off the message of an admission webhook or policy about a Secret, which may quote its values. */
+void answer_redact_summary(enum kube_resource resource, char *summary);

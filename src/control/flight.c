@@ -28,10 +28,7 @@ static void remember_answer(struct flight *flight, const struct kube_answer *ans
     flight->last_http = answer->http;
     str_replace(&flight->last_reason, answer->reason ? answer->reason : "");
     str_replace(&flight->last_summary, answer->summary);
-    /* The message of an admission webhook or policy may quote the Secret. */
-    char *denial = step_is_secret(flight->resource) ? strstr(flight->last_summary, " denied ") : NULL;
-    if (denial)
-        denial[strcspn(denial, ":")] = '\0';
+    answer_redact_summary(flight->resource, flight->last_summary);
 }
 
 static void fall_in_doubt(struct flight *flight, int64_t read_after_us)

@@ -281,9 +281,10 @@ static void answer_list(struct call *call, enum form form, struct list_out *out,
         buf_addf(&text, "{\"kind\":\"PartialObjectMetadataList\",\"apiVersion\":\"meta.k8s.io/v1\"");
     else
         buf_addf(&text, "{\"kind\":\"%s\",\"apiVersion\":\"%s\"", call->kind->list_name, api_version);
-    buf_addf(&text, ",\"metadata\":%s,\"items\":[", meta_text);
+    bool is_null = form == FORM_METADATA && out->count == 0; /* as the real server sends it */
+    buf_addf(&text, ",\"metadata\":%s,\"items\":%s", meta_text, is_null ? "null" : "[");
     buf_add(&text, buf_text(&out->text), out->text.length);
-    buf_add_text(&text, "]}");
+    buf_add_text(&text, is_null ? "}" : "]}");
     size_t length = text.length;
     answer_text(call, 200, "application/json", buf_take(&text), length);
 }

@@ -43,7 +43,8 @@ static enum progress prune(struct pass *pass, const struct response *object)
 {
     const struct kube_ref *ref = &object->ref;
     /* The wait Job is rendered, but wanted only during its stage. A failed get is the reader's to report. */
-    const struct release_object *wait = object_set_find_role(pass->chart, ROLE_WAIT);
+    const struct release_object *wait =
+        ref->resource == KUBE_JOB ? object_set_find_role(pass->chart, ROLE_WAIT) : NULL;
     if (object->problem ||
         (object_set_has(pass->chart, object->key) && !(wait && str_equal(wait->key, object->key))))
         return DONE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The gets, lists and dry runs of a pass. Each is sent once, and its response remembered. */
+#include "control/answer.h"
 #include "kube/list.h"
 #include "release/controller/pass.h"
 #include "release/plan/workload.h"
@@ -78,7 +79,9 @@ static void arrived(struct response *response, const struct kube_answer *answer,
                                                  : xasprintf("%s %s", verb, info->plural);
         /* A 500 for a manifest that the server cannot read is as final as a 400. */
         response->http = kube_answer_is_unreadable(answer) ? 400 : answer->http;
-        response->problem = request_problem(what, response->namespace, response->http, answer->summary);
+        CLEANUP_FREE char *summary = xstrdup(answer->summary);
+        answer_redact_summary(response->ref.resource, summary);
+        response->problem = request_problem(what, response->namespace, response->http, summary);
     }
     pass_response_arrived(response->pass);
 }

@@ -48,6 +48,7 @@ struct applied {
 struct attempt {
     char *key;
     int tries;     /* in this pass */
+    int successes; /* of those */
     char *refusal; /* the write is not sent again before retry_us */
     int64_t retry_us;
     UT_hash_handle hh;
@@ -76,6 +77,7 @@ struct release {
     struct pass *pass;
     bool is_due;         /* another pass follows at once */
     bool is_waiting;     /* the last pass left work that only needs time */
+    bool awaits_render;  /* the last pass went on without its chart */
     char *failure;       /* why the phase is Failed, or NULL */
     int64_t progress_us; /* of the last write that was not a repair */
 

@@ -8,6 +8,8 @@
 
 /* After this long the pass goes on without the render, and a later pass collects it. */
 #define RENDER_PATIENCE_US (3 * US_PER_S)
+/* For a render that is known to be slow, so that releases queued for Helm do not occupy every pass. */
+#define RENDER_POLL_US (200 * US_PER_MS)
 #define PREFLIGHT_VALID_US (600 * US_PER_S)
 
 static bool has_begun_hop(const struct pass *pass)
@@ -172,7 +174,8 @@ static bool render(struct rendering *rendering, const char *version)
     rendering->is_started = true;
     pass->pending++;
     rendering->call = charts_render(reconciler->charts, &request, rendered, rendering);
-    rendering->timer = env_timer_start(pass->services->env, RENDER_PATIENCE_US, patience_ended, rendering);
+    int64_t patience_us = pass->release->awaits_render ? RENDER_POLL_US : RENDER_PATIENCE_US;
+    rendering->timer = env_timer_start(pass->services->env, patience_us, patience_ended, rendering);
     return false;
 }
 
@@ -202,6 +205,7 @@ bool task_render(struct pass *pass)
     if (!render(next, pass->target.next.text))
         return false;
     pass->chart = next->chart;
+    pass->release->awaits_render = !next->chart && !next->reason;
     if (next->chart) {
         object_set_assign(&pass->release->newest, next->chart);
     } else if (!next->reason || !pass->is_hop || has_begun_hop(pass)) {

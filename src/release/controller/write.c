@@ -91,6 +91,9 @@ static void step_ended(void *context, const struct step_outcome *outcome)
     bool is_applied = outcome->kind == JOURNAL_APPLIED;
     if (outcome->kind == JOURNAL_REJECTED)
         hold_back(pass, outcome->http, outcome->summary);
+    if (is_applied && ++writing->attempt->successes == TRIES_MAX)
+        hold_back(pass, 0,
+                  "the change is accepted but not kept; look for an outdated CRD or a mutating webhook");
     if (is_applied && writing->operation != OPERATION_REPAIR)
         pass->release->progress_us = env_boot_us(pass->services->env);
     /* Without a status code the object comes from a later read, and may have been edited since. */

@@ -148,6 +148,22 @@ SCENARIO(the_previous_spec_is_repaired_while_hooks_run)
     assert_string_equal(field(SETTINGS, "data.edition"), "ce");
 }
 
+SCENARIO(a_hook_pod_is_awaited_and_deleted_by_its_policy)
+{
+    chart_add("9.9.1",
+              "{apiVersion: v1, kind: Pod, metadata: {name: check, annotations: {helm.sh/hook: pre-install, "
+              "helm.sh/hook-delete-policy: hook-failed}}, spec: {restartPolicy: Never, containers: [{name: "
+              "c, image: 'app:crash'}]}}");
+    begin_install("9.9.1");
+    await_status("phase", "Failed");
+    assert_contains(message_of("Initialized"), "Hook Pod check failed");
+    assert_false(exists(V1 "/pods/check"));
+    assert_false(exists(HOOK_MAP));
+    chart_replace("9.9.1", "app:crash", "app:done");
+    await_status("phase", "Running");
+    assert_string_equal(field(V1 "/pods/check", "status.phase"), "Succeeded");
+}
+
 static void report_secrets(const char *ready, int generation)
 {
     edit(SECRETS "/status",
@@ -189,6 +205,7 @@ int main(int argc, char **argv)
         release_test(a_spec_change_lets_the_running_hook_finish),
         release_test(a_hook_does_not_replace_an_unrelated_object),
         release_test(the_previous_spec_is_repaired_while_hooks_run),
+        release_test(a_hook_pod_is_awaited_and_deleted_by_its_policy),
         release_test(nothing_happens_until_the_gitlabsecrets_is_ready),
     };
     if (argc > 1)

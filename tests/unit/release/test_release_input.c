@@ -47,6 +47,39 @@ SCENARIO(only_enable_bridge_starts_both_reconcilers)
     assert_true(exists(V1 "/secrets/made"));
 }
 
+static int read_flag(const char *flag, struct controller_settings *settings)
+{
+    char program[] = "neoset-controller", journal[] = "--journal=unused";
+    CLEANUP_FREE char *argument = xstrdup(flag);
+    char *const argv[] = {program, journal, argument, argument};
+    CLEANUP_OPTIONS struct options *options = NULL;
+    assert_int_equal(option_parse(&controller_program, (int)ARRAY_SIZE(argv), argv, NULL, &options, NULL), 0);
+    return controller_settings_read(options, false, settings, NULL);
+}
+
+SCENARIO(the_allow_flags_repeat_and_take_one_name_each)
+{
+    struct controller_settings settings = {0};
+    assert_int_equal(read_flag("--release-allow-namespace=a,b", &settings), -ERROR_USAGE);
+    assert_int_equal(read_flag("--release-allow-namespace=", &settings), -ERROR_USAGE);
+    assert_int_equal(read_flag("--release-allow-cluster-kind=*", &settings), -ERROR_USAGE);
+    assert_int_equal(read_flag("--release-allow-namespace=a", &settings), 0);
+    assert_string_equal(keep_text(json_print(settings.release_namespaces)), "[\"a\",\"a\"]");
+    controller_settings_done(&settings);
+}
+
+SCENARIO(a_crd_that_drops_a_status_field_is_reported)
+{
+    request(
+        "PATCH", CRDS "/gitlabcores.apps.gitlab.com", "application/json-patch+json",
+        "[{op: remove, path: /spec/versions/0/schema/openAPIV3Schema/properties/status/properties/hooks}]");
+    begin_install("9.9.1");
+    run_for(100);
+    assert_contains(message_of("Initialized"), "outdated CRD");
+    assert_in_range(entries("action = 'advance'"), 3, 15);
+    assert_int_equal(hook_runs(), 0);
+}
+
 static void assert_neosets_work(void)
 {
     const char *why = NULL;
@@ -284,6 +317,8 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         release_test(only_enable_bridge_starts_both_reconcilers),
+        release_test(the_allow_flags_repeat_and_take_one_name_each),
+        release_test(a_crd_that_drops_a_status_field_is_reported),
         release_test(a_missing_crd_is_logged_and_retried),
         release_test(crds_and_rbac_are_never_applied),
         release_test(another_namespace_needs_the_flag),
