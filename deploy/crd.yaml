@@ -1,17 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # NeoSet, apps.neo.io/v1alpha1: a StatefulSet-like workload whose pods are updated in place.
-#
-# CEL rules (x-kubernetes-validations), in order of appearance:
-#   1 spec                       selector.matchLabels are labels of the template
-#   2 spec                       selector.matchExpressions hold for the labels of the template
-#   3 spec.selector              not empty
-#   4 spec.selector              immutable
-#   5 spec.template.spec         neither activeDeadlineSeconds nor ephemeralContainers (as in a StatefulSet)
-#   6 spec.volumeClaimTemplates  names are unique
-#   7 spec.volumeClaimTemplates  immutable except for the storage request
-#   8 spec.volumeClaimTemplates  the storage request cannot decrease
-#   9 spec.serviceName           immutable
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -138,7 +127,7 @@ spec:
                       properties:
                         restartPolicy:
                           type: string
-                          enum: [Always]
+                          enum: [Always, ""]
                         activeDeadlineSeconds:
                           type: integer
                           format: int64
@@ -174,7 +163,7 @@ spec:
                           x-kubernetes-list-map-keys: [name]
                           items: *container
                 volumeClaimTemplates:
-                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Immutable, except that a storage request may increase.
+                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Only metadata (except the name) and the storage request may change.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -182,8 +171,38 @@ spec:
                   x-kubernetes-validations:
                     - rule: "self.all(t, self.exists_one(o, o.metadata.name == t.metadata.name))"
                       message: "two claim templates have the same name"
-                    - rule: "self.size() == oldSelf.size() && self.all(t, oldSelf.exists(o, t.metadata == o.metadata && (t.spec == o.spec || (has(t.spec.accessModes) == has(o.spec.accessModes) && (!has(t.spec.accessModes) || t.spec.accessModes == o.spec.accessModes) && has(t.spec.selector) == has(o.spec.selector) && (!has(t.spec.selector) || t.spec.selector == o.spec.selector) && has(t.spec.volumeName) == has(o.spec.volumeName) && (!has(t.spec.volumeName) || t.spec.volumeName == o.spec.volumeName) && has(t.spec.storageClassName) == has(o.spec.storageClassName) && (!has(t.spec.storageClassName) || t.spec.storageClassName == o.spec.storageClassName) && has(t.spec.volumeMode) == has(o.spec.volumeMode) && (!has(t.spec.volumeMode) || t.spec.volumeMode == o.spec.volumeMode) && has(t.spec.dataSource) == has(o.spec.dataSource) && (!has(t.spec.dataSource) || t.spec.dataSource == o.spec.dataSource) && has(t.spec.dataSourceRef) == has(o.spec.dataSourceRef) && (!has(t.spec.dataSourceRef) || t.spec.dataSourceRef == o.spec.dataSourceRef) && has(t.spec.volumeAttributesClassName) == has(o.spec.volumeAttributesClassName) && (!has(t.spec.volumeAttributesClassName) || t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName) && has(t.spec.resources.limits) == has(o.spec.resources.limits) && (!has(t.spec.resources.limits) || t.spec.resources.limits == o.spec.resources.limits)))))"
-                      message: "claim templates are immutable, except for a larger storage request"
+                    - rule: "self.size() == oldSelf.size() && self.all(t, oldSelf.exists(o, t.metadata.name == o.metadata.name))"
+                      message: "metadata.name is immutable: claim templates cannot be added, removed or renamed"
+                    # One rule for all fields, because rules run on every write. The message is computed only on failure.
+                    - rule: >-
+                        self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || t.spec == o.spec || (
+                        (has(t.spec.accessModes) ? has(o.spec.accessModes) && t.spec.accessModes == o.spec.accessModes : !has(o.spec.accessModes)) &&
+                        (has(t.spec.storageClassName) ? has(o.spec.storageClassName) && t.spec.storageClassName == o.spec.storageClassName : !has(o.spec.storageClassName)) &&
+                        (has(t.spec.volumeMode) ? t.spec.volumeMode : 'Filesystem') == (has(o.spec.volumeMode) ? o.spec.volumeMode : 'Filesystem') &&
+                        (has(t.spec.volumeName) ? t.spec.volumeName : '') == (has(o.spec.volumeName) ? o.spec.volumeName : '') &&
+                        (has(t.spec.selector) ? has(o.spec.selector) && t.spec.selector == o.spec.selector : !has(o.spec.selector)) &&
+                        (has(t.spec.dataSource) ? has(o.spec.dataSource) && t.spec.dataSource == o.spec.dataSource : !has(o.spec.dataSource)) &&
+                        (has(t.spec.dataSourceRef) ? has(o.spec.dataSourceRef) && t.spec.dataSourceRef == o.spec.dataSourceRef : !has(o.spec.dataSourceRef)) &&
+                        (has(t.spec.volumeAttributesClassName) ? has(o.spec.volumeAttributesClassName) && t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName : !has(o.spec.volumeAttributesClassName)) &&
+                        (has(t.spec.resources.limits) ? has(o.spec.resources.limits) && t.spec.resources.limits == o.spec.resources.limits : !has(o.spec.resources.limits)))))
+                      messageExpression: >-
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.accessModes) ? has(o.spec.accessModes) && t.spec.accessModes == o.spec.accessModes : !has(o.spec.accessModes))))
+                        ? 'spec.accessModes of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.storageClassName) ? has(o.spec.storageClassName) && t.spec.storageClassName == o.spec.storageClassName : !has(o.spec.storageClassName))))
+                        ? 'spec.storageClassName of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeMode) ? t.spec.volumeMode : 'Filesystem') == (has(o.spec.volumeMode) ? o.spec.volumeMode : 'Filesystem')))
+                        ? 'spec.volumeMode of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeName) ? t.spec.volumeName : '') == (has(o.spec.volumeName) ? o.spec.volumeName : '')))
+                        ? 'spec.volumeName of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.selector) ? has(o.spec.selector) && t.spec.selector == o.spec.selector : !has(o.spec.selector))))
+                        ? 'spec.selector of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.dataSource) ? has(o.spec.dataSource) && t.spec.dataSource == o.spec.dataSource : !has(o.spec.dataSource))))
+                        ? 'spec.dataSource of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.dataSourceRef) ? has(o.spec.dataSourceRef) && t.spec.dataSourceRef == o.spec.dataSourceRef : !has(o.spec.dataSourceRef))))
+                        ? 'spec.dataSourceRef of a claim template is immutable' :
+                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeAttributesClassName) ? has(o.spec.volumeAttributesClassName) && t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName : !has(o.spec.volumeAttributesClassName))))
+                        ? 'spec.volumeAttributesClassName of a claim template is immutable' :
+                        'spec.resources.limits of a claim template is immutable'
                     - rule: "self.all(t, oldSelf.all(o, o.metadata.name != t.metadata.name || quantity(string(t.spec.resources.requests.storage)).compareTo(quantity(string(o.spec.resources.requests.storage))) >= 0))"
                       message: "a storage request cannot be decreased"
                   items:
@@ -203,12 +222,26 @@ spec:
                           creationTimestamp: {type: string, format: date-time, nullable: true}
                           labels:
                             type: object
-                            maxProperties: 64
                             additionalProperties: {type: string, maxLength: 63}
                           annotations:
                             type: object
-                            maxProperties: 64
-                            additionalProperties: {type: string, maxLength: 4096}
+                            additionalProperties: {type: string}
+                          finalizers:
+                            type: array
+                            items: {type: string}
+                          ownerReferences: &objects
+                            type: array
+                            items: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                          # Accepted as in a StatefulSet, and not copied to PVCs.
+                          namespace: {type: string}
+                          generateName: {type: string}
+                          selfLink: {type: string}
+                          uid: {type: string}
+                          resourceVersion: {type: string}
+                          generation: {type: integer, format: int64}
+                          deletionTimestamp: {type: string, format: date-time}
+                          deletionGracePeriodSeconds: {type: integer, format: int64}
+                          managedFields: *objects
                       spec:
                         type: object
                         required: [resources]
@@ -291,7 +324,7 @@ spec:
                 podManagementPolicy:
                   description: OrderedReady creates pods one at a time. Parallel creates them in batches that double in size.
                   type: string
-                  enum: [OrderedReady, Parallel]
+                  enum: [OrderedReady, Parallel, ""]
                   default: OrderedReady
                 minReadySeconds:
                   description: How long a pod must be continuously ready to count as available.
@@ -314,13 +347,13 @@ spec:
                   type: object
                   default: {}
                   properties:
-                    whenDeleted: {type: string, enum: [Retain, Delete], default: Retain}
-                    whenScaled: {type: string, enum: [Retain, Delete], default: Retain}
+                    whenDeleted: {type: string, enum: [Retain, Delete, ""], default: Retain}
+                    whenScaled: {type: string, enum: [Retain, Delete, ""], default: Retain}
                 revisionHistoryLimit:
-                  description: How many old revisions are kept, besides those in use.
+                  description: How many old revisions are kept, besides those in use. A negative value keeps all.
                   type: integer
                   format: int32
-                  minimum: 0
+                  minimum: -2147483648
                   maximum: 2147483647
                   default: 10
                 updateStrategy:
@@ -329,9 +362,12 @@ spec:
                   default: {}
                   properties:
                     type:
-                      description: InPlace patches images and metadata where possible. Recreate always deletes and recreates pods, within maxUnavailable.
+                      description: >-
+                        InPlace patches images and metadata where possible. RollingUpdate does the same, but recreates pods
+                        when an annotation changes. Recreate always recreates pods, within maxUnavailable. OnDelete updates
+                        a pod only when you delete it.
                       type: string
-                      enum: [InPlace, Recreate]
+                      enum: [InPlace, RollingUpdate, Recreate, OnDelete, ""]
                       default: InPlace
                     partition:
                       description: Only pods whose index (ordinal minus ordinals.start) is at least this value are updated.
@@ -347,6 +383,16 @@ spec:
                       minimum: 1
                       pattern: '^(100|[1-9][0-9]?)%$'
                       default: 1
+                    rollingUpdate:
+                      description: The StatefulSet spelling of partition and maxUnavailable. A value set here wins.
+                      type: object
+                      properties:
+                        partition: {type: integer, format: int32, minimum: 0, maximum: 2147483647}
+                        maxUnavailable:
+                          anyOf: [{type: integer}, {type: string}]
+                          x-kubernetes-int-or-string: true
+                          minimum: 1
+                          pattern: '^(100|[1-9][0-9]?)%$'
                     pause:
                       description: While true, no pod update starts. Pods that were already patched or deleted finish their update.
                       type: boolean

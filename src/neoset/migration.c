@@ -335,11 +335,11 @@ cJSON *migration_neoset_patch(const cJSON *neoset, const cJSON *statefulset)
     return body;
 }
 
-static void digest_of_revision(const cJSON *revision, char digest[static 65])
+static void digest_of_revision(const cJSON *revision, bool is_v1, char digest[static 65])
 {
     CLEANUP_JSON cJSON *template = json_copy(json_path(revision, "data", "spec", "template", NULL));
     json_remove(template, "$patch");
-    defaults_digest_template(template, digest);
+    (is_v1 ? defaults_digest_template_v1 : defaults_digest_template)(template, digest);
 }
 
 bool migration_means(const cJSON *revision, const cJSON *set)
@@ -347,7 +347,7 @@ bool migration_means(const cJSON *revision, const cJSON *set)
     char ours[65], theirs[65];
     if (!json_path(revision, "data", "spec", "template", NULL))
         return false;
-    digest_of_revision(revision, ours);
+    digest_of_revision(revision, false, ours);
     defaults_digest_template(json_path(set, "spec", "template", NULL), theirs);
     return strcmp(ours, theirs) == 0;
 }
@@ -475,11 +475,13 @@ bool migration_is_left_over(const cJSON *revision, const char *name)
     if (kube_object_controller(revision) || !kube_object_name(revision) ||
         !json_path(revision, "data", "spec", "template", NULL))
         return false;
-    char digest[65];
-    digest_of_revision(revision, digest);
+    char digest[65], digest_v1[65];
+    digest_of_revision(revision, false, digest);
+    digest_of_revision(revision, true, digest_v1);
     for (int collisions = 0; collisions < COLLISIONS_MAX; collisions++) {
         CLEANUP_FREE char *own = revision_name(name, digest, collisions);
-        if (str_equal(own, kube_object_name(revision)))
+        CLEANUP_FREE char *own_v1 = revision_name(name, digest_v1, collisions);
+        if (str_equal(own, kube_object_name(revision)) || str_equal(own_v1, kube_object_name(revision)))
             return true;
     }
     return false;

@@ -70,6 +70,20 @@ static char *next_of_unseen(const struct set_view *set, const struct journals_vi
         set->namespace);
 }
 
+/* Under OnDelete: the highest pod that is not updated. NULL while any pod is unavailable. */
+static const struct pod_view *next_to_delete(const struct pod_views *pods)
+{
+    const struct pod_view *next = NULL;
+    for (size_t i = 0; i < pods->count; i++) {
+        const struct pod_view *pod = &pods->items[i];
+        if (pod->state != POD_HELD && pod->state != POD_DONE)
+            return NULL;
+        if (pod->state == POD_HELD && (!next || pod->ordinal > next->ordinal))
+            next = pod;
+    }
+    return next;
+}
+
 char *set_view_next(const struct set_view *set, const struct pod_views *pods,
                     const struct journals_view *journals)
 {
@@ -106,10 +120,15 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (str_equal(set->phase, "Failed"))
         return xasprintf("kubectl edit neo/%s -n %s   (fix the field named in the message)", set->name,
                          set->namespace);
-    if (is_held)
+    const struct pod_view *held = is_held && set->is_on_delete ? next_to_delete(pods) : NULL;
+    if (held)
+        return xasprintf("kubectl delete pod %s -n %s   (updates it)", held->name, set->namespace);
+    if (is_held && !set->is_on_delete)
         return xasprintf("kubectl patch neo/%s -n %s --type merge -p "
-                         "'{\"spec\":{\"updateStrategy\":{\"partition\":0}}}'   (updates the remaining pods)",
-                         set->name, set->namespace);
+                         "'{\"spec\":{\"updateStrategy\":%s}}'   (updates the remaining pods)",
+                         set->name, set->namespace,
+                         set->has_nested_partition ? "{\"rollingUpdate\":{\"partition\":0}}"
+                                                   : "{\"partition\":0}");
     if (set->is_stalled && is_rolling && !set->is_way_back && set->updated == 0)
         return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake; otherwise fix the cause "
                          "in the message)",

@@ -236,11 +236,14 @@ static void describe(const struct choice *choice, const struct revision_fact *to
             ret->from_number = choice->revisions[i]->number;
     struct template_diff diff;
     template_diff_make(set->template_text, to->template_text, &diff);
+    if (set->spec.strategy == NEOSET_ROLLING_UPDATE)
+        template_diff_recreate_for_annotations(&diff);
     CLEANUP_FREE char *text = template_diff_text(&diff);
     bool has_both = diff.image_count > 0 && diff.recreate;
     ret->change = has_both ? xasprintf("%s, and %s", text, diff.recreate) : STEAL(text);
     /* No pod runs a template that is refused. */
-    ret->recreates = !set->refusal && (diff.recreate != NULL || set->spec.strategy == NEOSET_RECREATE);
+    ret->recreates = !set->refusal && set->spec.strategy != NEOSET_ON_DELETE &&
+                     (diff.recreate != NULL || set->spec.strategy == NEOSET_RECREATE);
     template_diff_done(&diff);
 }
 

@@ -35,6 +35,10 @@ void set_view_make(const cJSON *object, struct set_view *ret)
     const cJSON *strategy = json_get(spec, "updateStrategy");
     int64_t fence = json_int64_or(strategy, "partition", 0);
     int64_t wanted = json_int64_or(spec, "replicas", 1);
+    bool is_nested = json_int64(json_get(strategy, "rollingUpdate"), "partition", &fence);
+    bool is_on_delete = str_equal(json_str(strategy, "type"), "OnDelete");
+    if (is_on_delete)
+        fence = wanted;
     /* Of a set without pods the stage is above all that it may ever have. */
     int64_t stage = MIN(json_int64_or(status, "currentPartition", 0), wanted);
     *ret = (struct set_view){
@@ -62,6 +66,9 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .proven = json_get(status, "provenRevisionNames"),
         .done_ordinals = json_get(status, "doneOrdinals"),
         .fence = fence,
+        .has_nested_partition = is_nested,
+        .is_on_delete = is_on_delete,
+        .is_rolling_update = str_equal(json_str(strategy, "type"), "RollingUpdate"),
         .stage = MAX(stage, fence),
         .budget =
             json_int64_or(status, "effectiveMaxUnavailable", json_int64_or(strategy, "maxUnavailable", 1)),
@@ -231,7 +238,9 @@ static void phrase_of_old(const struct set_view *set, const struct pod_view *pod
     int64_t index = pod->ordinal - set->first_ordinal;
     if (str_equal(set->target_revision, "-") || !set->is_rolling)
         return;
-    if (index < set->fence)
+    if (set->is_on_delete)
+        buf_add_text(text, "updated when you delete it");
+    else if (index < set->fence)
         buf_addf(text, "held back by partition %" PRId64, set->fence);
     else if (set->is_paused)
         buf_add_text(text, "to be updated; the NeoSet is paused");

@@ -41,12 +41,14 @@ struct set_view {
     /* From elsewhere, where it is known: of the controller, as cmd/neosetctl/leader.h says; and why pods are
      * re-created instead of patched, with the first field that forces it. */
     bool is_led;
-    const char *away, *away_next; /* NULL */
-    const char *away_journal;     /* the id of the journal of whoever is away, or NULL */
-    int64_t seen_us;              /* 0 */
-    const char *recreates;        /* NULL */
-    const char *waited_for;       /* status.currentUpdatePod, "" when there is none */
-    int64_t patience_us;          /* inPlaceUpdateStrategy.readinessTimeoutSeconds */
+    const char *away, *away_next;         /* NULL */
+    const char *away_journal;             /* the id of the journal of whoever is away, or NULL */
+    int64_t seen_us;                      /* 0 */
+    bool is_rolling_update, is_on_delete; /* spec.updateStrategy.type */
+    bool has_nested_partition;            /* under rollingUpdate */
+    const char *recreates;                /* NULL */
+    const char *waited_for;               /* status.currentUpdatePod, "" when there is none */
+    int64_t patience_us;                  /* inPlaceUpdateStrategy.readinessTimeoutSeconds */
 };
 void set_view_make(const cJSON *object, struct set_view *ret);
 /* The controller has seen its newest spec. */

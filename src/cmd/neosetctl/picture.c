@@ -25,6 +25,8 @@ char *ctl_picture_recreates(const struct set_view *set, const cJSON *revisions)
     if (from && to && from->template_text && to->template_text) {
         struct template_diff diff;
         template_diff_make(from->template_text, to->template_text, &diff);
+        if (set->is_rolling_update)
+            template_diff_recreate_for_annotations(&diff);
         why = diff.recreate ? xasprintf("%s changes", diff.recreate) : NULL;
         template_diff_done(&diff);
     }

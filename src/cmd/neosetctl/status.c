@@ -127,6 +127,8 @@ static char *mark_below(const struct set_view *set, int64_t index, bool is_short
     bool is_fence = set->fence > 0 && index == set->fence;
     bool is_stage = set->is_rolling && set->stage > 0 && index == set->stage;
     int64_t start = set->first_ordinal;
+    if (is_fence && set->is_on_delete)
+        return xstrdup(is_short ? "OnDelete" : "OnDelete: a pod is updated when you delete it");
     if (is_fence && is_stage)
         return xasprintf(is_short ? "currentPartition and partition %" PRId64
                                   : "currentPartition and partition %" PRId64
@@ -336,6 +338,8 @@ static char *from_to(bool differs, const char *from, const char *to)
 static char *fence_text(const struct set_view *set)
 {
     int64_t held = MIN(set->fence, set->wanted);
+    if (set->is_on_delete)
+        return xstrdup("not used: the update strategy is OnDelete");
     if (set->fence <= 0)
         return xstrdup("0: no pod is held back");
     if (held == 1)

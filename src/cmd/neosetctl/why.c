@@ -127,7 +127,7 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
     }
     find_line(set, pods, POD_WAITING, "are queued for update", findings);
     CLEANUP_FREE char *held = xasprintf("are held back by partition %" PRId64, set->fence);
-    find_line(set, pods, POD_HELD, held, findings);
+    find_line(set, pods, POD_HELD, set->is_on_delete ? "are updated when you delete them" : held, findings);
 }
 
 /* --- from the journal --- */
@@ -484,7 +484,7 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     /* Before the first of the others is touched (its image is fetched, say) nothing is done yet. */
     if (held > 0 && set->updated + held < set->wanted && *set->message && !set->is_paused)
         return without_stop(set->message);
-    if (held > 0)
+    if (held > 0 && !set->is_on_delete)
         return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are updated",
                          set->fence, held, held == 1 ? "" : "s");
     bool is_under_way = set->is_rolling || set->template_waits || set->is_stalled || set->volumes_grow;

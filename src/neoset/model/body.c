@@ -175,8 +175,16 @@ cJSON *body_claim(const struct neoset_fact *set, const struct claim_template *te
     const cJSON *label = NULL;
     cJSON_ArrayForEach (label, match)
         json_set_item(all, label->string, json_copy(label));
+    static const char *const lists[] = {"finalizers", "ownerReferences"};
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *list = json_path(tree, "metadata", lists[i], NULL);
+        if (cJSON_IsArray(list))
+            json_add_item(metadata, lists[i], json_copy(list));
+    }
+    cJSON *owners = json_get(metadata, "ownerReferences");
     if (set->spec.delete_claims_with_set)
-        json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, false));
+        json_append_item(owners ? owners : json_add_array(metadata, "ownerReferences"),
+                         body_owner_set(set, false));
     const cJSON *spec = json_get(tree, "spec");
     json_add_item(claim, "spec", cJSON_IsObject(spec) ? json_copy(spec) : json_new_object());
     return claim;

@@ -3,6 +3,7 @@
 
 #include "base/plant.h"
 #include "base/sha256.h"
+#include "neoset/model/spelling.h"
 
 #include <stdio.h>
 
@@ -165,7 +166,9 @@ static void remove_if(cJSON *object, const char *key, const char *value)
         json_remove(object, key);
 }
 
-const char *defaults_pull_policy(const char *image)
+/* The policy that digests leave out. It is the server's default except for "latest@<digest>", so
+ * spelling_unify() writes the real default first. */
+static const char *omitted_pull_policy(const char *image)
 {
     if (!image || !*image)
         return NULL;
@@ -178,7 +181,7 @@ const char *defaults_pull_policy(const char *image)
 
 static void strip_pull_policy(cJSON *container)
 {
-    remove_if(container, "imagePullPolicy", defaults_pull_policy(json_str(container, "image")));
+    remove_if(container, "imagePullPolicy", omitted_pull_policy(json_str(container, "image")));
 }
 
 /* A request that is left out is the limit. */
@@ -224,12 +227,27 @@ static void strip_related(cJSON *template)
     }
 }
 
+static cJSON *strip_defaults(cJSON *template)
+{
+    strip_related(template);
+    strip(template, "");
+    return template;
+}
+
 cJSON *defaults_normalise_template(const cJSON *template)
 {
     cJSON *copy = json_copy(template);
-    strip_related(copy);
-    strip(copy, "");
-    return copy;
+    defaults_drop_empty(copy);
+    spelling_unify(copy);
+    return strip_defaults(copy);
+}
+
+static void digest_text(const char *text, char digest[static 65])
+{
+    uint8_t bytes[SHA256_SIZE];
+    sha256_once(text, strlen(text), bytes);
+    CLEANUP_FREE char *hex = hex_encode(bytes, sizeof(bytes));
+    memcpy(digest, hex, 65);
 }
 
 void defaults_digest_template(const cJSON *template, char digest[static 65])
@@ -237,8 +255,12 @@ void defaults_digest_template(const cJSON *template, char digest[static 65])
     CLEANUP_JSON cJSON *normal = defaults_normalise_template(template);
     CLEANUP_FREE char *text =
         PLANT("noise-makes-revisions") ? json_print(template) : json_print_sorted(normal);
-    uint8_t bytes[SHA256_SIZE];
-    sha256_once(text, strlen(text), bytes);
-    CLEANUP_FREE char *hex = hex_encode(bytes, sizeof(bytes));
-    memcpy(digest, hex, 65);
+    digest_text(text, digest);
+}
+
+void defaults_digest_template_v1(const cJSON *template, char digest[static 65])
+{
+    CLEANUP_JSON cJSON *normal = strip_defaults(json_copy(template));
+    CLEANUP_FREE char *text = json_print_sorted(normal);
+    digest_text(text, digest);
 }

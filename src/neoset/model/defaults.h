@@ -11,8 +11,8 @@
 cJSON *defaults_normalise_template(const cJSON *template);
 /* Takes the members that are null or an empty list out of tree, at every depth. */
 void defaults_drop_empty(cJSON *tree);
-/* The imagePullPolicy of a container of this image that says none: Always for an image without tag and digest
- * or tagged latest, else IfNotPresent. NULL: without an image it has none. */
-const char *defaults_pull_policy(const char *image);
 /* Hexadecimal SHA-256 of what the template means: equal templates have equal digests. */
 void defaults_digest_template(const cJSON *template, char digest[static 65]);
+/* The digest without spelling.h, by which the first release compared and named revisions. It must not change,
+ * so new rules go into spelling.c. */
+void defaults_digest_template_v1(const cJSON *template, char digest[static 65]);

@@ -107,6 +107,7 @@ static void read_template(struct revision_fact *fact, const cJSON *object)
     json_remove(copy, "$patch");
     fact->template_text = json_print(copy);
     defaults_digest_template(copy, fact->template_digest);
+    fact->is_v1 = !kube_object_annotation(object, NEOSET_COMPARISON_ANNOTATION);
     const cJSON *containers = json_path(copy, "spec", "containers", NULL);
     const cJSON *first = cJSON_IsArray(containers) ? containers->child : NULL;
     fact->first_image = xstrdup_or_null(json_str(first, "image"));

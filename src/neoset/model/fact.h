@@ -28,6 +28,8 @@
 #define NEOSET_INDEX_LABEL "apps.kubernetes.io/pod-index"
 #define NEOSET_PREFETCH_LABEL "apps.neo.io/prefetch-for"
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
+/* On a revision: the version of the rules that its template is compared by. Absent means 1. */
+#define NEOSET_COMPARISON_ANNOTATION "apps.neo.io/template-comparison"
 /* Reasons of conditions that are read again. */
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
 #define NEOSET_TEMPLATE_PENDING "TemplatePending"
@@ -43,7 +45,7 @@ enum { NEOSET_PREFETCH_HASH_LENGTH = 10 };
 
 /* --- the set -------------------------------------------------------------------------------------------- */
 
-enum neoset_strategy { NEOSET_IN_PLACE, NEOSET_RECREATE };
+enum neoset_strategy { NEOSET_IN_PLACE, NEOSET_RECREATE, NEOSET_ROLLING_UPDATE, NEOSET_ON_DELETE };
 enum neoset_readiness { NEOSET_PROBE, NEOSET_READY };
 enum neoset_management { NEOSET_ORDERED_READY, NEOSET_PARALLEL };
 enum neoset_prefetch { NEOSET_PREFETCH_IF_POSSIBLE, NEOSET_PREFETCH_NEVER, NEOSET_PREFETCH_REQUIRED };
@@ -55,8 +57,9 @@ struct neoset_spec {
     int min_ready_seconds;
     int history_limit;
     enum neoset_strategy strategy;
-    int partition; /* the fence, an index */
-    int budget;    /* effective: at least 1; a percentage of replicas is rounded down */
+    int partition;              /* the fence, an index; under OnDelete it holds back every pod */
+    const char *partition_path; /* the field that sets it, for messages; static */
+    int budget;                 /* effective: at least 1; a percentage of replicas is rounded down */
     enum neoset_readiness readiness;
     int64_t readiness_timeout_seconds;
     int64_t grace_period_seconds; /* after the drain, before the patch */
@@ -277,6 +280,7 @@ struct revision_fact {
     char *
         template_text; /* data.spec.template as compact JSON without "$patch"; NULL: data is something else */
     char template_digest[65];
+    bool is_v1; /* it lacks NEOSET_COMPARISON_ANNOTATION */
     char *first_image;
     char *first_container; /* its name */
 };

@@ -63,17 +63,17 @@ static const cJSON *read_object(struct neoset_fact *fact, const cJSON *object, c
     return cJSON_IsObject(node) ? node : NULL;
 }
 
-/* Which of the two texts; absent or null: the first. */
+/* Which of the two texts; absent, null or empty: the first. */
 static bool read_second(struct neoset_fact *fact, const cJSON *object, const char *key, const char *first,
                         const char *second, const char *path)
 {
     const cJSON *node = json_get(object, key);
     if (!node || cJSON_IsNull(node))
         return false;
-    const char *text = cJSON_IsString(node) ? node->valuestring : "";
+    const char *text = json_str(object, key);
     if (str_equal(text, second))
         return true;
-    if (!str_equal(text, first))
+    if (!str_equal(text, first) && !str_equal(text, ""))
         complain(fact, "%s must be %s or %s.", path, first, second);
     return false;
 }
@@ -98,7 +98,7 @@ static enum neoset_prefetch read_prefetch(struct neoset_fact *fact, const cJSON 
 }
 
 /* maxUnavailable: a number of at least 1, or "1%" to "100%" of replicas, rounded down, at least 1. */
-static int read_budget(struct neoset_fact *fact, const cJSON *strategy, int replicas)
+static int read_budget(struct neoset_fact *fact, const cJSON *strategy, int replicas, const char *path)
 {
     const cJSON *node = json_get(strategy, "maxUnavailable");
     if (!node || cJSON_IsNull(node))
@@ -114,10 +114,48 @@ static int read_budget(struct neoset_fact *fact, const cJSON *strategy, int repl
         if (percent >= 1 && percent <= 100)
             return (int)MAX((int64_t)replicas * percent / 100, 1);
     }
-    complain(fact,
-             "spec.updateStrategy.maxUnavailable must be a number of at least 1 or a percentage from 1%% to "
-             "100%%.");
+    complain(fact, "%s.maxUnavailable must be a number of at least 1 or a percentage from 1%% to 100%%.",
+             path);
     return 1;
+}
+
+static bool is_set(const cJSON *object, const char *key)
+{
+    const cJSON *node = json_get(object, key);
+    return node && !cJSON_IsNull(node);
+}
+
+static enum neoset_strategy read_strategy_type(struct neoset_fact *fact, const cJSON *strategy)
+{
+    static const char *const texts[] = {
+        [NEOSET_IN_PLACE] = "InPlace",
+        [NEOSET_RECREATE] = "Recreate",
+        [NEOSET_ROLLING_UPDATE] = "RollingUpdate",
+        [NEOSET_ON_DELETE] = "OnDelete",
+    };
+    const char *type = json_str(strategy, "type");
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        if (str_equal(type, texts[i]))
+            return (enum neoset_strategy)i;
+    if (is_set(strategy, "type") && !str_equal(type, ""))
+        complain(fact, "spec.updateStrategy.type must be InPlace, RollingUpdate, Recreate or OnDelete.");
+    return NEOSET_IN_PLACE;
+}
+
+/* The fields under rollingUpdate win, because the CRD always fills in the flat ones. */
+static void read_rollout_limits(struct neoset_fact *fact, const cJSON *strategy)
+{
+    struct neoset_spec *spec = &fact->spec;
+    const cJSON *rolling = read_object(fact, strategy, "rollingUpdate", "spec.updateStrategy.rollingUpdate");
+    bool nested = is_set(rolling, "partition");
+    spec->partition_path =
+        nested ? "spec.updateStrategy.rollingUpdate.partition" : "spec.updateStrategy.partition";
+    spec->partition = read_int(fact, nested ? rolling : strategy, "partition", 0, 0, spec->partition_path);
+    if (spec->strategy == NEOSET_ON_DELETE)
+        spec->partition = spec->replicas;
+    spec->budget = is_set(rolling, "maxUnavailable")
+                       ? read_budget(fact, rolling, spec->replicas, "spec.updateStrategy.rollingUpdate")
+                       : read_budget(fact, strategy, spec->replicas, "spec.updateStrategy");
 }
 
 static void read_strategy(struct neoset_fact *fact, const cJSON *spec_node)
@@ -126,11 +164,8 @@ static void read_strategy(struct neoset_fact *fact, const cJSON *spec_node)
     const cJSON *strategy = read_object(fact, spec_node, "updateStrategy", "spec.updateStrategy");
     const cJSON *in_place =
         read_object(fact, strategy, "inPlaceUpdateStrategy", "spec.updateStrategy.inPlaceUpdateStrategy");
-    spec->strategy = read_second(fact, strategy, "type", "InPlace", "Recreate", "spec.updateStrategy.type")
-                         ? NEOSET_RECREATE
-                         : NEOSET_IN_PLACE;
-    spec->partition = read_int(fact, strategy, "partition", 0, 0, "spec.updateStrategy.partition");
-    spec->budget = read_budget(fact, strategy, spec->replicas);
+    spec->strategy = read_strategy_type(fact, strategy);
+    read_rollout_limits(fact, strategy);
     spec->pause = read_bool(fact, strategy, "pause", "spec.updateStrategy.pause");
     spec->readiness = read_second(fact, in_place, "readiness", "Probe", "Ready",
                                   "spec.updateStrategy.inPlaceUpdateStrategy.readiness")
@@ -166,7 +201,10 @@ static void read_spec(struct neoset_fact *fact, const cJSON *node)
             ? NEOSET_PARALLEL
             : NEOSET_ORDERED_READY;
     spec->min_ready_seconds = read_int(fact, node, "minReadySeconds", 0, 0, "spec.minReadySeconds");
-    spec->history_limit = read_int(fact, node, "revisionHistoryLimit", 0, 10, "spec.revisionHistoryLimit");
+    spec->history_limit =
+        read_int(fact, node, "revisionHistoryLimit", INT32_MIN, 10, "spec.revisionHistoryLimit");
+    if (spec->history_limit < 0) /* no limit, as in a StatefulSet */
+        spec->history_limit = INT32_MAX;
     spec->delete_claims_with_set = read_second(fact, retention, "whenDeleted", "Retain", "Delete",
                                                "spec.persistentVolumeClaimRetentionPolicy.whenDeleted");
     spec->delete_claims_scaled = read_second(fact, retention, "whenScaled", "Retain", "Delete",
@@ -221,7 +259,7 @@ static void read_template(struct neoset_fact *fact, const cJSON *spec)
     if (!cJSON_IsObject(template))
         return;
     const char *restart = json_str(pod_spec, "restartPolicy");
-    if (restart && !str_equal(restart, "Always"))
+    if (restart && *restart && !str_equal(restart, "Always"))
         complain(fact, "spec.template.spec.restartPolicy must be Always.");
     fact->template_text = json_print(template);
     defaults_digest_template(template, fact->template_digest);

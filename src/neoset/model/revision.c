@@ -5,6 +5,7 @@
 #include "kube/manifest.h"
 #include "kube/object.h"
 #include "neoset/model/body.h"
+#include "neoset/model/defaults.h"
 
 char *revision_name(const char *set_name, const char *template_digest, int collision_count)
 {
@@ -22,7 +23,10 @@ char *revision_name(const char *set_name, const char *template_digest, int colli
 cJSON *revision_object(const struct neoset_fact *set, const char *name, int64_t number)
 {
     PRE(set->template_text);
-    return revision_object_of(set, set->template_text, name, number);
+    cJSON *object = revision_object_of(set, set->template_text, name, number);
+    json_add_str(json_ensure_object(json_get(object, "metadata"), "annotations"),
+                 NEOSET_COMPARISON_ANNOTATION, "2");
+    return object;
 }
 
 cJSON *revision_object_of(const struct neoset_fact *set, const char *template_text, const char *name,
@@ -50,6 +54,22 @@ const struct revision_fact *revision_find(const struct revision_fact *const *rev
         if (str_equal(revisions[i]->name, name))
             return revisions[i];
     return NULL;
+}
+
+bool revision_matches(const struct revision_fact *revision, const struct neoset_fact *set)
+{
+    if (!revision || revision->deleting || !revision->template_text)
+        return false;
+    if (str_equal(revision->template_digest, set->template_digest))
+        return true;
+    if (!revision->is_v1)
+        return false;
+    CLEANUP_JSON cJSON *stored = body_parse(revision->template_text);
+    CLEANUP_JSON cJSON *wanted = body_parse(set->template_text);
+    char stored_digest[65], wanted_digest[65];
+    defaults_digest_template_v1(stored, stored_digest);
+    defaults_digest_template_v1(wanted, wanted_digest);
+    return str_equal(stored_digest, wanted_digest);
 }
 
 const struct revision_fact *revision_find_equal(const struct revision_fact *const *revisions, size_t count,

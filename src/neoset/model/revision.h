@@ -21,6 +21,9 @@ cJSON *revision_object_of(const struct neoset_fact *set, const char *template_te
 
 const struct revision_fact *revision_find(const struct revision_fact *const *revisions, size_t count,
                                           const char *name);
+/* Whether the revision (which may be NULL) holds the set's template. A revision of the first release also
+ * matches by that release's rules, so that upgrading the controller starts no rollout. */
+bool revision_matches(const struct revision_fact *revision, const struct neoset_fact *set);
 /* The newest that means the set's template and is not being deleted, or NULL. */
 const struct revision_fact *revision_find_equal(const struct revision_fact *const *revisions, size_t count,
                                                 const char *template_digest);

@@ -4,6 +4,7 @@
 #include "base/plant.h"
 
 #include "neoset/model/defaults.h"
+#include "neoset/model/spelling.h"
 
 /* --- the first field that differs
  * --------------------------------------------------------------------------- */
@@ -125,6 +126,9 @@ static void diff_metadata(struct template_diff *diff, const cJSON *from, const c
 {
     diff->labels =
         changed_keys(json_path(from, "metadata", "labels", NULL), json_path(to, "metadata", "labels", NULL));
+    /* A new pod gets these from the controller, whatever the template says. */
+    json_remove(diff->labels, NEOSET_INDEX_LABEL);
+    json_remove(diff->labels, NEOSET_POD_NAME_LABEL);
     diff->annotations = changed_keys(json_path(from, "metadata", "annotations", NULL),
                                      json_path(to, "metadata", "annotations", NULL));
     const cJSON *member = NULL;
@@ -182,26 +186,18 @@ static cJSON *parse(const char *text)
     return json_parse(text, strlen(text), &tree, NULL) < 0 ? json_new_object() : tree;
 }
 
-static const char *pull_policy(const cJSON *container)
+/* The default pull policy depends on the image, and a pod's policy cannot be patched. With the policies
+ * written out, the templates can be compared without their images. */
+static void write_pull_policies(cJSON *template, const cJSON *source)
 {
-    const char *written = json_str(container, "imagePullPolicy");
-    return written && *written ? written : defaults_pull_policy(json_str(container, "image"));
-}
-
-/* Which policy goes without saying depends on the image: one that stays what it is would look changed when
- * only one of the two images says it. */
-static void drop_same_policies(cJSON *from, cJSON *to)
-{
+    const cJSON *from = json_path(source, "spec", "containers", NULL);
+    from = from ? from->child : NULL;
     cJSON *container = NULL;
-    cJSON *other = json_path(to, "spec", "containers", NULL);
-    other = other ? other->child : NULL;
-    cJSON_ArrayForEach (container, json_path(from, "spec", "containers", NULL)) {
-        const char *policy = pull_policy(container);
-        if (policy && str_equal(policy, pull_policy(other))) {
-            json_remove(container, "imagePullPolicy");
-            json_remove(other, "imagePullPolicy");
-        }
-        other = other ? other->next : NULL;
+    cJSON_ArrayForEach (container, json_path(template, "spec", "containers", NULL)) {
+        CLEANUP_FREE char *policy = xstrdup_or_null(spelling_pull_policy(from));
+        if (policy && cJSON_IsObject(container))
+            json_set_str(container, "imagePullPolicy", policy);
+        from = from ? from->next : NULL;
     }
 }
 
@@ -211,6 +207,8 @@ static bool diff_written(const char *from, const char *to, struct template_diff 
 {
     CLEANUP_JSON cJSON *old = parse(from);
     CLEANUP_JSON cJSON *new = parse(to);
+    write_pull_policies(old, old);
+    write_pull_policies(new, new);
     diff_images(ret, old, new);
     if (!json_equal(old, new)) {
         template_diff_done(ret);
@@ -228,9 +226,10 @@ void template_diff_make(const char *from, const char *to, struct template_diff *
         return;
     CLEANUP_JSON cJSON *old_written = parse(from);
     CLEANUP_JSON cJSON *new_written = parse(to);
-    drop_same_policies(old_written, new_written);
     CLEANUP_JSON cJSON *old = defaults_normalise_template(old_written);
     CLEANUP_JSON cJSON *new = defaults_normalise_template(new_written);
+    write_pull_policies(old, old_written);
+    write_pull_policies(new, new_written);
     diff_metadata(ret, old, new);
     drop_metadata_maps(old);
     drop_metadata_maps(new);
@@ -240,6 +239,17 @@ void template_diff_make(const char *from, const char *to, struct template_diff *
         free(ret->recreate);
         ret->recreate = field;
     }
+}
+
+void template_diff_recreate_for_annotations(struct template_diff *diff)
+{
+    if (!diff->recreate && diff->annotations->child)
+        diff->recreate = xasprintf("metadata.annotations[%s]", diff->annotations->child->string);
+}
+
+char *template_first_difference(const cJSON *a, const cJSON *b)
+{
+    return find_difference(a, b, "");
 }
 
 void template_diff_done(struct template_diff *diff)

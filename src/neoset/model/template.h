@@ -24,6 +24,10 @@ struct template_diff {
 
 /* Both are templates as compact JSON. */
 void template_diff_make(const char *from, const char *to, struct template_diff *ret);
+/* The rule of the RollingUpdate strategy: any changed annotation recreates the pod. */
+void template_diff_recreate_for_annotations(struct template_diff *diff);
+/* The path of the first field that differs, or NULL. The caller frees it. */
+char *template_first_difference(const cJSON *a, const cJSON *b);
 void template_diff_done(struct template_diff *diff);
 /* Nothing that runs changes: labels or annotations at most. */
 bool template_diff_is_metadata(const struct template_diff *diff);

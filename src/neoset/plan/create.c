@@ -58,6 +58,8 @@ static bool ensure_claims(struct plan *plan, const struct slot *slot, const char
  * itself. */
 static const struct revision_fact *revision_for(const struct plan *plan, const struct slot *slot)
 {
+    if (plan->spec->strategy == NEOSET_ON_DELETE)
+        return plan->target;
     if (slot->index < plan_fence(plan) && !PLANT("created-on-target-below-fence"))
         return plan->stable;
     bool target = !plan->now.stable_proven || PLANT("created-on-unproven-target") ||
@@ -133,8 +135,8 @@ static void judge_first_pod(struct plan *plan, const struct slot *slot)
     else if (is_refused && revision != plan->target)
         plan_say(plan, SAY_REFUSED,
                  "partition %d keeps %s on the first template, which the API server rejected (%s): set "
-                 "spec.updateStrategy.partition to 0 until the pods are Ready.",
-                 plan_fence(plan), name, refusal->words);
+                 "%s to 0 until the pods are Ready.",
+                 plan_fence(plan), name, refusal->words, plan->spec->partition_path);
     else if (is_invalid)
         plan_say(plan, SAY_REFUSED, "the API server rejected %s: %s. Apply a corrected template.", name,
                  refusal->words);

@@ -455,13 +455,17 @@ static void announce(struct plan *plan, int step)
         const struct revision_fact *left = goes_back ? find(plan, now->target) : plan->stable;
         CLEANUP_FREE char *come_from = plan_version_text(plan, left, plan->target);
         CLEANUP_FREE char *go_to = plan_version_text(plan, plan->target, left);
-        plan_event(plan, step, false, "RolloutStarted", NULL, "Rolling from %s to %s, at most %d at a time.",
-                   come_from, go_to, plan->spec->budget);
+        if (plan->spec->strategy == NEOSET_ON_DELETE)
+            plan_event(plan, step, false, "RolloutStarted", NULL, "Rolling from %s to %s as you delete pods.",
+                       come_from, go_to);
+        else
+            plan_event(plan, step, false, "RolloutStarted", NULL,
+                       "Rolling from %s to %s, at most %d at a time.", come_from, go_to, plan->spec->budget);
     } else if (now->present && next->stable_proven &&
                (!now->stable_proven || !str_equal(now->stable, next->stable)))
         plan_event(plan, step, false, plan_was_available(plan) ? "RolloutCompleted" : "Created", NULL,
                    "All %d pods run %s.", plan->spec->replicas, to);
-    else if (is_canary_done(plan))
+    else if (is_canary_done(plan) && plan->spec->strategy != NEOSET_ON_DELETE)
         tell_canary(plan, step, to);
 }
 

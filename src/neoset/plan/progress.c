@@ -240,8 +240,11 @@ static void follow_first(struct plan *plan, struct slot *slot)
     plan->failed = true;
     plan->waited_for = plan->waited_for ? plan->waited_for : slot;
     note_failure(plan, slot, text);
+    CLEANUP_FREE char *also = plan->spec->strategy == NEOSET_ON_DELETE
+                                  ? xstrdup(", and delete the pod")
+                                  : xasprintf(", and lower %s", plan->spec->partition_path);
     plan_say(plan, SAY_FAILED, "%s. The pod is not retried; apply a corrected template to replace it%s.",
-             text, slot->index < plan_fence(plan) ? ", and lower spec.updateStrategy.partition" : "");
+             text, slot->index < plan_fence(plan) ? also : "");
     if (late.expired)
         tell_expired(plan, slot, text);
 }

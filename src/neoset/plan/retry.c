@@ -84,6 +84,10 @@ void plan_retry(struct plan *plan, const struct slot *slot, const char *failed_t
 {
     const char *name = slot->pod->name;
     int used = retries_used(plan, name);
+    if (plan->spec->strategy == NEOSET_ON_DELETE) {
+        plan_say(plan, SAY_FAILED, "%s. Apply a corrected template, then delete the pod.", failed_text);
+        return;
+    }
     /* One that was patched and proven, or that people fenced off, is theirs. */
     if ((slot->pod->state && slot->proven) || slot->index < plan_fence(plan)) {
         plan_say(plan, SAY_FAILED,

@@ -263,9 +263,8 @@ static void tell_held(struct plan *plan)
     }
     CLEANUP_FREE char *odd = odd_below_fence(plan);
     if (held > 0)
-        plan_say(plan, SAY_HELD,
-                 "%d pod%s held back by partition %d%s: lower spec.updateStrategy.partition to continue.",
-                 held, held == 1 ? " is" : "s are", plan_fence(plan), odd);
+        plan_say(plan, SAY_HELD, "%d pod%s held back by partition %d%s: lower %s to continue.", held,
+                 held == 1 ? " is" : "s are", plan_fence(plan), odd, plan->spec->partition_path);
 }
 
 static void tell_waiting(struct plan *plan)
@@ -286,18 +285,48 @@ static void tell_waiting(struct plan *plan)
         if (slot->broken && slot->index < plan_fence(plan))
             plan_say(plan, SAY_BLOCKED,
                      "%s is not ready%s%s. Partition %d excludes the pod from the update; if the new "
-                     "template fixes it, lower spec.updateStrategy.partition.",
-                     slot->pod->name, *trouble ? ": " : "", trouble, plan_fence(plan));
+                     "template fixes it, lower %s.",
+                     slot->pod->name, *trouble ? ": " : "", trouble, plan_fence(plan),
+                     plan->spec->partition_path);
         const char *why = *trouble ? trouble : slot->proven ? "" : "its last update is not verified yet";
         plan_say(plan, SAY_UPDATING, "waiting for %s to be available%s%s.", slot->pod->name, *why ? ": " : "",
                  why);
     }
 }
 
+/* Under OnDelete the user starts each update. A pod that came back on the update revision is recorded as
+ * selected, so that it has a deadline and keeps that revision under another strategy. */
+static void follow_deletions(struct plan *plan)
+{
+    int outdated = 0;
+    plan_take_back(plan);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->in_range || !slot->live)
+            continue;
+        outdated += !slot->on_target;
+        if (slot->on_target && plan->target != plan->stable && !plan->at->journal_is_full)
+            ordinals_add(&plan->next.left, slot->ordinal);
+        if (!slot->on_target && slot->broken)
+            plan_say(plan, SAY_BLOCKED,
+                     "%s is not ready, and the update strategy is OnDelete. To update it: kubectl delete pod "
+                     "%s -n %s.",
+                     slot->pod->name, slot->pod->name, plan->set->namespace);
+    }
+    if (outdated > 0)
+        plan_say(plan, SAY_HELD,
+                 "%d pod%s not updated yet. The update strategy is OnDelete: delete a pod to update it.",
+                 outdated, outdated == 1 ? " is" : "s are");
+}
+
 void plan_rollout(struct plan *plan)
 {
     if (!plan->active || !plan->target || plan->wanted != plan->target)
         return;
+    if (plan->spec->strategy == NEOSET_ON_DELETE) {
+        follow_deletions(plan);
+        return;
+    }
     tell_held(plan);
     if (plan->restoring)
         return;

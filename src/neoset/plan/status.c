@@ -53,7 +53,8 @@ static struct counts count(const struct plan *plan)
 static bool is_canary(const struct plan *plan)
 {
     const struct neoset_deciding *next = &plan->next;
-    if (!next->stable_proven || str_equal(next->stable, next->target))
+    if (!next->stable_proven || str_equal(next->stable, next->target) ||
+        plan->spec->strategy == NEOSET_ON_DELETE)
         return false;
     int fence = plan_fence(plan);
     return plan_count_in_range(plan, &next->done) == 0 || (fence > 0 && fence >= plan->spec->replicas - 1);

@@ -128,9 +128,9 @@ void plan_target(struct plan *plan)
     const struct neoset_snapshot *at = plan->at;
     /* An adopted revision of the same meaning moves nothing. */
     const struct revision_fact *stored = revision_find(at->revisions, at->revision_count, plan->now.target);
-    bool is_meant = stored && !stored->deleting && stored->template_text &&
-                    str_equal(stored->template_digest, plan->set->template_digest);
-    plan->wanted = is_meant
+    if (!revision_matches(stored, plan->set))
+        stored = revision_find(at->revisions, at->revision_count, plan->now.stable);
+    plan->wanted = revision_matches(stored, plan->set)
                        ? stored
                        : revision_find_equal(at->revisions, at->revision_count, plan->set->template_digest);
     if (plan->wanted)

@@ -54,7 +54,10 @@ static bool has_unknown_container(const struct pod_fact *pod)
 /* Why this pod cannot be patched, or NULL; the caller's. diff is made only when it can. */
 static char *why_recreate(const struct plan *plan, const struct slot *slot, struct template_diff *diff)
 {
-    if (plan->spec->strategy == NEOSET_RECREATE)
+    /* The first release made revisions of templates that differ only in spelling. */
+    bool is_equal =
+        slot->revision && str_equal(slot->revision->template_digest, plan->target->template_digest);
+    if (plan->spec->strategy == NEOSET_RECREATE && !is_equal)
         return xstrdup("the update strategy is Recreate");
     if (!slot->revision || !slot->revision->template_text)
         return xasprintf("its revision %s is not known",
@@ -72,6 +75,8 @@ static char *why_recreate(const struct plan *plan, const struct slot *slot, stru
     if (PLANT("eligibility-from-stable") && plan->stable && plan->stable->template_text)
         from = plan->stable->template_text;
     template_diff_make(from, plan->target->template_text, diff);
+    if (plan->spec->strategy == NEOSET_ROLLING_UPDATE)
+        template_diff_recreate_for_annotations(diff);
     if (!diff->recreate)
         return NULL;
     return xasprintf("%s changes", diff->recreate);
@@ -139,6 +144,18 @@ static bool is_drained(struct plan *plan, const struct slot *slot)
     return false;
 }
 
+static void report_no_restart(struct plan *plan, int step, const struct template_diff *diff)
+{
+    const cJSON *first = diff->annotations->child ? diff->annotations->child : diff->labels->child;
+    if (step < 0 || !first || diff->image_count > 0)
+        return;
+    plan_event(
+        plan, step, false, "UpdatedWithoutRestart", NULL,
+        "Applied the changed labels and annotations (first: %s) without a restart. If the pods need one: "
+        "neosetctl restart %s -n %s.",
+        first->string, plan->set->name, plan->set->namespace);
+}
+
 static void patch(struct plan *plan, const struct slot *slot, const struct template_diff *diff)
 {
     const struct pod_fact *pod = slot->pod;
@@ -164,7 +181,7 @@ static void patch(struct plan *plan, const struct slot *slot, const struct templ
     request->reason = xasprintf("%s: %s", pod->name, text);
     request->lowers_availability = diff->image_count > 0;
     in_place_state_free(state);
-    plan_emit(plan, request);
+    report_no_restart(plan, plan_emit(plan, request), diff);
     plan_say(plan, SAY_UPDATING, pod->has_gate ? "%s is being updated." : in_service, pod->name);
 }
 

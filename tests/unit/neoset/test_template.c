@@ -116,8 +116,8 @@ static void what_matters_makes_a_new_revision(void **state)
         if (same(a, b))
             fail_msg("these differ:\n%s\n%s", a, b);
     }
-    /* An empty source of a volume says which kind it is. */
-    assert_false(same("{\"spec\":{\"volumes\":[{\"name\":\"v\",\"emptyDir\":{}}]}}",
+    /* An empty source of a volume says which kind it is. Without one it is an emptyDir. */
+    assert_false(same("{\"spec\":{\"volumes\":[{\"name\":\"v\",\"projected\":{}}]}}",
                       "{\"spec\":{\"volumes\":[{\"name\":"
                       "\"v\"}]}}"));
 }
@@ -145,6 +145,38 @@ static void what_the_server_fills_in_makes_no_new_revision(void **state)
     free(answered);
     fclose(inputs);
     fclose(answers);
+}
+
+/* tests/schema/record-spellings numbers the distinct pods that a real server's dry run returns; 0 is a
+ * rejection. */
+static void templates_are_equal_exactly_when_the_server_stores_equal_pods(void **state)
+{
+    (void)state;
+    FILE *inputs = fopen("tests/schema/defaults/spellings.jsonl", "re");
+    FILE *numbers = fopen("tests/schema/defaults/spellings.pods", "re");
+    assert_non_null(inputs);
+    assert_non_null(numbers);
+    static struct {
+        char template[1024], pod[16];
+    } rows[200];
+    size_t count = 0;
+    for (; count < ARRAY_SIZE(rows) && fgets(rows[count].template, sizeof(rows[0].template), inputs); count++)
+        assert_non_null(fgets(rows[count].pod, sizeof(rows[0].pod), numbers));
+    fclose(inputs);
+    fclose(numbers);
+    assert_in_range(count, 80, ARRAY_SIZE(rows) - 1);
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < i; k++) {
+            bool equal = str_equal(rows[i].pod, rows[k].pod) && rows[i].pod[0] != '0';
+            struct template_diff diff;
+            template_diff_make(rows[i].template, rows[k].template, &diff);
+            if (same(rows[i].template, rows[k].template) != equal ||
+                template_diff_is_metadata(&diff) != equal)
+                fail_msg("the server finds these %s:\n%s%s", equal ? "equal" : "different", rows[i].template,
+                         rows[k].template);
+            template_diff_done(&diff);
+        }
+    }
 }
 
 /* --- what changes --------------------------------------------------------------------------------------- */
@@ -216,7 +248,11 @@ static void a_pull_policy_that_stays_is_no_change_whatever_the_tag(void **state)
         {"\"i:1\",\"imagePullPolicy\":\"IfNotPresent\"", "\"i:latest\",\"imagePullPolicy\":\"IfNotPresent\"",
          NULL},
         {"\"i:latest\"", "\"i:1\",\"imagePullPolicy\":\"Always\"", NULL},
-        {"\"i:latest\"", "\"i:1\"", NULL},
+        {"\"i:latest\"", "\"i:1\"", "spec.containers[m].imagePullPolicy"},
+        {"\"i:1\"", "\"i\"", "spec.containers[m].imagePullPolicy"},
+        {"\"i:1\"", "\"i:latest@sha256:1\"", "spec.containers[m].imagePullPolicy"},
+        {"\"i:latest\"", "\"i:latest@sha256:1\"", NULL},
+        {"\"i:1\",\"imagePullPolicy\":\"\"", "\"i@sha256:1\"", NULL},
         {"\"i:1\"", "\"i:2\",\"imagePullPolicy\":\"Always\"", "spec.containers[m].imagePullPolicy"},
         {"\"i:1\",\"imagePullPolicy\":\"Never\"", "\"i:2\"", "spec.containers[m].imagePullPolicy"},
     };
@@ -386,6 +422,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(noise_makes_no_new_revision),
         cmocka_unit_test(what_the_server_fills_in_makes_no_new_revision),
+        cmocka_unit_test(templates_are_equal_exactly_when_the_server_stores_equal_pods),
         cmocka_unit_test(what_matters_makes_a_new_revision),
         cmocka_unit_test(a_change_is_an_image_or_metadata_or_a_new_pod),
         cmocka_unit_test(a_pull_policy_that_stays_is_no_change_whatever_the_tag),
