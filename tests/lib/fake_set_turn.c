@@ -210,6 +210,11 @@ int fake_turn(struct fake *fake)
                           fake->probe_refused ? "422 Invalid" : NULL, fake->boot_us);
         steps++; /* ask again */
     }
+    if (decision.admission_pods) {
+        neoset_note_admission(fake->memory, decision.admission_update,
+                              (struct admission){.state = ADMISSION_SAME});
+        steps++;
+    }
     if (steps == 0 && !decision.status_patch)
         check_rest(fake);
     neoset_decision_done(&decision);

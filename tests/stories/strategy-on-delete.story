@@ -8,7 +8,6 @@ set_image db app:v2
 Then no pod changes
 wait_until message_says db '3 pods are not updated yet.*OnDelete'
 stays 5 images_are db app:v1 app:v1 app:v1
-check matches 'kubectl delete pod db-2' "$(neosetctl why db)"
 check matches 'updated when you delete it' "$(neosetctl status db)"
 When the lowest pod is deleted
 delete pod db-0

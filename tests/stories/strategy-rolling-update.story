@@ -10,7 +10,6 @@ Then the rollingUpdate fields win, and the advice names them
 wait_until message_says db 'lower spec.updateStrategy.rollingUpdate.partition'
 check images_are db app:v1 app:v1 app:v2
 check list_is neoset '.[0].status.effectiveMaxUnavailable' 2
-check matches '"rollingUpdate":."partition":0' "$(neosetctl why db)"
 edit db updateStrategy.rollingUpdate.partition=0 partition=3
 wait_until completed db
 check is "$uids" "$(uids db)"

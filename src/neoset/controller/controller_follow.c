@@ -23,6 +23,7 @@ struct asked {
     char *key;
     uint64_t number;
     char *revision;            /* of a probe */
+    cJSON *pods, *results;     /* of an admission check; revision then names the update */
     struct asked *prev, *next; /* in controller.asked */
 };
 
@@ -43,6 +44,8 @@ static void asked_free(struct asked *asked)
     DL_DELETE(asked->controller->asked, asked);
     free(asked->key);
     free(asked->revision);
+    json_delete(asked->pods);
+    json_delete(asked->results);
     free(asked);
 }
 
@@ -257,6 +260,84 @@ void follow_probe(struct controller *controller, struct set_group *group, const 
                                           .body = pod,
                                           .timeout_us = EXEMPT_TIMEOUT_US},
                  probe_answered, asked);
+}
+
+/* --- the admission check ------------------------------------------------------------------------------- */
+
+static void admission_answered(void *context, const struct kube_answer *answer);
+
+static cJSON *next_pod(const struct asked *asked)
+{
+    return cJSON_GetArrayItem(asked->pods, cJSON_GetArraySize(asked->results));
+}
+
+static void ask_admission(struct asked *asked, const struct set_group *group)
+{
+    exempt_write(asked->controller->exempt,
+                 &(struct exempt_request){.kind = EXEMPT_DRY_RUN,
+                                          .method = "POST",
+                                          .resource = KUBE_POD,
+                                          .namespace = group->namespace,
+                                          .content_type = KUBE_JSON,
+                                          .body = next_pod(asked),
+                                          .timeout_us = EXEMPT_TIMEOUT_US},
+                 admission_answered, asked);
+}
+
+static void end_admission(const struct asked *asked, struct set_group *group,
+                          const struct kube_answer *answer)
+{
+    struct env *env = asked->controller->env;
+    struct turn *turn = group->turn;
+    struct admission admission = {ADMISSION_HIDDEN, answer->summary};
+    CLEANUP_FREE char *field = NULL;
+    if (!next_pod(asked)) {
+        field = admission_difference(asked->results);
+        admission = (struct admission){field ? ADMISSION_DIFFERS : ADMISSION_SAME, field};
+        turn->probe_failures = 0;
+    } else if (!judges_template(answer) && answer->http != 409) {
+        admission.state = ADMISSION_FAILING;
+        turn->probe_not_before_boot_us =
+            env_boot_us(env) + kube_backoff_us(env, turn->probe_failures++, answer->retry_after_us);
+    }
+    turn->probe_ask = 0;
+    if (group->memory)
+        neoset_note_admission(group->memory, asked->revision, admission);
+    loop_wake(asked->controller->loop, group->key);
+}
+
+static void admission_answered(void *context, const struct kube_answer *answer)
+{
+    struct asked *asked = context;
+    struct set_group *group = asked_group(asked);
+    if (group && controller_turn_of(group)->probe_ask == asked->number) {
+        bool admitted = answer->outcome == KUBE_OK && cJSON_IsObject(answer->body);
+        if (admitted)
+            json_append_item(asked->results, admission_result(next_pod(asked), answer->body));
+        if (admitted && next_pod(asked)) {
+            ask_admission(asked, group);
+            return;
+        }
+        end_admission(asked, group, answer);
+    }
+    asked_free(asked);
+}
+
+void follow_admission(struct controller *controller, struct set_group *group,
+                      const struct neoset_decision *decision)
+{
+    struct turn *turn = group->turn;
+    if (!decision->admission_pods || turn->probe_ask)
+        return;
+    if (env_boot_us(controller->env) < turn->probe_not_before_boot_us) {
+        loop_wake_at(controller->loop, group->key, turn->probe_not_before_boot_us);
+        return;
+    }
+    struct asked *asked = asked_make(controller, group, decision->admission_update);
+    asked->pods = json_copy(decision->admission_pods);
+    asked->results = json_new_array();
+    turn->probe_ask = asked->number;
+    ask_admission(asked, group);
 }
 
 /* --- reads ---------------------------------------------------------------------------------------------- */

@@ -148,6 +148,8 @@ void follow_status(struct controller *controller, struct set_group *group, struc
 /* After each step. */
 void follow_advance(struct controller *controller, struct set_group *group,
                     const struct step_outcome *outcome);
+void follow_admission(struct controller *controller, struct set_group *group,
+                      const struct neoset_decision *decision);
 /* What has to be read from the API server before the next turn. */
 void follow_reads(struct controller *controller, struct set_group *group,
                   const struct neoset_decision *decision);

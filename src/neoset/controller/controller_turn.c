@@ -226,8 +226,8 @@ static void judge_quiet(struct controller *controller, struct set_group *group,
     str_replace(&turn->phase, phase);
     str_replace(&turn->message, json_str(decision->status, "message"));
     turn->quiet = step_count == 0 && !decision->status_patch && !decision->probe_pod &&
-                  decision->wait_count == 0 && decision->wake_boot_us == INT64_MAX &&
-                  (as_wanted || is_settled_phase(phase));
+                  !decision->admission_pods && decision->wait_count == 0 &&
+                  decision->wake_boot_us == INT64_MAX && (as_wanted || is_settled_phase(phase));
     manager_check_once(controller->manager);
 }
 
@@ -266,6 +266,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
     follow_events(controller, group, &decision);
     follow_status(controller, group, &decision);
     follow_probe(controller, group, decision.probe_pod, decision.probe_revision);
+    follow_admission(controller, group, &decision);
     follow_reads(controller, group, &decision);
     if (decision.wake_boot_us != INT64_MAX)
         loop_wake_at(controller->loop, group->key, decision.wake_boot_us);

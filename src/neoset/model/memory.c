@@ -56,6 +56,7 @@ struct neoset_memory {
     size_t prefetch_count;
     char *probe_revision;
     char *probe_words;
+    cJSON *admissions;  /* {update: {state, detail}}, or NULL */
     int64_t generation; /* of the set, in its last turn */
     enum probe_state probe_state;
     int probe_refused; /* in a row */
@@ -127,6 +128,7 @@ void neoset_memory_free(struct neoset_memory *memory)
         free_crash(memory, memory->crashes);
     free(memory->probe_revision);
     free(memory->probe_words);
+    json_delete(memory->admissions);
     free(memory);
 }
 
@@ -531,7 +533,27 @@ void neoset_observe_generation(struct neoset_memory *memory, int64_t generation)
 {
     if (memory->generation != generation && memory->probe_state == PROBE_ACCEPTED)
         str_replace(&memory->probe_revision, NULL);
+    if (memory->generation != generation)
+        json_delete(STEAL(memory->admissions));
     memory->generation = generation;
+}
+
+void neoset_note_admission(struct neoset_memory *memory, const char *update, struct admission admission)
+{
+    cJSON *entry = json_new_object();
+    json_add_int64(entry, "state", admission.state);
+    if (admission.detail)
+        json_add_str(entry, "detail", admission.detail);
+    if (!memory->admissions)
+        memory->admissions = json_new_object();
+    json_set_item(memory->admissions, update, entry);
+}
+
+struct admission neoset_memory_admission(const struct neoset_memory *memory, const char *update)
+{
+    const cJSON *entry = json_get(memory->admissions, update);
+    return (struct admission){(enum admission_state)json_int64_or(entry, "state", ADMISSION_UNCHECKED),
+                              json_str(entry, "detail")};
 }
 
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision)

@@ -6,6 +6,7 @@
  * times. No I/O, no clock. */
 #pragma once
 
+#include "neoset/model/admission.h"
 #include "neoset/model/fact.h"
 #include "neoset/model/refusals.h"
 
@@ -130,3 +131,8 @@ struct probe {
     bool is_failing; /* the latest dry run did not complete; state may be that of an earlier one */
 };
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision);
+
+/* The admission check of an update from one revision to another. It is kept for one generation of the spec.
+ */
+void neoset_note_admission(struct neoset_memory *memory, const char *update, struct admission admission);
+struct admission neoset_memory_admission(const struct neoset_memory *memory, const char *update);

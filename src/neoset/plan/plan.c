@@ -89,6 +89,8 @@ void neoset_decision_done(struct neoset_decision *decision)
     free(decision->ends);
     json_delete(decision->probe_pod);
     free(decision->probe_revision);
+    json_delete(decision->admission_pods);
+    free(decision->admission_update);
     free(decision->read_revision);
     *decision = (struct neoset_decision){0};
 }

@@ -142,7 +142,9 @@ struct neoset_decision {
     cJSON *probe_pod; /* a pod of the new target for a dry-run create; NULL: none wanted. The answer goes to
                          neoset_note_probe() */
     char *probe_revision;
-    bool read_set;       /* read the set from the API server, then ask again with set_was_read */
+    cJSON *admission_pods;  /* the array of pods for an admission check (model/admission.h), or NULL */
+    char *admission_update; /* for neoset_note_admission() */
+    bool read_set;          /* read the set from the API server, then ask again with set_was_read */
     char *read_revision; /* read this revision from the API server, tell neoset_note_lookup(); NULL: none */
     bool retention_settled; /* for neoset_note_retention() with the set's generation */
     int64_t wake_boot_us;   /* ask again at this time even if nothing happens; INT64_MAX: no need */

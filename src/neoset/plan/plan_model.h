@@ -9,6 +9,7 @@
  *   retention.c  who owns the claims; volumes.c: how large they are
  *   target.c   the revision of the template: found, made, numbered; history cut
  *   trial.c    what the server says to a pod of it; replacement.c: the same before each recreation
+ *   injection.c  whether new labels or annotations change what admission injects
  *   decide.c   stable, target, stage, done and left ordinals
  *   create.c   missing pods and their claims, failed pods
  *   scale.c    pods outside the range
@@ -186,6 +187,14 @@ bool plan_target_has_passed(const struct plan *plan);
 void plan_note_refusal(struct plan *plan, const char *words);
 /* Until it has asked itself, a new run says of a refused template what status says, if anything. */
 void plan_repeat_refusal(struct plan *plan);
+
+/* --- injection.c ---------------------------------------------------------------------------------------- */
+
+/* False: the update would patch labels or annotations, and waits for the admission check. */
+bool plan_check_injection(struct plan *plan, const struct slot *slot);
+/* Why the admission check requires a new pod, or NULL. The caller frees it. */
+char *plan_injection_change(const struct plan *plan, const struct slot *slot,
+                            const struct template_diff *diff);
 
 /* --- create.c, scale.c ---------------------------------------------------------------------------------- */
 

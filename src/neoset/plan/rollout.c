@@ -88,7 +88,8 @@ static bool is_to_serve_again(struct plan *plan, const struct slot *slot)
     if (str_equal(slot->pod->drained_for, plan->target->name))
         return false;
     /* An open step can only be sent again as it was. */
-    bool is_untried = !slot->is_open && !(plan_target_has_passed(plan) && plan_check_replacement(plan, slot));
+    bool is_untried = !slot->is_open && !(plan_target_has_passed(plan) && plan_check_injection(plan, slot) &&
+                                          plan_check_replacement(plan, slot));
     return is_untried || (!slot->broken && !plan_fetch(plan, slot, false));
 }
 
@@ -221,7 +222,7 @@ static void begin_next(struct plan *plan)
         /* Budget or fence may have changed since more were let go. */
         if (plan->target != plan->stable)
             plan_take_back(plan);
-    } else if (has_passed && plan_check_replacement(plan, slot) &&
+    } else if (has_passed && plan_check_injection(plan, slot) && plan_check_replacement(plan, slot) &&
                (slot->broken || plan_fetch(plan, slot, true))) {
         begin(plan, slot, &ahead);
     }

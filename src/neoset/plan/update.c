@@ -78,7 +78,7 @@ static char *why_recreate(const struct plan *plan, const struct slot *slot, stru
     if (plan->spec->strategy == NEOSET_ROLLING_UPDATE)
         template_diff_recreate_for_annotations(diff);
     if (!diff->recreate)
-        return NULL;
+        return plan_injection_change(plan, slot, diff);
     return xasprintf("%s changes", diff->recreate);
 }
 

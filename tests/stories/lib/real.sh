@@ -52,6 +52,7 @@ admission_policy() {
     must "a policy" POST $policies/mutatingadmissionpolicies '{"apiVersion":"admissionregistration.k8s.io/v1","kind":"MutatingAdmissionPolicy",
         "metadata":{"name":"'"$namespace"'"},"spec":{"failurePolicy":"Fail","reinvocationPolicy":"Never",
         "matchConstraints":{"resourceRules":[{"apiGroups":[""],"apiVersions":["v1"],"operations":["CREATE"],"resources":["pods"]}],
+            "objectSelector":{"matchExpressions":[{"key":"mesh","operator":"NotIn","values":["off"]}]},
             "namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"'"$namespace"'"}}},
         "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":"[JSONPatch{op: \"add\", path: \"/metadata/labels/injected\", value: \"injected\"}, JSONPatch{op: \"add\", path: \"/spec/containers/-\", value: Object.spec.containers{name: \"sidecar\", image: \"side:v1\"}}]"}}]}}'
     must "its binding" POST $policies/mutatingadmissionpolicybindings '{"apiVersion":"admissionregistration.k8s.io/v1","kind":"MutatingAdmissionPolicyBinding",
