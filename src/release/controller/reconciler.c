@@ -2,8 +2,7 @@
  *
  * Watches GitLabCores, schedules their passes and answers the manager. */
 #include "control/metrics.h"
-#include "release/controller/release.h"
-#include "release/names.h"
+#include "release/controller/pass.h"
 
 #include <inttypes.h>
 
@@ -88,6 +87,9 @@ static void object_seen(void *context, const cJSON *core)
     if (str_equal(release->trigger, trigger))
         return;
     str_replace(&release->trigger, trigger);
+    /* A pass that began earlier would restore the owner references that --cascade=orphan removes. */
+    if (release->pass && kube_object_is_deleting(core))
+        pass_limit(release->pass, SCOPE_NONE);
     release->progress_us = env_boot_us(reconciler->services->env);
     release_enqueue(release);
 }

@@ -68,20 +68,16 @@ static enum progress remove_object(struct pass *pass, const struct response *obj
     return pass_delete(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason});
 }
 
-/* kubectl delete --cascade=orphan: the garbage collector removes our owner references, then its finalizer. */
+/* kubectl delete --cascade=orphan: the garbage collector removes our owner references, then its finalizer.
+ * One missing reference is enough, because it deletes what is still owned either way. */
 static bool is_orphaned(const struct pass *pass)
 {
-    size_t owned = 0, unowned = 0;
-    for (const struct response *object = pass->objects; object; object = object->hh.next) {
-        if (!str_equal(object->namespace, pass->release->namespace) ||
-            !policy_may_prune(pass->core, object->ref.resource, object->body))
-            continue;
-        if (kube_object_is_owned_by(object->body, kube_object_uid(pass->core)))
-            owned++;
-        else
-            unowned++;
-    }
-    return kube_object_has_finalizer(pass->core, "orphan") || (unowned > 0 && owned == 0);
+    for (const struct response *object = pass->objects; object; object = object->hh.next)
+        if (str_equal(object->namespace, pass->release->namespace) &&
+            policy_may_prune(pass->core, object->ref.resource, object->body) &&
+            !kube_object_is_owned_by(object->body, kube_object_uid(pass->core)))
+            return true;
+    return kube_object_has_finalizer(pass->core, "orphan");
 }
 
 static enum progress uninstall(struct pass *pass)

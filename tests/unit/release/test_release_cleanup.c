@@ -147,6 +147,46 @@ SCENARIO(deleting_during_a_resize_leaves_no_statefulset)
     assert_true(exists(V1 "/persistentvolumeclaims/repo-data-gitlab-gitaly-0"));
 }
 
+static void delay_discovery(void *context, const struct env_sim_call *call, struct env_sim_route *route)
+{
+    latency(NULL, call, route);
+    if (str_starts_with(call->path, "/version")) {
+        route->answer_us = US_PER_S;
+        *(bool *)context = true;
+    }
+}
+
+/* A pass that has already read the GitLabCore must not put the owner references back. */
+SCENARIO(an_orphaning_delete_during_a_pass_leaves_everything_running)
+{
+    bool is_in_pass = false;
+    install("9.9.1");
+    restart_controller(); /* so that the pass applies every object */
+    env_sim_on_route(lab.scene->world, delay_discovery, &is_in_pass);
+    while (!is_in_pass)
+        assert_true(env_sim_step(lab.scene->world));
+    env_sim_on_route(lab.scene->world, latency, NULL);
+    request("DELETE", CORE, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Orphan}");
+    run_for(30);
+    assert_false(exists(CORE));
+    assert_true(exists(WEBSERVICE) && exists(GITALY) && exists(SETTINGS));
+}
+
+/* The garbage collector misses an object that a pass creates while it orphans the others. */
+SCENARIO(one_owned_object_does_not_undo_an_orphaning_delete)
+{
+    install("9.9.1");
+    const char *owners = field(SETTINGS, "metadata.ownerReferences");
+    kill_program(&lab.scene->program);
+    request("DELETE", CORE, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Orphan}");
+    run_for(5);
+    edit(SETTINGS, TEXT("metadata: {ownerReferences: %s}", owners));
+    start_controller();
+    run_for(30);
+    assert_false(exists(CORE));
+    assert_true(exists(WEBSERVICE) && exists(GITALY));
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +198,8 @@ int main(int argc, char **argv)
         release_test(deleting_during_a_hook_leaves_no_finalizer),
         release_test(an_orphaning_delete_leaves_everything_running),
         release_test(deleting_during_a_resize_leaves_no_statefulset),
+        release_test(an_orphaning_delete_during_a_pass_leaves_everything_running),
+        release_test(one_owned_object_does_not_undo_an_orphaning_delete),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
