@@ -158,7 +158,7 @@ int ctl_release_report(const struct ctl_follow *what, bool is_why, bool *ret_has
         add_document(text, &report);
     else
         add_row(what->out, look, &report.view);
-    *ret_has_failed = report.view.has_failed;
+    *ret_has_failed = report.view.has_failed || report.view.is_refused;
     return 0;
 }
 
@@ -184,7 +184,7 @@ int ctl_release_frame(const struct ctl_follow *what, struct ctl_frame *frame, st
         frame->unattended =
             xasprintf("no neoset-controller seems to reconcile GitLabCore %s; still watching. Check: %s",
                       view->name, report.next);
-    if (view->has_failed || view->is_settled)
-        frame->end = view->has_failed ? CTL_FAILED : CTL_SETTLED;
+    if (view->has_failed || view->is_refused || view->is_settled)
+        frame->end = view->is_settled ? CTL_SETTLED : CTL_FAILED;
     return 0;
 }

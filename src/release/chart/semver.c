@@ -99,3 +99,8 @@ int semver_compare(const struct semver *a, const struct semver *b)
         return b->prerelease - a->prerelease;
     return compare_prereleases(a->text + strcspn(a->text, "-") + 1, b->text + strcspn(b->text, "-") + 1);
 }
+
+bool semver_same_minor(const struct semver *a, const struct semver *b)
+{
+    return a->major == b->major && a->minor == b->minor;
+}

@@ -20,3 +20,4 @@ struct semver {
 bool semver_parse(const char *text, struct semver *ret);
 /* Negative, 0 or positive. Build metadata does not count. */
 int semver_compare(const struct semver *a, const struct semver *b);
+bool semver_same_minor(const struct semver *a, const struct semver *b);

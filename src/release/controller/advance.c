@@ -54,8 +54,12 @@ static enum progress record_plan(struct pass *pass, const struct object_set *pla
     bool has_goal = pass->is_hop || target->is_held || !target->is_unattended;
     status_set_text(fields, "targetVersion", has_goal ? target->goal.text : pass->chart->version);
     status_set_text(fields, "rejectedVersion", pass->is_rejected ? target->next.text : NULL);
-    if (!target->reason)
+    /* A person may end a held upgrade by selecting the running version. A gap in the listing may not. */
+    if (!target->reason && (pass->is_hop || !target->is_unattended))
         status_set_text(fields, "uncheckedVersion", NULL);
+    /* A newer patch replaces the hop. Sidekiq and webservice may have left the running chart already. */
+    if (json_get(pass_status(pass), "upgrade") && !stage_has_begun(pass->core, pass->chart))
+        status_set_text(fields, "valuesDigest", NULL);
     if (pass->is_hop)
         add_stage(pass, fields, pass->stage);
     else
@@ -76,12 +80,27 @@ static bool was_applied(const struct pass *pass)
            pass->chart == pass->release->running;
 }
 
+/* The first stage restarts PostgreSQL, Redis and Gitaly, which a running migration needs. */
+bool task_await_migration(struct pass *pass)
+{
+    if (!pass->is_hop || stage_has_begun(pass->core, pass->chart))
+        return true;
+    enum progress progress = job_await_no_migration(pass, pass->release->namespace);
+    if (progress != WAITING)
+        return pass_require(pass, progress);
+    pass_condition(pass, PROGRESSING, true, "RunningMigrations", "The upgrade to %s has not begun. %s",
+                   pass->chart->version, pass->why);
+    pass_limit(pass, SCOPE_REPAIR);
+    return true;
+}
+
 bool task_plan(struct pass *pass)
 {
     struct release *release = pass->release;
     pass->stage = pass->is_hop ? stage_current(pass->core, pass->chart) : STAGE_FINISH;
+    const struct object_set *previous = json_str(pass_status(pass), "valuesDigest") ? release->running : NULL;
     CLEANUP_OBJECT_SET struct object_set *plan =
-        stage_objects(pass->stage, pass->core, pass->chart, release->running);
+        stage_objects(pass->stage, pass->core, pass->chart, previous);
     enum progress progress = record_plan(pass, plan);
     if (progress != DONE)
         return pass_require(pass, progress);

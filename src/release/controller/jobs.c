@@ -52,6 +52,13 @@ static enum progress await_migration_pods(struct pass *pass, const char *namespa
     return DONE;
 }
 
+enum progress job_await_no_migration(struct pass *pass, const char *namespace)
+{
+    AWAIT(pass_list_own(pass, KUBE_JOB, namespace, NULL));
+    AWAIT(await_migration_jobs(pass));
+    return await_migration_pods(pass, namespace);
+}
+
 enum progress job_try_replacement(struct pass *pass, const struct release_object *object)
 {
     CLEANUP_FREE char *free_name = xasprintf("%.40sx-dry-run-%.8s", object->name, object->digest);
@@ -69,10 +76,8 @@ enum progress job_delete(struct pass *pass, const struct release_object *job, co
 
 enum progress job_make_way(struct pass *pass, const struct release_object *job, const cJSON *live)
 {
-    if (!live && job->role == ROLE_MIGRATIONS) {
-        AWAIT(await_migration_jobs(pass));
-        return await_migration_pods(pass, job->namespace);
-    }
+    if (!live && job->role == ROLE_MIGRATIONS)
+        return job_await_no_migration(pass, job->namespace);
     bool is_immutable = false;
     enum progress progress = live ? pass_dry_run(pass, job, NULL, &is_immutable) : DONE;
     if (!is_immutable)

@@ -108,6 +108,9 @@ static bool task_read(struct pass *pass)
             release_forget_state(release);
         str_replace(&release->uid, kube_object_uid(core));
         pass->core = json_copy(core);
+        /* The pass that ended a hop may not have learned that its status write landed. */
+        if (release->running && !str_equal(release->running->version, json_str(pass_status(pass), "version")))
+            object_set_assign(&release->running, NULL);
         operations_follow_status(pass);
     }
     return true;
@@ -165,6 +168,7 @@ static const struct {
     {task_add_finalizer, SCOPE_CONVERGE},
     {task_await_secrets, SCOPE_CONVERGE},
     {task_run_hooks, SCOPE_CONVERGE},
+    {task_await_migration, SCOPE_CONVERGE},
     {task_plan, SCOPE_CONVERGE},
     {task_list, SCOPE_OBSERVE},
     {task_apply, SCOPE_REPAIR},

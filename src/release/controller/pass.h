@@ -203,6 +203,8 @@ void apply_remember(struct pass *pass, const cJSON *live);
 /* jobs.c */
 bool job_is_recorded(const struct pass *pass, const struct release_object *job);
 enum progress job_record_completion(struct pass *pass, const struct release_object *job, const cJSON *live);
+/* DONE when no migration of the release is running. */
+enum progress job_await_no_migration(struct pass *pass, const char *namespace);
 /* DONE when the Job can be applied. */
 enum progress job_make_way(struct pass *pass, const struct release_object *job, const cJSON *live);
 /* A dry-run create under a free name. Also for hooks, which are replaced like Jobs. */
@@ -238,7 +240,7 @@ typedef bool pass_task(struct pass *pass);
 pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
 pass_task task_await_secrets;                                                    /* apply.c */
 pass_task task_run_hooks;                                                        /* hooks.c */
-pass_task task_plan, task_advance;                                               /* advance.c */
+pass_task task_await_migration, task_plan, task_advance;                         /* advance.c */
 pass_task task_list, task_apply;                                                 /* apply.c */
 pass_task task_clean_up;                                                         /* cleanup.c */
 pass_task task_uninstall;                                                        /* uninstall.c */

@@ -28,11 +28,16 @@ const struct stage_info *stage_info(enum upgrade_stage stage)
     return &stages[stage];
 }
 
+bool stage_has_begun(const cJSON *core, const struct object_set *chart)
+{
+    return str_equal(json_path_str(core, "status", "upgrade", "version", NULL), chart->version);
+}
+
 enum upgrade_stage stage_current(const cJSON *core, const struct object_set *chart)
 {
     const char *name = json_path_str(core, "status", "upgrade", "stage", NULL);
     for (size_t i = 0; i < ARRAY_SIZE(stages); i++)
-        if (str_equal(stages[i].name, name))
+        if (str_equal(stages[i].name, name) && stage_has_begun(core, chart))
             return (enum upgrade_stage)i;
     return object_set_find_role(chart, ROLE_MIGRATIONS) ? STAGE_DEPENDENCIES : STAGE_FINISH;
 }

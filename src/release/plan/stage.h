@@ -23,7 +23,9 @@ struct stage_info {
 };
 const struct stage_info *stage_info(enum upgrade_stage stage);
 
-/* The stage that status.upgrade names, else the first one for this chart. */
+/* status.upgrade describes the hop to this chart. */
+bool stage_has_begun(const cJSON *core, const struct object_set *chart);
+/* The stage that the hop to this chart has reached, else its first one. */
 enum upgrade_stage stage_current(const cJSON *core, const struct object_set *chart);
 enum upgrade_stage stage_after(enum upgrade_stage stage, const cJSON *core, const struct object_set *chart);
 /* What to apply. Sidekiq and webservice come from `previous` until their stage; if it is NULL they are left

@@ -132,13 +132,21 @@ static void choose_hop(struct target *target, const cJSON *core, const struct ch
     }
 }
 
+/* A migration that cannot succeed is usually fixed in a later patch of its minor. */
+static void replace_hop(struct target *target, const struct chart_listing *listing)
+{
+    for (size_t i = 0; i < listing->obtainable->count; i++)
+        if (semver_same_minor(&target->goal, &target->next) &&
+            semver_compare(&listing->obtainable->items[i], &target->goal) == 0)
+            target->next = target->goal;
+}
+
 /* A partly applied install may have migrated the database, so it can only move to a newer patch. */
 static void choose_install(struct target *target, const cJSON *status)
 {
     struct semver begun = version_at(status, "targetVersion");
     if (json_str(status, "valuesDigest") && *begun.text &&
-        (begun.major != target->goal.major || begun.minor != target->goal.minor ||
-         is_above(&begun, &target->goal))) {
+        (!semver_same_minor(&begun, &target->goal) || is_above(&begun, &target->goal))) {
         refuse(
             target, "InstallUnfinished",
             xasprintf(
@@ -178,6 +186,8 @@ struct target target_decide(const cJSON *core, const cJSON *config_map, const ch
         target.goal = target.next;
     } else if (!target_is_hop(&target) && is_above(&target.goal, &target.running)) {
         choose_hop(&target, core, listing);
+    } else if (target_is_hop(&target) && !target.is_unattended) {
+        replace_hop(&target, listing);
     }
     return target;
 }

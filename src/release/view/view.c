@@ -91,11 +91,11 @@ static cJSON *offer(const struct release_view *view, const struct chart_versions
     cJSON *hops = json_add_array(entry, "hops");
     CLEANUP_ERROR struct error *err = NULL;
     struct semver hop;
-    /* A hop that has begun always finishes. */
+    /* A hop that has begun finishes, unless a newer patch replaces it. */
     if (semver_parse(json_path_str(view->object, "status", "upgrade", "version", NULL), &hop) &&
         semver_compare(&hop, &at) > 0) {
-        json_append_str(hops, hop.text);
-        at = hop;
+        at = semver_same_minor(&hop, target) && semver_compare(target, &hop) > 0 ? *target : hop;
+        json_append_str(hops, at.text);
     }
     while (semver_compare(&at, target) != 0 &&
            chart_versions_next_hop(listed, &at, target, &hop, &err) == 0) {
@@ -154,6 +154,9 @@ void release_view_make(const cJSON *object, struct release_view *ret)
         ret->phase = "Deleting";
     ret->is_settled =
         ret->is_observed && str_equal(ret->phase, "Running") && !upgrade && !unmet && !*ret->target_version;
+    /* An unattended type catches up when newer versions appear. */
+    ret->is_refused = ret->is_observed && !is_unattended(wanted) && !kube_object_is_deleting(object) &&
+                      str_equal(ret->upgrade_reason, "DowngradeRefused");
     add_versions(ret, wanted);
 }
 
@@ -198,8 +201,9 @@ char *release_view_cause(const struct release_view *view)
 {
     if (view->is_settled)
         return xasprintf("%s in %s is not waiting for anything.", view->name, view->namespace);
-    return xasprintf("%s in %s %s: %s", view->name, view->namespace,
-                     view->has_failed ? "has failed" : "is waiting", cause_text(view));
+    const char *state = view->is_refused ? "cannot follow its spec" : "is waiting";
+    return xasprintf("%s in %s %s: %s", view->name, view->namespace, view->has_failed ? "has failed" : state,
+                     cause_text(view));
 }
 
 static bool has_reason(const struct release_view *view, const char *part)

@@ -21,6 +21,7 @@ struct release_view {
     cJSON *upgrades;              /* offered, newest first: [{version, hops: [version...], problem}] */
     bool is_observed;             /* the status describes the current spec */
     bool has_failed;              /* with the current spec */
+    bool is_refused;              /* it will never run the version that the current spec selects */
     bool is_settled;              /* running the version that the current spec selects */
 };
 

@@ -300,6 +300,90 @@ SCENARIO(an_unattended_upgrade_needs_a_clean_dry_run)
     assert_string_equal(status_of("rejectedVersion"), "");
 }
 
+static void lose_end_of_hop(void *context, const struct env_sim_call *call, struct env_sim_route *route)
+{
+    static const char part[] = "\"upgrade\":null";
+    latency(NULL, call, route);
+    if (call->body && memmem(call->body, call->body_length, part, strlen(part))) {
+        route->fate = ENV_SIM_LOSE_ANSWER;
+        fault(lab.scene, "503,verb=get,resource=gitlabcores,times=5");
+        ++*(int *)context;
+    }
+}
+
+SCENARIO(a_lost_response_between_hops_does_not_roll_rails_back)
+{
+    int lost = 0;
+    hold_migrations("9.9.1");
+    install("9.7.1");
+    env_sim_on_route(lab.scene->world, lose_end_of_hop, &lost);
+    set_version("9.9.1");
+    await_status("upgrade.version", "9.9.1");
+    env_sim_on_route(lab.scene->world, latency, NULL);
+    assert_int_equal(lost, 1);
+    assert_waits_in("PreMigrations");
+    assert_contains(field(WEBSERVICE, "spec.template"), "app:v18.8.4");
+    assert_contains(field(SIDEKIQ, "spec.template"), "app:v18.8.4");
+}
+
+SCENARIO(dependencies_are_not_restarted_under_a_running_migration)
+{
+    hold_migrations("9.8.4");
+    install("9.8.4");
+    set_version("9.9.1");
+    assert_drift_is_repaired();
+    assert_false(is_new(GITALY));
+    assert_contains(message_of("Progressing"), "Job gitlab-migrations-9-8-4");
+    finish_job(JOBS "/gitlab-migrations-9-8-4", true);
+    await_status("version", "9.9.1");
+}
+
+SCENARIO(a_newer_patch_replaces_a_hop_that_cannot_finish)
+{
+    reach_pre_migrations();
+    finish_job(PRE_MIGRATIONS, true);
+    assert_waits_in("PostMigrations");
+    set_version("9.9.2"); /* which does not exist yet */
+    assert_waits_in("PostMigrations");
+    fake_helm_bundle_file(lab.scene->world, "9.9.2", "tests/release/renders/9.9.1.yaml");
+    chart_replace("9.9.2", "9-9-1", "9-9-2");
+    chart_replace("9.9.2", "v18.9.1", "v18.9.2");
+    hold_migrations("9.9.2");
+    run_for(60);
+    assert_waits_in("PostMigrations"); /* its Job still runs */
+    finish_job(MIGRATIONS, false);
+    for (int i = 0; i < 2; i++) {
+        await_status("upgrade.stage", "PreMigrations");
+        run_for(30);
+        assert_true(is_new(WEBSERVICE) && is_new(SIDEKIQ)); /* neither back on 9.8.4 nor on 9.9.2 yet */
+        restart_controller();
+    }
+    finish_job(JOBS "/gitlab-migrations-9-9-2-pre", true);
+    assert_waits_in("PostMigrations");
+    finish_job(JOBS "/gitlab-migrations-9-9-2", true);
+    await_status("phase", "Running");
+    assert_string_equal(status_of("version"), "9.9.2");
+    assert_contains(field(WEBSERVICE, "spec.template"), "app:v18.9.2");
+    assert_int_equal(creations(MIGRATIONS), 1);
+    assert_false(exists(MIGRATIONS));
+    assert_nothing_is_open(lab.scene);
+}
+
+SCENARIO(a_version_that_is_unlisted_for_a_while_does_not_lift_the_hold)
+{
+    install_latest_with_only("9.7.1");
+    chart_reset("9.8.4");
+    chart_replace("9.8.4", "    gitlab.com/batched-background-migrations-check: \"true\"",
+                  "  annotations: {helm.sh/hook: test}");
+    chart_reset("9.9.1");
+    await_status("version", "9.8.4");
+    fake_helm_bundle(lab.scene->world, "9.9.1", NULL);
+    await_status("phase", "Running");
+    chart_reset("9.9.1");
+    assert_waits_in("");
+    assert_reason("Upgradeable", "BatchedMigrationsUnchecked");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -319,6 +403,10 @@ int main(int argc, char **argv)
         release_test(an_unattended_upgrade_keeps_its_target),
         release_test(an_unattended_upgrade_never_skips_the_confirmation),
         release_test(an_unattended_upgrade_needs_a_clean_dry_run),
+        release_test(a_lost_response_between_hops_does_not_roll_rails_back),
+        release_test(dependencies_are_not_restarted_under_a_running_migration),
+        release_test(a_newer_patch_replaces_a_hop_that_cannot_finish),
+        release_test(a_version_that_is_unlisted_for_a_while_does_not_lift_the_hold),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -11,6 +11,7 @@
     CONDITION("Initialized", "True", "ChartRendered") "," CONDITION("Available", "True", "WorkloadsReady")
 #define NOT_READY CONDITION("Available", "False", "WorkloadsNotReady")
 #define HOOKS_FAILED CONDITION("Initialized", "False", "HooksFailed")
+#define DOWNGRADE CONDITION("Upgradeable", "False", "DowngradeRefused")
 #define LISTED CONDITION("UpgradeVersionsListed", "True", "Listed")
 #define UNLISTED CONDITION("UpgradeVersionsListed", "False", "RepositoryUnreachable")
 #define STATIC "'type':'Static','version':'9.10.1'"
@@ -44,7 +45,7 @@ static void the_reason_and_the_cause_follow_the_conditions(void **state)
         {"'phase':'Running'", READY "," CONDITION("Progressing", "True", "ApplyPending"), "ApplyPending", "",
          "is waiting: About ApplyPending."},
         {"'phase':'Running'", READY "," CONDITION("Upgradeable", "False", "DowngradeRefused"), "",
-         "DowngradeRefused", "is waiting: About DowngradeRefused."},
+         "DowngradeRefused", "cannot follow its spec: About DowngradeRefused."},
         {"'phase':'Upgrading'", NOT_READY "," CONDITION("Progressing", "True", "UpgradingRails"),
          "WorkloadsNotReady", "UpgradingRails", "is waiting: About UpgradingRails."},
         {"'phase':'Failed','upgrade':{}",
@@ -104,6 +105,8 @@ static void an_offer_lists_its_hops_or_its_problem(void **state)
     } cases[] = {
         {NEWER, "[\"9.11.2\",\"10.0.1\"]", "9.11.0", "offers no upgrade"},
         {NEWER ",'upgrade':{'version':'9.11.1'}", "[\"9.11.1\",\"10.0.1\"]", "9.10.3", "downgrade"},
+        {"'version':'9.8.4','upgradeVersions':['9.9.1'],'upgrade':{'version':'9.9.0'}", "[\"9.9.1\"]",
+         "9.9.0", "offers no upgrade"},
         {"'version':'9.7.1','upgradeVersions':['9.9.1']", "[]", "9.9.1", "minor 9.8"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -158,6 +161,10 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
     expect_run(stage, "status glc/g -w", 0, "GitLabCore g in default: Running\n", NULL);
     expect_run(stage, "status glc/g", 0, "10.0.1, 9.11.2, 9.10.3 available", NULL);
     assert_null(strchr(stage->run.output, '\x1b'));
+
+    write_status(0, stage, "{'status':{'conditions':[" READY "," DOWNGRADE "]}}");
+    expect_run(stage, "status glc/g -w --timeout 20s", 3, "About DowngradeRefused.", NULL);
+    expect_run(stage, "why glc/g", 3, "cannot follow its spec", NULL);
 }
 
 static void a_missing_crd_is_named(void **state)
