@@ -252,12 +252,21 @@ static void secret_written(void *context, const struct step_outcome *outcome)
     fill_target(pass);
 }
 
+/* kubectl apply --prune and Argo CD delete an object that has their label and is not in their manifests. */
+static bool is_pruning_label(const char *key)
+{
+    return str_equal(key, "applyset.kubernetes.io/part-of") || str_equal(key, "app.kubernetes.io/instance") ||
+           str_equal(key, "argocd.argoproj.io/instance");
+}
+
 /* Each value is copied once. Otherwise two resources that share a Secret would relabel it on every pass. */
 static cJSON *labels_to_copy(const struct secrets_pass *pass, const cJSON *secret)
 {
     cJSON *labels = json_new_object();
     const cJSON *label = NULL;
     cJSON_ArrayForEach (label, labels_of(pass->resource)) {
+        if (is_pruning_label(label->string))
+            continue;
         const char *present = json_str(labels_of(secret), label->string);
         const char *copied = json_str(pass->options.memory->labels, label->string);
         if (!present || (!str_equal(present, label->valuestring) && !str_equal(copied, label->valuestring)))

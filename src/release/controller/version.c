@@ -133,8 +133,8 @@ static void rendered(void *context, const struct chart_result *result)
     if (result->unstable)
         release_event(
             pass->release, true, "UnstableRender",
-            "These objects differ on every render, so they change with the values or when the render "
-            "cache is lost. Set their generated values yourself: %s",
+            "These objects differ on every render, so they change with the values, with the cluster's "
+            "version or CRDs, and when the render cache is lost. Set their generated values yourself: %s",
             result->unstable);
     if (result->render) {
         prepare(rendering, result->render);

@@ -141,13 +141,16 @@ static void secrets_get_the_labels_and_outlive_the_resource(void **state)
     struct scene *scene = *state;
     run_controller(scene, 5);
     CLEANUP_JSON cJSON *values = stored_values(scene);
-    merge(scene, RESOURCE, "{\"metadata\":{\"labels\":{\"release\":\"new\"}}}");
+    merge(scene, RESOURCE,
+          "{\"metadata\":{\"labels\":{\"release\":\"new\",\"applyset.kubernetes.io/part-of\":\"a\","
+          "\"app.kubernetes.io/instance\":\"b\",\"argocd.argoproj.io/instance\":\"c\"}}}");
     pass(scene, US_PER_S);
     delete_object(scene, RESOURCE);
     pass(scene, 60 * US_PER_S);
     assert_complete(scene, values);
     CLEANUP_JSON cJSON *tls = sim_server_get(scene->server, SECRETS "/tls");
     assert_string_equal(kube_object_label(tls, "release"), "new");
+    assert_int_equal(cJSON_GetArraySize(json_path(tls, "metadata", "labels", NULL)), 1);
     assert_string_equal(json_str(tls, "type"), "kubernetes.io/tls");
 }
 
