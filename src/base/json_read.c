@@ -22,6 +22,7 @@ struct reader {
     const struct json_omission *omission; /* NULL: none */
     bool is_omitting;                     /* what is read now is checked, and not kept */
     cJSON nothing;                        /* the node of what is not kept */
+    char **duplicate_key;                 /* optional: receives the first one */
     struct json_memory memory;
     struct error **err;
 };
@@ -136,20 +137,6 @@ static int scan_string(struct reader *reader, struct span *ret)
     return bad(reader, "unterminated string");
 }
 
-static char *put_utf8(char *to, unsigned code)
-{
-    if (code < 0x80) {
-        *to++ = (char)code;
-        return to;
-    }
-    int more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-    static const unsigned marks[] = {0, 0xC0, 0xE0, 0xF0};
-    *to++ = (char)(marks[more] | code >> (6 * more));
-    while (more-- > 0)
-        *to++ = (char)(0x80 | ((code >> (6 * more)) & 0x3F));
-    return to;
-}
-
 /* One escape that was scanned; returns the place behind it. */
 static const uint8_t *put_escape(const uint8_t *at, char **to)
 {
@@ -167,7 +154,7 @@ static const uint8_t *put_escape(const uint8_t *at, char **to)
         at += 6;
         code = 0x10000 + ((code - 0xD800) << 10 | (low - 0xDC00));
     }
-    *to = put_utf8(*to, code);
+    *to = utf8_put(*to, code);
     return at;
 }
 
@@ -321,13 +308,17 @@ static void mark_key(struct marks *marks, const struct reader *reader, const str
 
 /* Of the members of one key the last one stays, as with the server's decoder: what it checked is what we see.
  */
-static void drop_overwritten(cJSON *object)
+static void drop_overwritten(cJSON *object, char **duplicate_key)
 {
     size_t count;
     CLEANUP_FREE struct json_member *members = json_sorted_members(object, &count);
-    for (size_t i = 0; i + 1 < count; i++)
-        if (strcmp(members[i].node->string, members[i + 1].node->string) == 0)
-            cJSON_Delete(cJSON_DetachItemViaPointer(object, (cJSON *)members[i].node));
+    for (size_t i = 0; i + 1 < count; i++) {
+        if (strcmp(members[i].node->string, members[i + 1].node->string) != 0)
+            continue;
+        if (duplicate_key && !*duplicate_key)
+            *duplicate_key = xstrdup(members[i].node->string);
+        cJSON_Delete(cJSON_DetachItemViaPointer(object, (cJSON *)members[i].node));
+    }
 }
 
 static int read_value(struct reader *reader, cJSON *parent, const struct span *key);
@@ -395,7 +386,7 @@ static int read_items(struct reader *reader, cJSON *container, uint8_t end)
         if (next != end)
             continue;
         if (marks.repeated && !reader->is_omitting)
-            drop_overwritten(container);
+            drop_overwritten(container, reader->duplicate_key);
         return 0;
     }
 }
@@ -467,6 +458,26 @@ int json_read(const char *text, size_t length, const struct json_omission *omiss
     }
     top.child->prev = NULL;
     *ret_tree = top.child;
+    return 0;
+}
+
+int json_read_prefix(const char *text, size_t length, struct json_prefix *ret, struct error **err)
+{
+    *ret = (struct json_prefix){0};
+    struct reader reader = {
+        .text = (const uint8_t *)text, .length = length, .duplicate_key = &ret->duplicate_key, .err = err};
+    cJSON top = {0};
+    json_memory_begin(&reader.memory, 0);
+    int result = read_value(&reader, &top, NULL);
+    json_memory_done(&reader.memory);
+    ret->length = reader.at;
+    if (result < 0) {
+        cJSON_Delete(top.child);
+        return result;
+    }
+    ENSURE(top.child);
+    top.child->prev = NULL;
+    ret->tree = top.child;
     return 0;
 }
 

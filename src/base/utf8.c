@@ -20,3 +20,17 @@ size_t utf8_sequence_length(const void *text, size_t available)
     bool too_high = first == 0xF4 && bytes[1] >= 0x90;
     return overlong || surrogate || too_high ? 0 : length;
 }
+
+char *utf8_put(char *to, unsigned code)
+{
+    if (code < 0x80) {
+        *to++ = (char)code;
+        return to;
+    }
+    int more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    static const unsigned marks[] = {0, 0xC0, 0xE0, 0xF0};
+    *to++ = (char)(marks[more] | code >> (6 * more));
+    while (more-- > 0)
+        *to++ = (char)(0x80 | ((code >> (6 * more)) & 0x3F));
+    return to;
+}

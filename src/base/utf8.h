@@ -7,3 +7,5 @@
 
 /* Length of the valid UTF-8 sequence at text (1-4), or 0. Rejects surrogates and overlong forms. */
 size_t utf8_sequence_length(const void *text, size_t available);
+/* Writes a code point, in at most four bytes, and returns their end. */
+char *utf8_put(char *to, unsigned code);

@@ -29,7 +29,9 @@ struct reader {
     size_t nodes;
     size_t text_bytes;
     int depth;
-    bool last_wins; /* a duplicate key is no error */
+    bool last_wins;  /* a duplicate key is no error */
+    yaml_warn *warn; /* if set, neither is an unknown tag */
+    void *context;
 };
 
 /* What a subtree costs. */
@@ -50,6 +52,29 @@ static int bad(const struct reader *reader, const yaml_event_t *event, const cha
     va_end(args);
     return error_set(reader->err, ERROR_INVALID, "%s, line %zu: %s", reader->name, event->start_mark.line + 1,
                      what);
+}
+
+static int unknown_tag(const struct reader *reader, const yaml_event_t *event, const char *tag)
+{
+    if (!reader->warn)
+        return bad(reader, event, "unknown tag %.80s", tag);
+    CLEANUP_FREE char *message = xasprintf("%s, line %zu: unknown tag %.80s is ignored", reader->name,
+                                           event->start_mark.line + 1, tag);
+    reader->warn(reader->context, message);
+    return 0;
+}
+
+static int duplicate_key(const struct reader *reader, const yaml_event_t *event, const char *key)
+{
+    if (!reader->warn)
+        return reader->last_wins ? 0 : bad(reader, event, "duplicate key %.200s", key);
+    bool is_next_object = reader->depth == 1 && str_equal(key, "kind");
+    CLEANUP_FREE char *message =
+        xasprintf("%s, line %zu: duplicate key %.200s; the last value is used%s", reader->name,
+                  event->start_mark.line + 1, key,
+                  is_next_object ? " (is a --- line missing between two objects?)" : "");
+    reader->warn(reader->context, message);
+    return 0;
 }
 
 static int too_large(const struct reader *reader, const yaml_event_t *event)
@@ -182,7 +207,10 @@ static int read_tagged(const struct reader *reader, const yaml_event_t *event, c
         *ret = STEAL(node);
         return 0;
     }
-    return bad(reader, event, "unknown tag %.80s", tag);
+    int result = unknown_tag(reader, event, tag);
+    if (result == 0)
+        *ret = json_new_str(text);
+    return result;
 }
 
 static int read_scalar(struct reader *reader, const yaml_event_t *event, cJSON **ret)
@@ -217,8 +245,8 @@ static int read_node(struct reader *reader, const yaml_event_t *event, cJSON **r
 
 static int enter(struct reader *reader, const yaml_event_t *event, const char *tag, const char *own_tag)
 {
-    if (tag && strcmp(tag, own_tag) != 0 && strcmp(tag, "!") != 0)
-        return bad(reader, event, "unknown tag %.80s", tag);
+    if (tag && strcmp(tag, own_tag) != 0 && strcmp(tag, "!") != 0 && unknown_tag(reader, event, tag) < 0)
+        return -ERROR_INVALID;
     if (++reader->depth > JSON_DEPTH_MAX)
         return bad(reader, event, "nested more than %d deep", JSON_DEPTH_MAX);
     return charge(reader, event, 1, 0);
@@ -383,8 +411,8 @@ static int read_member(struct reader *reader, const yaml_event_t *key_event, str
     if (result < 0 || is_merge)
         return result;
     struct member *twin = find_member(mapping, key);
-    if (twin && twin->explicit && !reader->last_wins)
-        return bad(reader, key_event, "duplicate key %.200s", key);
+    if (twin && twin->explicit && duplicate_key(reader, key_event, key) < 0)
+        return -ERROR_INVALID;
     set_member(mapping, key, STEAL(value), true);
     return 0;
 }
@@ -438,7 +466,7 @@ static int read_node(struct reader *reader, const yaml_event_t *event, cJSON **r
     }
 }
 
-static void add_document(struct yaml_documents *documents, cJSON *tree, int line)
+void yaml_documents_add(struct yaml_documents *documents, cJSON *tree, int line)
 {
     size_t count = documents->count + 1;
     documents->items = xreallocarray(documents->items, count, sizeof(documents->items[0]));
@@ -469,7 +497,7 @@ static int read_document(struct reader *reader, struct yaml_documents *documents
     if (cJSON_IsNull(tree))
         json_delete(tree); /* nothing, or comments only */
     else
-        add_document(documents, tree, line);
+        yaml_documents_add(documents, tree, line);
     return 0;
 }
 
@@ -489,13 +517,12 @@ static int read_stream(struct reader *reader, struct yaml_documents *documents)
     }
 }
 
-static int parse(const char *text, size_t length, const char *name, bool last_wins,
-                 struct yaml_documents *ret, struct error **err)
+static int parse(const char *text, size_t length, struct reader reader, struct yaml_documents *ret)
 {
-    PRE(text && name && ret);
+    PRE(text && reader.name && ret);
     if (length > INPUT_MAX)
-        return error_set(err, ERROR_TOO_LARGE, "%s is larger than %d MiB", name, INPUT_MAX >> 20);
-    struct reader reader = {.name = name, .err = err, .last_wins = last_wins};
+        return error_set(reader.err, ERROR_TOO_LARGE, "%s is larger than %d MiB", reader.name,
+                         INPUT_MAX >> 20);
     struct yaml_documents documents = {0};
     ENSURE(yaml_parser_initialize(&reader.parser));
     yaml_parser_set_input_string(&reader.parser, (const unsigned char *)text, length);
@@ -513,13 +540,20 @@ static int parse(const char *text, size_t length, const char *name, bool last_wi
 int yaml_parse(const char *text, size_t length, const char *name, struct yaml_documents *ret,
                struct error **err)
 {
-    return parse(text, length, name, false, ret, err);
+    return parse(text, length, (struct reader){.name = name, .err = err}, ret);
 }
 
 int yaml_parse_last_wins(const char *text, size_t length, const char *name, struct yaml_documents *ret,
                          struct error **err)
 {
-    return parse(text, length, name, true, ret, err);
+    return parse(text, length, (struct reader){.name = name, .err = err, .last_wins = true}, ret);
+}
+
+int yaml_parse_lenient(const char *text, size_t length, const char *name, yaml_warn *warn, void *context,
+                       struct yaml_documents *ret, struct error **err)
+{
+    return parse(text, length, (struct reader){.name = name, .err = err, .warn = warn, .context = context},
+                 ret);
 }
 
 int yaml_parse_one(const char *text, size_t length, const char *name, cJSON **ret_tree, struct error **err)

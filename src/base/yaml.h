@@ -23,6 +23,12 @@ int yaml_parse(const char *text, size_t length, const char *name, struct yaml_do
 /* The same, but of a duplicate key the last value counts, as for Helm. Charts rely on that. */
 int yaml_parse_last_wins(const char *text, size_t length, const char *name, struct yaml_documents *ret,
                          struct error **err);
+typedef void yaml_warn(void *context, const char *message);
+/* The same, and unknown tags are ignored, as by kubectl. warn is called for each duplicate key and tag. */
+int yaml_parse_lenient(const char *text, size_t length, const char *name, yaml_warn *warn, void *context,
+                       struct yaml_documents *ret, struct error **err);
 /* The first document, or -ERROR_NOT_FOUND when there is none. The tree is the caller's. */
 int yaml_parse_one(const char *text, size_t length, const char *name, cJSON **ret_tree, struct error **err);
+/* Takes ownership of tree. */
+void yaml_documents_add(struct yaml_documents *documents, cJSON *tree, int line);
 void yaml_documents_done(struct yaml_documents *documents);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What a YAML scalar means: the YAML 1.1 subset that kubectl reads (null, bool, integers in four bases with
- * underscores, decimal floats, everything else text; no base 60, dates stay text). Only yaml.c includes this.
+ * underscores, decimal floats, everything else text; no base 60, dates stay text). Only src/base uses this.
  */
 #pragma once
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/manifest.h"
-#include "base/yaml.h"
+#include "base/documents.h"
+#include "cli/warnings.h"
 #include "env/file.h"
 #include "kube/object.h"
 
@@ -118,6 +119,17 @@ static bool is_list(const cJSON *object)
     return kind && (str_equal(kind, "List") || (str_ends_with(kind, "List") && json_get(object, "items")));
 }
 
+/* The items of a list from the API, such as a ConfigMapList, have no kind of their own. */
+static void inherit_kind(cJSON *item, const cJSON *list)
+{
+    if (!cJSON_IsObject(item) || json_get(item, "kind") || json_get(item, "apiVersion"))
+        return;
+    const char *list_kind = json_str(list, "kind");
+    CLEANUP_FREE char *kind = xstrndup(list_kind, strlen(list_kind) - strlen("List"));
+    json_add_str(item, "kind", kind);
+    json_add_str(item, "apiVersion", json_str(list, "apiVersion"));
+}
+
 /* Takes manifest over. */
 static int add(struct reading *reading, struct manifest manifest, int depth)
 {
@@ -129,12 +141,13 @@ static int add(struct reading *reading, struct manifest manifest, int depth)
     } else if (r == 0) {
         cJSON *items = json_get(manifest.object, "items");
         int64_t number = 0;
-        if (!cJSON_IsArray(items) || depth == LISTS_MAX)
+        if (!(cJSON_IsArray(items) || cJSON_IsNull(items)) || depth == LISTS_MAX)
             r = error_set(reading->err, ERROR_INVALID, "%s: %s", manifest.origin,
                           depth == LISTS_MAX ? "Lists are nested too deeply"
                                              : "the items field of a List must be a list");
         while (r == 0 && items->child) {
             cJSON *item = cJSON_DetachItemViaPointer(items, items->child);
+            inherit_kind(item, manifest.object);
             char *origin = xasprintf("%s, item %d", manifest.origin, (int)++number);
             r = add(reading, (struct manifest){item, origin}, depth + 1);
         }
@@ -147,7 +160,10 @@ static int add(struct reading *reading, struct manifest manifest, int depth)
 static int add_text(struct reading *reading, const struct buf *text, const char *name)
 {
     struct yaml_documents documents = {0};
-    int r = yaml_parse(buf_text(text), text->length, name, &documents, reading->err);
+    struct warnings warnings = {0};
+    int r = documents_parse(buf_text(text), text->length, name, warnings_print, &warnings, &documents,
+                            reading->err);
+    warnings_done(&warnings);
     for (size_t i = 0; r == 0 && i < documents.count; i++) {
         cJSON *object = STEAL(documents.items[i]);
         char *origin = xasprintf("%s, line %d", name, documents.lines[i]);

@@ -4,6 +4,7 @@
  * taken must print and come back as it was. */
 #include "modes.h"
 
+#include "base/documents.h"
 #include "base/json.h"
 #include "base/time_text.h"
 #include "base/yaml.h"
@@ -50,8 +51,25 @@ static void fuzz_json(const char *text, size_t length)
     (void)json_node_int64(tree, &number);
 }
 
+static void check_warning(void *context, const char *message)
+{
+    (void)context;
+    ENSURE(str_starts_with(message, "fuzz, "));
+}
+
+static void fuzz_documents(const char *text, size_t length)
+{
+    struct yaml_documents documents;
+    if (documents_parse(text, length, "fuzz", check_warning, NULL, &documents, NULL) < 0)
+        return;
+    for (size_t i = 0; i < documents.count; i++)
+        check_round_trip(documents.items[i]);
+    yaml_documents_done(&documents);
+}
+
 static void fuzz_yaml(const char *text, size_t length)
 {
+    fuzz_documents(text, length);
     struct yaml_documents documents;
     CLEANUP_ERROR struct error *err = NULL;
     if (yaml_parse(text, length, "fuzz", &documents, &err) < 0) {

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Warnings on stderr, in kubectl's format: escaped, each text once, and bounded in number. */
+#pragma once
+
+#include "base/json.h"
+
+struct warnings {
+    cJSON *shown;
+};
+
+/* context is a struct warnings, initially zero. */
+void warnings_print(void *context, const char *message);
+void warnings_done(struct warnings *warnings);
