@@ -217,6 +217,7 @@ void exempt_write(struct exempt *exempt, const struct exempt_request *request, k
     CLEANUP_FREE char *body = json_print(request->body);
     CLEANUP_FREE char *audit_id =
         xasprintf("neo-x-%s-%lld", kinds[request->kind].text, (long long)exempt->next_number++);
+    bool is_dry = request->kind == EXEMPT_DRY_RUN || request->kind == EXEMPT_DRY_DELETE;
     struct kube_client *client = exempt->options.client;
     call->call = kube_write(client, kube_permit_issue(client),
                             &(struct kube_write){.method = request->method,
@@ -227,8 +228,8 @@ void exempt_write(struct exempt *exempt, const struct exempt_request *request, k
                                                  .audit_id = audit_id,
                                                  .pool = kinds[request->kind].pool,
                                                  .timeout_us = request->timeout_us,
-                                                 .keeps_managed_fields = request->kind == EXEMPT_DRY_RUN ||
-                                                                         request->kind == EXEMPT_DRY_DELETE,
+                                                 .stores_nothing = is_dry || request->kind == EXEMPT_REVIEW,
+                                                 .keeps_managed_fields = is_dry,
                                                  .before_send = may_leave},
                             write_done, call);
 }

@@ -25,6 +25,10 @@ struct child_limits {
     unsigned cpu_s;    /* RLIMIT_CPU */
 };
 
+/* What a child shares with us. One that shares anything stays in our session and process group, so it can
+ * open /dev/tty and gets Ctrl-C. What it starts, such as a browser, outlives it. */
+enum child_terminal { CHILD_DETACHED, CHILD_SHARES_STDERR, CHILD_SHARES_STDIN_AND_STDERR };
+
 /* What a child process is: an argument vector, never a shell. */
 struct child_spec {
     const char *const *argv;           /* NULL-terminated; argv[0] is looked up in PATH */
@@ -33,6 +37,7 @@ struct child_spec {
     size_t output_max;                 /* bytes of stdout (and of stderr) kept; more kills it */
     int64_t timeout_us;                /* killed after that; > 0 */
     const struct child_limits *limits; /* NULL: none */
+    enum child_terminal terminal;
 };
 struct child_result {
     int exit_code;      /* -1: could not be started, was killed by a signal, or ran out of time or output */

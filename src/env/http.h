@@ -18,7 +18,7 @@ struct http_server {
     char *certificate_pem; /* NULL: none */
     char *key_pem;
     char *server_name; /* name to verify and to send as SNI instead of the URL's host; NULL: the URL's */
-    char *proxy_url;   /* NULL: none (the environment's proxy variables are not used) */
+    char *proxy_url;   /* NULL: none (the transport reads no proxy variables) */
     bool insecure;     /* only because the kubeconfig says so */
 };
 
@@ -63,6 +63,7 @@ struct http_answer {
     const char *audit_id;   /* the Audit-ID header of the answer, or NULL */
     const char *etag;       /* the ETag header, or NULL */
     const char *location;   /* the Location header, or NULL; redirects are the caller's to follow */
+    const char *warnings;   /* the Warning headers, joined by commas; may be NULL */
     const char *problem;    /* a sentence when not ANSWERED, or when the body is not whole; else NULL */
     /* NONE when whole. UNREACHABLE; TIMED_OUT; TOO_LARGE; CANCELLED: by before_send or on_data; FORBIDDEN:
      * the server's certificate is not trusted; INVALID: the request or the credentials cannot be used, or it

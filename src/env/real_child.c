@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Child processes: a session and process group of their own, bounded in time and in output, killed as a
- * group. */
+ * group. See enum child_terminal for the exception. */
 #include "env/real.h"
 
 #include <signal.h>
@@ -37,6 +37,7 @@ struct env_child {
     char *name;
     char *problem;   /* why it was killed or could not be started */
     bool has_handle; /* process is initialized, which uv_spawn does even when it fails */
+    enum child_terminal terminal;
     bool spawned;
     bool exited;
     bool closing;
@@ -87,8 +88,10 @@ static void close_child(struct env_child *child)
 /* The whole group: what the child started goes with it. */
 static void kill_group(const struct env_child *child)
 {
-    if (child->spawned)
+    if (child->spawned && child->terminal == CHILD_DETACHED)
         kill(-child->process.pid, SIGKILL);
+    else if (child->spawned && !child->exited)
+        kill(child->process.pid, SIGKILL);
 }
 
 static void on_timer(void *context);
@@ -267,12 +270,16 @@ static int spawn(struct env_child *child, const char *const *argv, char **enviro
         stdio[i].flags = (uv_stdio_flags)flags;
         stdio[i].data.stream = (uv_stream_t *)&child->pipes[i];
     }
+    if (child->terminal != CHILD_DETACHED)
+        stdio[PIPE_ERR] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO};
+    if (child->terminal == CHILD_SHARES_STDIN_AND_STDERR)
+        stdio[PIPE_IN] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = STDIN_FILENO};
     uv_process_options_t options = {
         .exit_cb = on_child_exit,
         .file = argv[0],
         .args = (char **)argv,
         .env = environment,
-        .flags = UV_PROCESS_DETACHED, /* a session, and so a process group, of its own */
+        .flags = child->terminal == CHILD_DETACHED ? UV_PROCESS_DETACHED : 0,
         .stdio_count = PIPE_COUNT,
         .stdio = stdio,
     };
@@ -352,6 +359,7 @@ static struct env_child *make_child(struct real *real, const struct child_spec *
     child->errors_head = BUF_INIT(ERRORS_MAX);
     child->output_max = spec->output_max;
     child->timeout_us = spec->timeout_us;
+    child->terminal = spec->terminal;
     child->process.data = child;
     for (int i = 0; i < PIPE_COUNT; i++) {
         ENSURE(uv_pipe_init(&real->loop, &child->pipes[i], 0) == 0);
@@ -377,9 +385,10 @@ struct env_child *real_child_start(struct env *env, const struct child_spec *spe
     }
     child->spawned = true;
     child->timer = env_timer_start(env, spec->timeout_us, on_timer, child);
-    child->reading = 2;
+    child->reading = spec->terminal == CHILD_DETACHED ? 2 : 1;
     ENSURE(uv_read_start((uv_stream_t *)&child->pipes[PIPE_OUT], on_alloc, on_read) == 0);
-    ENSURE(uv_read_start((uv_stream_t *)&child->pipes[PIPE_ERR], on_alloc, on_read) == 0);
+    if (spec->terminal == CHILD_DETACHED)
+        ENSURE(uv_read_start((uv_stream_t *)&child->pipes[PIPE_ERR], on_alloc, on_read) == 0);
     feed(child);
     return child;
 }

@@ -71,6 +71,7 @@ struct env_http {
     struct http_callbacks callbacks;
     void *context;
     bool once;
+    bool has_cluster_proxy;   /* for error messages */
     bool multiplexes;         /* the connection may carry many at once (HTTP/2) */
     int64_t timeout_us;       /* for sentences */
     int64_t idle_timeout_us;  /* 0: none */
@@ -98,6 +99,7 @@ struct env_http {
     char *audit_id;
     char *etag;
     char *location;
+    struct buf warnings;
     char *setup_problem;
     char error_text[CURL_ERROR_SIZE];
 

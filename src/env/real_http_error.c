@@ -64,6 +64,11 @@ static struct verdict untrusted(const struct env_http *http, CURLcode code)
     curl_easy_getinfo(http->easy, CURLINFO_SSL_VERIFYRESULT, &result);
     CLEANUP_FREE char *words = detail(http, code);
     const char *host = http->host;
+    long proxy_result = 0;
+    curl_easy_getinfo(http->easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &proxy_result);
+    if (proxy_result != X509_V_OK)
+        return (struct verdict){ERROR_FORBIDDEN,
+                                xasprintf("the proxy's certificate is not trusted: %s", words)};
     char *text;
     switch (result) {
     case X509_V_OK:
@@ -172,5 +177,8 @@ char *http_problem(const struct env_http *http, CURLcode code, enum error_code *
     else
         verdict = judge(http, code);
     *ret_code = verdict.code;
-    return verdict.text;
+    if (!http->has_cluster_proxy || http->sends > 0 || http->refused)
+        return verdict.text;
+    CLEANUP_FREE char *text = verdict.text;
+    return xasprintf("%s; a proxy is in use (proxy-url, HTTPS_PROXY or HTTP_PROXY)", text);
 }

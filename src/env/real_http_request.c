@@ -88,6 +88,7 @@ static void take_status_line(struct env_http *http, const char *line)
     str_replace(&http->audit_id, NULL);
     str_replace(&http->etag, NULL);
     str_replace(&http->location, NULL);
+    buf_clear(&http->warnings);
 }
 
 /* The header block of the final answer is complete. */
@@ -126,6 +127,8 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *context)
         str_replace(&http->etag, value);
     else if ((value = header_value(line, "Location")))
         str_replace(&http->location, value);
+    else if ((value = header_value(line, "Warning")))
+        buf_addf(&http->warnings, "%s,", value);
     if (http->status == 0) {
         http->stopped = ERROR_INVALID;
         return CURL_WRITEFUNC_ERROR;
@@ -266,6 +269,20 @@ static void set_tls(struct env_http *http, const struct http_server *server)
     }
 }
 
+/* client-go uses the cluster's TLS settings for an HTTPS proxy too. The system's authorities stay trusted for
+ * the proxy. */
+static void set_proxy_tls(struct env_http *http, const struct http_server *server)
+{
+    set_blob(http, CURLOPT_PROXY_CAINFO_BLOB, server->ca_pem);
+    set_blob(http, CURLOPT_PROXY_SSLCERT_BLOB, server->certificate_pem);
+    set_blob(http, CURLOPT_PROXY_SSLKEY_BLOB, server->key_pem);
+    SET(CURLOPT_PROXY_KEYPASSWD, "");
+    if (server->insecure) {
+        SET(CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
+        SET(CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
+    }
+}
+
 /* --- the address ---------------------------------------------------------------------------------------- */
 
 /* The name to verify takes the host's place in the URL, the connection still goes to the host, and the Host
@@ -400,8 +417,14 @@ static void set_manners(struct env_http *http, const struct http_server *server)
     SET(CURLOPT_PROTOCOLS_STR, "http,https");
     SET(CURLOPT_FOLLOWLOCATION, 0L);
     SET(CURLOPT_PATH_AS_IS, 1L);
-    /* Not the environment's proxies and exceptions: only what the kubeconfig says. */
-    SET(CURLOPT_PROXY, server->proxy_url ? server->proxy_url : "");
+    /* Never the environment's proxies: the caller has chosen. As in Go, a SOCKS proxy resolves the name. */
+    const char *given = server->proxy_url ? server->proxy_url : "";
+    CLEANUP_FREE char *proxy = str_starts_with(given, "socks5://")
+                                   ? xasprintf("socks5h%s", given + strlen("socks5"))
+                                   : xstrdup(given);
+    SET(CURLOPT_PROXY, proxy);
+    if (str_starts_with(proxy, "http://"))
+        SET(CURLOPT_PROXYPORT, 80L); /* unless the URL has a port; libcurl's default is 1080 */
     SET(CURLOPT_NOPROXY, "");
     SET(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     SET(CURLOPT_TCP_KEEPALIVE, 1L);
@@ -426,6 +449,7 @@ struct env_http *http_request_make(struct real *real, const struct http_request 
     http->send_deadline_us = now_us + HTTP_CONNECT_TIMEOUT_US;
     size_t max = request->answer_max && !callbacks->on_data ? request->answer_max : HTTP_ERROR_BODY_MAX;
     http->answer = BUF_INIT(max);
+    http->warnings = BUF_INIT(HTTP_HEADERS_MAX);
     http->easy = curl_easy_init();
     ENSURE(http->easy);
     set_manners(http, request->server);
@@ -433,6 +457,9 @@ struct env_http *http_request_make(struct real *real, const struct http_request 
     set_headers(http, request);
     set_method(http, request);
     set_tls(http, request->server);
+    http->has_cluster_proxy = request->server->proxy_url && request->pool != HTTP_POOL_DOWNLOAD;
+    if (http->has_cluster_proxy)
+        set_proxy_tls(http, request->server);
     if (request->pool == HTTP_POOL_DOWNLOAD)
         prefer_ca_directory(http);
     if (!http->setup_problem)
@@ -448,6 +475,7 @@ void http_request_free(struct env_http *http)
     curl_slist_free_all(http->headers);
     curl_slist_free_all(http->connect_to);
     buf_done(&http->answer);
+    buf_done(&http->warnings);
     free(http->host);
     free(http->body);
     free(http->audit_id);
@@ -481,6 +509,7 @@ void http_request_end(struct env_http *http, CURLcode code)
         .audit_id = http->audit_id,
         .etag = http->etag,
         .location = http->location,
+        .warnings = buf_text(&http->warnings),
     };
     answer.status = answer.outcome == HTTP_ANSWERED ? http->status : 0;
     CLEANUP_FREE char *problem = code == CURLE_OK ? NULL : http_problem(http, code, &answer.code);

@@ -23,6 +23,7 @@ struct kube_request {
     int64_t timeout_us; /* from now on, the wait for credentials included; 0: none */
     int64_t idle_timeout_us;
     bool write;                /* leaves at most once; everything else is read again after a 401 */
+    bool stores_nothing;       /* a write that may be repeated after all */
     bool keeps_managed_fields; /* in the response to a write; otherwise the parser skips them */
     bool fresh_connection;
     bool (*before_send)(void *context);

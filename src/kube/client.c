@@ -4,24 +4,28 @@
 #include "kube/answer.h"
 #include "kube/call.h"
 #include "kube/credential.h"
+#include "kube/wire.h"
 #include "version.h"
 
 #include <utlist.h>
 
 #define USER_AGENT "neoset/" NEOSET_VERSION
 
-enum { ERROR_BODY_MAX = 1024 * 1024 };
+enum { ERROR_BODY_MAX = 1024 * 1024, RECONNECTS_MAX = 4 };
 
 struct kube_client {
     struct env *env;
     struct kube_config *config;
     struct kube_credential *credential;
     uint64_t cookie;
+    bool retries;
+    kube_warn *warn;
+    void *warn_context;
     struct kube_call *calls;
 };
 
 /* waiting for credentials --> under way --> done
- *                                 +--401 of a read, once--> waiting */
+ *                                 +--retry of what stores nothing--> waiting */
 struct kube_call {
     struct kube_client *client;
     struct kube_request request; /* strings owned */
@@ -35,7 +39,10 @@ struct kube_call {
     struct env_timer *begin;    /* the second try begins in a turn of its own */
     struct kube_identity *identity;
     struct env_http *http;
-    bool tried_again; /* after a 401 */
+    bool tried_again;    /* after a 401 */
+    unsigned throttles;  /* retries after a 429 */
+    unsigned reconnects; /* retries after a broken connection */
+    int64_t waiting_since_us;
     struct kube_call *prev, *next;
 };
 
@@ -86,17 +93,47 @@ static void begin_again(void *context)
     begin(call);
 }
 
+static void begin_after(struct kube_call *call, int64_t delay_us)
+{
+    kube_identity_release(STEAL(call->identity));
+    call->begin = env_timer_start(call->client->env, delay_us, begin_again, call);
+}
+
+static bool is_repeatable(const struct kube_call *call)
+{
+    return !call->request.write || (call->request.stores_nothing && call->client->retries);
+}
+
+/* A GOAWAY looks like any broken connection: libcurl does not say whether the request was processed. */
+static bool retry_later(struct kube_call *call, const struct http_answer *http, int64_t retry_after_us)
+{
+    struct env *env = call->client->env;
+    if (!call->client->retries || !is_repeatable(call) || call->request.on_data)
+        return false;
+    int64_t delay_us;
+    if (http->status == 429)
+        delay_us = kube_backoff_us(env, call->throttles++, retry_after_us);
+    else if (http->outcome != HTTP_NOT_SENT && http->code == ERROR_UNREACHABLE &&
+             call->reconnects < RECONNECTS_MAX)
+        delay_us = kube_backoff_us(env, call->reconnects++, -1);
+    else
+        return false;
+    if (env_boot_us(env) + delay_us >= call->deadline_us)
+        return false;
+    begin_after(call, delay_us);
+    return true;
+}
+
 /* A read that was refused with a 401 is tried once more, with new credentials if there are any. */
 static bool try_again(struct kube_call *call, const struct http_answer *http)
 {
     if (http->outcome != HTTP_ANSWERED || http->status != 401)
         return false;
     kube_credential_refused(call->client->credential, call->identity->generation);
-    if (call->request.write || call->tried_again)
+    if (!is_repeatable(call) || call->tried_again)
         return false;
     call->tried_again = true;
-    kube_identity_release(STEAL(call->identity));
-    call->begin = env_timer_start(call->client->env, 0, begin_again, call);
+    begin_after(call, 0);
     return true;
 }
 
@@ -116,6 +153,8 @@ static void on_http_done(void *context, const struct http_answer *http)
     /* A certificate that is not trusted (any more): its authority may have been replaced in the file. */
     if (http->outcome != HTTP_ANSWERED && http->code == ERROR_FORBIDDEN)
         kube_credential_refused(client->credential, call->identity->generation);
+    if (client->warn && http->warnings)
+        kube_warnings_each(http->warnings, client->warn, client->warn_context);
     if (try_again(call, http))
         return;
     enum kube_decode_mode mode = call->request.keeps_managed_fields ? KUBE_DECODE_ASK
@@ -124,6 +163,10 @@ static void on_http_done(void *context, const struct http_answer *http)
                                                                     : KUBE_DECODE_READ;
     struct kube_decoded decoded;
     kube_decode(http, mode, &decoded);
+    if (retry_later(call, http, decoded.answer.retry_after_us)) {
+        kube_decoded_done(&decoded);
+        return;
+    }
     add_credential_problem(call, &decoded);
     finish(call, &decoded);
 }
@@ -215,12 +258,21 @@ static void send_request(struct kube_call *call)
     call->http = env_http_submit(client->env, &http, &callbacks, call);
 }
 
+/* The time that a person takes to log in does not count, except for a real write: its horizon is fixed. */
+static bool pauses_for_login(const struct kube_call *call)
+{
+    const struct kube_exec_plugin *plugin = call->client->config->exec;
+    return plugin && plugin->terminal != CHILD_DETACHED && is_repeatable(call);
+}
+
 static void on_credential(void *context, struct kube_identity *identity, const char *problem)
 {
     struct kube_call *call = context;
     call->waiting = false;
     env_timer_cancel(call->client->env, &call->deadline);
     call->identity = identity;
+    if (call->deadline_us != INT64_MAX && pauses_for_login(call))
+        call->deadline_us += env_boot_us(call->client->env) - call->waiting_since_us;
     if (!identity)
         finish_unsent(call, ERROR_UNAUTHORIZED, problem);
     else if (left_us(call) <= 0)
@@ -244,7 +296,8 @@ static void begin(struct kube_call *call)
         send_request(call);
         return;
     }
-    if (call->deadline_us != INT64_MAX)
+    call->waiting_since_us = env_boot_us(client->env);
+    if (call->deadline_us != INT64_MAX && !pauses_for_login(call))
         call->deadline = env_timer_start(client->env, MAX(left_us(call), 0), on_deadline, call);
     call->wait = (struct kube_credential_wait){.ready = on_credential, .context = call};
     call->waiting = true;
@@ -267,7 +320,12 @@ struct kube_call *kube_call_start(struct kube_client *client, const struct kube_
     call->request.audit_id = xstrdup_or_null(request->audit_id);
     call->request.if_none_match = xstrdup_or_null(request->if_none_match);
     call->request.body = NULL;
-    call->body = request->body ? xmemdup0(request->body, request->body_length) : NULL;
+    if (request->body && str_equal(request->content_type, "application/apply-patch+yaml")) {
+        call->body = kube_json_for_yaml(request->body, request->body_length);
+        call->request.body_length = strlen(call->body);
+    } else if (request->body) {
+        call->body = xmemdup0(request->body, request->body_length);
+    }
     call->done = done;
     call->context = context;
     call->deadline_us = request->timeout_us ? env_boot_us(client->env) + request->timeout_us : INT64_MAX;
@@ -321,6 +379,46 @@ struct env *kube_client_env(const struct kube_client *client)
     return client->env;
 }
 
+void kube_client_on_warning(struct kube_client *client, kube_warn *warn, void *context)
+{
+    client->warn = warn;
+    client->warn_context = context;
+}
+
+void kube_client_enable_retries(struct kube_client *client)
+{
+    client->retries = true;
+}
+
+struct login {
+    struct env *env;
+    struct error **err;
+    int result;
+    bool is_done;
+};
+
+static void on_login(void *context, struct kube_identity *identity, const char *problem)
+{
+    struct login *login = context;
+    if (!identity)
+        login->result = error_set(login->err, ERROR_UNAUTHORIZED, "%s", problem);
+    kube_identity_release(identity);
+    login->is_done = true;
+    env_stop(login->env);
+}
+
+int kube_client_log_in(struct kube_client *client, struct error **err)
+{
+    if (!client->config->exec)
+        return 0;
+    struct login login = {.env = client->env, .err = err};
+    struct kube_credential_wait wait = {.ready = on_login, .context = &login};
+    kube_credential_wait(client->credential, &wait);
+    while (!login.is_done)
+        env_run(client->env);
+    return login.result;
+}
+
 struct kube_call *kube_get(struct kube_client *client, const char *path, int64_t timeout_us, kube_done *done,
                            void *context)
 {
@@ -352,6 +450,7 @@ struct kube_call *kube_write(struct kube_client *client, struct kube_permit perm
         .pool = write->pool,
         .timeout_us = write->timeout_us,
         .write = true,
+        .stores_nothing = write->stores_nothing,
         .keeps_managed_fields = write->keeps_managed_fields,
         .before_send = write->before_send,
     };

@@ -2,7 +2,7 @@
  *
  * One API server: credentials, single requests, decoded answers. Reads are free for all; kube_write() demands
  * a permit that only src/control/gateway.c makes (and, for what stores nothing or only describes,
- * src/control/exempt.c). Never retries by itself: who asks decides. */
+ * src/control/exempt.c). Never repeats a request that stores something. */
 #pragma once
 
 #include "base/json.h"
@@ -65,6 +65,15 @@ void kube_client_free(struct kube_client *client);
 const struct kube_config *kube_client_config(const struct kube_client *client);
 struct env *kube_client_env(const struct kube_client *client);
 
+typedef void kube_warn(void *context, const char *message);
+/* Reports the server's Warning headers. They may quote values, so they are for the user's terminal only. */
+void kube_client_on_warning(struct kube_client *client, kube_warn *warn, void *context);
+/* For a program without a work queue to retry for it: requests that store nothing are repeated after a 429 or
+ * a broken connection, within their timeout. Streams are not. */
+void kube_client_enable_retries(struct kube_client *client);
+/* Runs the loop until the exec plugin, if there is one, has finished. Call it before any timeout starts. */
+int kube_client_log_in(struct kube_client *client, struct error **err);
+
 enum { KUBE_ANSWER_MAX = 32 * 1024 * 1024 }; /* bytes of an answer's body */
 
 /* GET of path (kube_path, query included) with a bound of timeout_us and 32 MiB. done is called exactly once
@@ -86,6 +95,7 @@ struct kube_write {
     const char *audit_id; /* sent as Audit-ID */
     enum http_pool pool;
     int64_t timeout_us;
+    bool stores_nothing;       /* a dry run or a review: see kube_client_enable_retries */
     bool keeps_managed_fields; /* in the response to a write; otherwise the parser skips them */
     /* Last moment before the bytes leave: false keeps them here (the call ends KUBE_NOT_SENT). */
     bool (*before_send)(void *context);

@@ -12,6 +12,7 @@ struct kube_exec_plugin {
     char **argv; /* NULL-terminated; argv[0] with a slash was made relative to its kubeconfig's folder */
     char **environment; /* NULL-terminated "NAME=value", or NULL */
     char *api_version;  /* "client.authentication.k8s.io/v1" or ".../v1beta1" */
+    enum child_terminal terminal;
     bool provide_cluster_info;
     char *cluster_config; /* JSON of the cluster's extension for plug-ins, or NULL */
     char *install_hint;   /* what to tell a user who does not have it, or NULL */
@@ -32,6 +33,7 @@ struct kube_config {
     char *impersonate_uid;         /* NULL: none */
     char **impersonate_groups;     /* NULL-terminated, or NULL */
     struct kube_exec_plugin *exec; /* NULL: none */
+    bool proxy_is_from_environment;
     bool in_cluster;
 };
 
@@ -40,6 +42,7 @@ struct kube_config_options {
         *kubeconfig;     /* --kubeconfig: one file; NULL: KUBECONFIG (a list), ~/.kube/config, in-cluster */
     const char *context; /* --context; NULL: current-context */
     const char *impersonate_user; /* --as; NULL: the kubeconfig's */
+    enum child_terminal terminal; /* the most that an exec plugin may get */
 };
 
 /* Finds and reads the configuration as kubectl does: of a list of files the first that sets a value, or names

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  * One context of a merged kubeconfig, checked and turned into a kube_config. */
+#include "base/time_text.h"
 #include "kube/kubeconfig.h"
 #include "kube/pem.h"
+#include "kube/proxy.h"
 
 #define PLUGIN_API "client.authentication.k8s.io/"
 
@@ -12,6 +14,7 @@ struct reading {
     struct env *env;
     struct kubeconfig_entry entry;
     char *where; /* "user 'admin' of FILE" */
+    enum child_terminal terminal;
     struct error **err;
 };
 
@@ -141,6 +144,10 @@ static int read_cluster(const struct reading *reading, struct kube_config *confi
     if (!proxy_good)
         return error_set(reading->err, ERROR_INVALID,
                          "%s: proxy-url must begin with http://, https:// or socks5://", reading->where);
+    if (!proxy) {
+        server->proxy_url = kube_proxy_from_environment(reading->env, server->base_url);
+        config->proxy_is_from_environment = true;
+    }
     return 0;
 }
 
@@ -177,15 +184,19 @@ static int read_plugin_environment(const struct reading *reading, const cJSON *e
     const cJSON *element;
     cJSON_ArrayForEach (element, list) {
         const char *name = json_str(element, "name");
-        good = good && name && *name && !strchr(name, '=') && json_str(element, "value");
+        const cJSON *value = json_get(element, "value");
+        good = good && name && *name && !strchr(name, '=') &&
+               (!value || cJSON_IsNull(value) || cJSON_IsString(value));
     }
     if (!good)
         return error_set(reading->err, ERROR_INVALID,
                          "%s: exec.env must be a list of names and values, both strings", reading->where);
     *ret = xcalloc((size_t)count + 1, sizeof(char *));
     size_t i = 0;
-    cJSON_ArrayForEach (element, list)
-        (*ret)[i++] = xasprintf("%s=%s", json_str(element, "name"), json_str(element, "value"));
+    cJSON_ArrayForEach (element, list) {
+        const char *value = json_str(element, "value");
+        (*ret)[i++] = xasprintf("%s=%s", json_str(element, "name"), value ? value : "");
+    }
     return 0;
 }
 
@@ -230,12 +241,16 @@ static int check_plugin_terms(const struct reading *reading, const cJSON *exec,
                          reading->where, version ? version : "");
     if (is_v1 && !interactive)
         return error_set(reading->err, ERROR_INVALID,
-                         "%s: exec.interactiveMode must be set (Never or IfAvailable)", reading->where);
-    if (interactive && strcmp(interactive, "Always") == 0)
-        return error_set(reading->err, ERROR_UNSUPPORTED,
-                         "%s: the credential plug-in needs a terminal (interactiveMode Always), which is not "
-                         "supported: use Never or IfAvailable",
+                         "%s: exec.interactiveMode must be set (Never, IfAvailable or Always)",
                          reading->where);
+    bool has_stdin = reading->terminal == CHILD_SHARES_STDIN_AND_STDERR;
+    if (str_equal(interactive, "Always") && !has_stdin)
+        return error_set(
+            reading->err, ERROR_UNSUPPORTED,
+            "%s: the credential plug-in needs a terminal (interactiveMode Always), but none is available on "
+            "standard input: use IfAvailable, or run neosetctl in a terminal without -f -",
+            reading->where);
+    plugin->terminal = has_stdin && str_equal(interactive, "Never") ? CHILD_SHARES_STDERR : reading->terminal;
     plugin->api_version = xstrdup(version);
     return 0;
 }
@@ -278,7 +293,7 @@ static char *plugin_extension(const cJSON *cluster)
 static int refuse_unsupported(const struct reading *reading)
 {
     const cJSON *provider = json_get(reading->entry.value, "auth-provider");
-    if (provider && !cJSON_IsNull(provider))
+    if (provider && !cJSON_IsNull(provider) && !str_equal(json_str(provider, "name"), "oidc"))
         return error_set(reading->err, ERROR_UNSUPPORTED,
                          "%s uses auth-provider '%.60s', which is not supported: use an exec plug-in, a "
                          "token or a client certificate",
@@ -288,11 +303,47 @@ static int refuse_unsupported(const struct reading *reading)
         return error_set(reading->err, ERROR_UNSUPPORTED,
                          "%s uses as-user-extra, which is not supported: use as, as-uid and as-groups",
                          reading->where);
-    if (json_get(reading->entry.value, "username") || json_get(reading->entry.value, "password"))
+    const char *username = NULL;
+    int result = text_at(reading, "username", &username);
+    if (username)
         return error_set(reading->err, ERROR_UNSUPPORTED,
                          "%s logs in with a user name and a password, which API servers no longer accept: "
                          "use a token or a client certificate",
                          reading->where);
+    return result;
+}
+
+/* The "exp" claim of a JWT in seconds, or 0 if it is unreadable. The server checks the signature. */
+static int64_t token_expiry_s(const char *token)
+{
+    const char *dot = strchr(token, '.');
+    if (!dot)
+        return 0;
+    int length = (int)strcspn(dot + 1, ".");
+    CLEANUP_FREE char *encoded = xasprintf("%.*s%.*s", length, dot + 1, (4 - length % 4) % 4, "===");
+    for (char *at = encoded; (at = strpbrk(at, "-_")); at++)
+        *at = *at == '-' ? '+' : '/';
+    CLEANUP_FREE char *text = NULL;
+    CLEANUP_JSON cJSON *claims = NULL;
+    if (kube_base64_decode(encoded, "id-token", &text, NULL) < 0 ||
+        json_parse(text, strlen(text), &claims, NULL) < 0)
+        return 0;
+    return json_int64_or(claims, "exp", 0);
+}
+
+/* Refreshing the token means rewriting the kubeconfig, which is left to kubectl. */
+static int read_oidc_token(const struct reading *reading, struct kube_config *config)
+{
+    const cJSON *provider = json_get(reading->entry.value, "auth-provider");
+    if (!cJSON_IsObject(provider))
+        return 0;
+    const char *token = json_path_str(provider, "config", "id-token", NULL);
+    if (!token || token_expiry_s(token) <= env_wall_us(reading->env) / US_PER_S)
+        return error_set(reading->err, ERROR_UNAUTHORIZED,
+                         "%s: the oidc id-token is missing, unreadable or expired: run `kubectl auth whoami` "
+                         "to refresh it",
+                         reading->where);
+    config->token = xstrdup(token);
     return 0;
 }
 
@@ -349,12 +400,15 @@ static int read_user(const struct reading *reading, struct kube_config *config)
     if (result == 0)
         result = copy_at(reading, "token", &config->token);
     if (result == 0)
-        result = check_header_text(reading, "token", config->token);
-    if (result == 0)
         result = file_at(reading, "tokenFile", &config->token_file);
+    if (result == 0 && !config->token && !config->token_file)
+        result = read_oidc_token(reading, config);
+    if (result == 0)
+        result = check_header_text(reading, "token", config->token);
     const cJSON *exec = json_get(reading->entry.value, "exec");
-    /* A token that is given outright wins over a plug-in (as kubectl). */
-    if (result == 0 && exec && !cJSON_IsNull(exec) && !config->token && !config->token_file)
+    /* A static token or certificate wins over a plug-in (as kubectl). */
+    bool has_static = config->token || config->token_file || config->server.certificate_pem;
+    if (result == 0 && exec && !cJSON_IsNull(exec) && !has_static)
         result = read_plugin(reading, exec, config);
     return result;
 }
@@ -365,6 +419,8 @@ static int choose_context(const struct kubeconfig *merged, const char *wanted, s
     const char *name = wanted ? wanted : kubeconfig_current_context(merged);
     CLEANUP_FREE char *files = kubeconfig_files_text(merged);
     CLEANUP_FREE char *names = kubeconfig_names_text(merged, KUBECONFIG_CONTEXT);
+    if (!name && kubeconfig_find(merged, KUBECONFIG_CONTEXT, "", ret))
+        return 0;
     if (!*names)
         return error_set(err, ERROR_NOT_FOUND, "there is no context in %s", files);
     if (!name)
@@ -387,6 +443,8 @@ static int find_part(const struct kubeconfig *merged, enum kubeconfig_section se
     int result = kubeconfig_text(context->value, key, where, &name, err);
     if (result < 0)
         return result;
+    if (!name && kubeconfig_find(merged, section, "", ret))
+        return 0;
     if (!name && section == KUBECONFIG_USER) {
         *ret = (struct kubeconfig_entry){.name = "", .file = context->file, .folder = context->folder};
         return 0;
@@ -401,10 +459,10 @@ static int find_part(const struct kubeconfig *merged, enum kubeconfig_section se
 }
 
 static int fill(const struct kubeconfig *merged, struct env *env, const struct kubeconfig_entry *context,
-                struct kube_config *config, struct error **err)
+                enum child_terminal terminal, struct kube_config *config, struct error **err)
 {
     struct reading cluster = {.env = env, .err = err};
-    struct reading user = {.env = env, .err = err};
+    struct reading user = {.env = env, .terminal = terminal, .err = err};
     int result = find_part(merged, KUBECONFIG_CLUSTER, "cluster", context, &cluster.entry, err);
     if (result == 0)
         result = find_part(merged, KUBECONFIG_USER, "user", context, &user.entry, err);
@@ -436,7 +494,7 @@ int kubeconfig_resolve(const struct kubeconfig *merged, struct env *env,
     const char *namespace = NULL;
     result = kubeconfig_text(context.value, "namespace", where, &namespace, err);
     if (result == 0)
-        result = fill(merged, env, &context, config, err);
+        result = fill(merged, env, &context, options->terminal, config, err);
     if (result < 0)
         return result;
     config->context_name = xstrdup(context.name);

@@ -11,6 +11,8 @@
 /* Bound tokens live an hour and the kubelet renews them at 80 %: a minute is what every client takes. */
 #define REREAD_US (60 * US_PER_S)
 #define PLUGIN_TIMEOUT_US (30 * US_PER_S)
+/* A person may have to type a code or use a browser. */
+#define LOGIN_TIMEOUT_US (900 * US_PER_S)
 /* A plug-in may call a cloud: not for each request that is refused. */
 #define PLUGIN_PAUSE_US (5 * US_PER_S)
 
@@ -218,16 +220,13 @@ static int take_plugin_answer(struct kube_credential *credential, const struct c
         kube_plugin_parse(credential->config->exec, result->output, result->output_length, &answer, err);
     if (failed < 0)
         return failed;
-    if (answer.expires_us <= env_wall_us(credential->env)) {
-        kube_plugin_answer_done(&answer);
-        return error_set(err, ERROR_INVALID, "it returned an expired credential");
-    }
     struct http_server server = server_copy(&credential->config->server);
     if (answer.certificate_pem) {
         str_replace(&server.certificate_pem, answer.certificate_pem);
         str_replace(&server.key_pem, answer.key_pem);
     }
-    credential->expires_us = answer.expires_us;
+    /* A credential that looks expired is still used: the clocks may differ, and the server decides. */
+    credential->expires_us = MAX(answer.expires_us, env_wall_us(credential->env) + PLUGIN_PAUSE_US);
     use(credential, server, answer.token);
     kube_plugin_answer_done(&answer);
     return 0;
@@ -267,7 +266,8 @@ static void start_plugin(void *context)
         .argv = (const char *const *)plugin->argv,
         .environment = environment,
         .output_max = PLUGIN_OUTPUT_MAX,
-        .timeout_us = PLUGIN_TIMEOUT_US,
+        .timeout_us = plugin->terminal == CHILD_DETACHED ? PLUGIN_TIMEOUT_US : LOGIN_TIMEOUT_US,
+        .terminal = plugin->terminal,
     };
     credential->started_us = env_boot_us(credential->env);
     credential->child = env_child_start(credential->env, &spec, plugin_done, credential);

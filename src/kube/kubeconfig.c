@@ -87,18 +87,15 @@ static int parse(const char *path, const char *text, size_t length, cJSON **ret,
     CLEANUP_JSON cJSON *tree = NULL;
     /* A JSON text that YAML would read otherwise (tabs, long keys) is still JSON. */
     if (text[at] != '{' || json_parse(text, length, &tree, NULL) < 0) {
-        int result = yaml_parse_one(text, length, path, &tree, err);
-        if (result == -ERROR_NOT_FOUND) {
-            if (err && *err) {
-                error_free(*err);
-                *err = NULL;
-            }
-            return 0;
-        }
+        struct yaml_documents documents = {0};
+        int result = yaml_parse_last_wins(text, length, path, &documents, err);
         if (result < 0)
             return error_wrap(err, result, "the kubeconfig cannot be read");
+        if (documents.count > 0)
+            tree = STEAL(documents.items[0]);
+        yaml_documents_done(&documents);
     }
-    if (cJSON_IsNull(tree))
+    if (!tree)
         return 0;
     if (!cJSON_IsObject(tree))
         return error_set(err, ERROR_INVALID, "%s is not a kubeconfig: the top level is not a mapping", path);
@@ -144,8 +141,10 @@ static int add_entry(struct kubeconfig *merged, enum kubeconfig_section section,
     if (result < 0)
         return result;
     const cJSON *value = json_get(element, sections[section].body);
+    if (!cJSON_IsObject(element) && !cJSON_IsNull(element))
+        return error_set(err, ERROR_INVALID, "%s is not a mapping", where);
     if (!name)
-        return error_set(err, ERROR_INVALID, "%s has no name", where);
+        name = ""; /* as in kubectl, an omitted reference selects it */
     if (value && !cJSON_IsNull(value) && !cJSON_IsObject(value))
         return error_set(err, ERROR_INVALID, "%s: %s of '%s' is not a mapping", source->path,
                          sections[section].body, name);

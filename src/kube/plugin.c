@@ -18,7 +18,7 @@ static void add_cluster(const struct kube_config *config, cJSON *spec)
         CLEANUP_FREE char *encoded = kube_base64_encode(server->ca_pem);
         json_add_str(cluster, "certificate-authority-data", encoded);
     }
-    if (server->proxy_url)
+    if (server->proxy_url && !config->proxy_is_from_environment)
         json_add_str(cluster, "proxy-url", server->proxy_url);
     const char *extension = config->exec->cluster_config;
     cJSON *parsed;
@@ -35,7 +35,7 @@ char *kube_plugin_info(const struct kube_config *config)
     cJSON *spec = json_add_object(info, "spec");
     if (config->exec->provide_cluster_info)
         add_cluster(config, spec);
-    json_add_bool(spec, "interactive", false);
+    json_add_bool(spec, "interactive", config->exec->terminal == CHILD_SHARES_STDIN_AND_STDERR);
     CLEANUP_FREE char *text = json_print(info);
     return xasprintf("KUBERNETES_EXEC_INFO=%s", text);
 }
@@ -75,7 +75,8 @@ static int take_status(const cJSON *status, struct kube_plugin_answer *answer, s
     if (!answer->token && !answer->certificate_pem)
         return error_set(err, ERROR_INVALID, "it returned neither a token nor a client certificate");
     const cJSON *expires = json_get(status, "expirationTimestamp");
-    if (!expires || cJSON_IsNull(expires))
+    /* Go's zero time means "not set". */
+    if (!expires || cJSON_IsNull(expires) || str_equal(expires->valuestring, "0001-01-01T00:00:00Z"))
         return 0;
     if (!cJSON_IsString(expires) || time_parse_rfc3339(expires->valuestring, &answer->expires_us, NULL) < 0)
         return error_set(err, ERROR_INVALID, "its expirationTimestamp is not an RFC 3339 time");

@@ -6,7 +6,18 @@
 #include "kube/object.h"
 #include "volume/keep.h"
 
+#include <unistd.h>
+
 enum { NAMES_SHOWN_MAX = 20 };
+
+/* An exec plugin gets standard input if that is a terminal and does not hold the manifests. */
+static enum child_terminal plugin_terminal(const struct options *options)
+{
+    for (int i = 0; i < option_count(options, "filename"); i++)
+        if (str_equal(option_text_at(options, "filename", i), "-"))
+            return CHILD_SHARES_STDERR;
+    return isatty(STDIN_FILENO) ? CHILD_SHARES_STDIN_AND_STDERR : CHILD_SHARES_STDERR;
+}
 
 int ctl_server_open(const struct options *options, struct ctl_server *ret, struct error **err)
 {
@@ -26,6 +37,7 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
     bool as_user = !str_equal(option_command_name(options), "settle");
     struct kube_config_options wanted = {.kubeconfig = option_text(options, "kubeconfig"),
                                          .context = option_text(options, "context"),
+                                         .terminal = plugin_terminal(options),
                                          .impersonate_user = as_user ? option_text(options, "as") : NULL};
     struct kube_config *config = NULL;
     r = kube_config_load(ret->env, &wanted, &config, err);
@@ -33,7 +45,9 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
         return r;
     ret->namespace = xstrdup(namespace ? namespace : config->namespace);
     ret->client = kube_client_make(ret->env, config);
-    return 0;
+    kube_client_enable_retries(ret->client);
+    kube_client_on_warning(ret->client, warnings_print, &ret->warnings);
+    return kube_client_log_in(ret->client, err);
 }
 
 void ctl_server_close(struct ctl_server *server)
@@ -41,6 +55,7 @@ void ctl_server_close(struct ctl_server *server)
     if (server->client)
         kube_client_free(server->client);
     env_free(server->env);
+    warnings_done(&server->warnings);
     free(server->namespace);
     *server = (struct ctl_server){0};
 }
@@ -51,26 +66,11 @@ void ctl_server_close(struct ctl_server *server)
 struct question {
     struct env *env;
     const char *what;
-    int64_t deadline_us; /* of env_boot_us: it is asked again until then */
-    unsigned tries;
     bool is_answered;
-    bool is_busy;           /* the server has too much to do (429) ... */
-    int64_t retry_after_us; /* ... and said when to come again; -1: it did not */
     cJSON *answer;
     int result;
     struct error *err;
 };
-
-static struct question question_make(const struct ctl_server *server, const char *what)
-{
-    return (struct question){
-        .env = server->env, .what = what, .deadline_us = env_boot_us(server->env) + server->timeout_us};
-}
-
-static int64_t time_left_us(const struct question *question)
-{
-    return MAX(question->deadline_us - env_boot_us(question->env), 1);
-}
 
 /* A 404 that names no object speaks of the collection: the server does not know the resource at all. */
 static bool is_unknown_resource(const struct kube_answer *answer)
@@ -92,46 +92,22 @@ static void answered(void *context, const struct kube_answer *answer)
             code = ERROR_UNSUPPORTED;
         else if (code == ERROR_REFUSED) /* 429, or a redirect: nobody said no to what was asked */
             code = ERROR_UNREACHABLE;
-        question->is_busy = answer->http == 429;
-        question->retry_after_us = answer->retry_after_us;
         question->result = error_set(&question->err, code, "%s", sentence);
     }
     env_stop(question->env);
 }
 
-static void wake(void *context)
-{
-    struct question *question = context;
-    question->is_answered = false;
-    env_stop(question->env);
-}
-
-/* Waits for the answer. True: the server was busy, the time that it asked for has passed, and there is some
- * left: the question is to be put again. */
-static bool is_to_ask_again(struct question *question)
+static void wait_for_answer(const struct question *question)
 {
     while (!question->is_answered)
         env_run(question->env);
-    if (!question->is_busy)
-        return false;
-    int64_t wait_us = kube_backoff_us(question->env, question->tries++, question->retry_after_us);
-    if (wait_us >= time_left_us(question))
-        return false;
-    env_timer_start(question->env, wait_us, wake, question);
-    while (question->is_answered)
-        env_run(question->env);
-    error_free(STEAL(question->err));
-    question->result = 0;
-    question->is_busy = false;
-    return true;
 }
 
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err)
 {
-    struct question question = question_make(server, what);
-    do
-        kube_get(server->client, path, time_left_us(&question), answered, &question);
-    while (is_to_ask_again(&question));
+    struct question question = {.env = server->env, .what = what};
+    kube_get(server->client, path, server->timeout_us, answered, &question);
+    wait_for_answer(&question);
     if (question.result < 0) {
         if (err)
             *err = STEAL(question.err);
@@ -162,8 +138,7 @@ static int explain_unknown(struct ctl_server *server, struct error *own, struct 
     struct kube_discovery *discovery =
         kube_discover(server->client, KUBE_NEOSET, server->timeout_us, discovered, &question);
     ENSURE(discovery);
-    while (!question.is_answered)
-        env_run(server->env);
+    wait_for_answer(&question);
     struct error *said = question.result < 0 ? question.err : own;
     if (said != own)
         error_free(own);
@@ -195,11 +170,9 @@ static void listed(void *context, cJSON *items, const struct kube_answer *answer
 int ctl_list(struct ctl_server *server, enum kube_resource resource, const char *namespace,
              const char *selector, const char *what, cJSON **ret, struct error **err)
 {
-    struct question question = question_make(server, what);
-    do
-        kube_list_start(server->client, resource, namespace, selector, time_left_us(&question), listed,
-                        &question);
-    while (is_to_ask_again(&question));
+    struct question question = {.env = server->env, .what = what};
+    kube_list_start(server->client, resource, namespace, selector, server->timeout_us, listed, &question);
+    wait_for_answer(&question);
     if (question.result == 0) {
         *ret = question.answer;
         return 0;

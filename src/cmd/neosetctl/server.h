@@ -4,12 +4,14 @@
  * what is written goes through write.h. Errors name the thing and the way out. */
 #pragma once
 
+#include "cli/warnings.h"
 #include "cmd/neosetctl/options.h"
 #include "kube/client.h"
 
 struct ctl_server {
     struct env *env;
     struct kube_client *client;
+    struct warnings warnings;
     char *namespace;
     bool all_namespaces;
     bool is_interrupted; /* a stop signal came, for a command that continues after ctl_write */

@@ -392,6 +392,19 @@ static void what_is_being_deleted_is_refused_in_a_list_too(void **state)
     assert_non_null(strstr(stage->run.errors, "the object is being deleted: wait until it is gone"));
 }
 
+static void a_throttled_or_dropped_request_is_retried(void **state)
+{
+    struct stage *stage = *state;
+    static const char *const faults[] = {"429,retry=1,nth=1", "drop,nth=1", "429,retry=1,nth=2"};
+    for (size_t i = 0; i < ARRAY_SIZE(faults); i++) { /* the first patch is the dry run */
+        CLEANUP_FREE char *fault = xasprintf("%s,verb=patch,resource=configmaps", faults[i]);
+        start_server(stage, fault, false);
+        expect_apply(stage, MAP("a", "x"), "", 0, "configmap/a  default    created", NULL);
+        assert_true(is_there(stage, MAPS "/a"));
+        stage_end(&stage->server);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +425,7 @@ int main(void)
         stage_test(who_may_not_list_asks_one_by_one),
         stage_test(what_moves_meanwhile_is_looked_at_again),
         stage_test(what_is_being_deleted_is_refused_in_a_list_too),
+        stage_test(a_throttled_or_dropped_request_is_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

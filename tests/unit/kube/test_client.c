@@ -2,6 +2,7 @@
 #include "client_scene.h"
 
 #include "kube/discovery.h"
+#include "kube/wire.h"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -298,6 +299,59 @@ static void discovery_tells_a_missing_definition(void **state)
     kube_client_free(client);
 }
 
+static void only_what_stores_nothing_is_retried(void **state)
+{
+    struct model *model = *state;
+    struct kube_client *client = kube_client_make(model->env, kube_config_of_url("https://api"));
+    kube_client_enable_retries(client);
+    struct kube_write dry = a_patch;
+    dry.stores_nothing = true;
+    struct seen seen = {0};
+    kube_write(client, kube_permit_issue(client), &dry, on_done, &seen);
+    env_sim_http_cut(model_next(model));
+    model_answer_retry_after(model, model_next(model), 429, "3");
+    model_expect_none_for(model, 2 * US_PER_S);
+    model_answer(model, model_next(model), 200, "{}");
+    assert_int_equal(seen.count, 1);
+    assert_int_equal(seen.http, 200);
+
+    patch(client, &seen);
+    env_sim_http_cut(model_next(model));
+    patch(client, &seen);
+    model_answer_retry_after(model, model_next(model), 429, "1");
+    model_expect_none_for(model, 60 * US_PER_S);
+    assert_int_equal(seen.count, 3);
+
+    get(client, &seen);
+    for (int i = 0; i < 5; i++)
+        env_sim_http_cut(model_next(model));
+    model_expect_none_for(model, 60 * US_PER_S);
+    assert_int_equal(seen.outcome, KUBE_NO_ANSWER);
+    kube_client_free(client);
+}
+
+static void collect_warning(void *context, const char *message)
+{
+    buf_addf(context, "[%s]", message);
+}
+
+static void warning_headers_are_unquoted(void **state)
+{
+    (void)state;
+    CLEANUP_BUF struct buf text = BUF_INIT(256);
+    kube_warnings_each("299 - \"a, \\\"b\\\"\" \"Mon, 1\",110 - \"stale\",junk, 299 x \"c\",299 - \"cut\\",
+                       collect_warning, &text);
+    assert_string_equal(buf_text(&text), "[a, \"b\"][c]");
+}
+
+static void an_apply_escapes_what_yaml_would_change(void **state)
+{
+    (void)state;
+    const char *json = "\"\177\302\205\302\240\342\200\250\342\202\254\360\237\230\200\"";
+    CLEANUP_FREE char *text = kube_json_for_yaml(json, strlen(json));
+    assert_string_equal(text, "\"\\u007f\\u0085\302\240\\u2028\342\202\254\360\237\230\200\"");
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make, unmake)
@@ -312,6 +366,9 @@ int main(void)
         TEST(the_client_may_be_freed_in_done),
         TEST(back_off_grows_with_jitter_and_never_falls_below_retry_after),
         TEST(discovery_tells_a_missing_definition),
+        TEST(only_what_stores_nothing_is_retried),
+        TEST(warning_headers_are_unquoted),
+        TEST(an_apply_escapes_what_yaml_would_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -303,10 +303,9 @@ static void bad_entries_are_refused_by_name(void **state)
          ERROR_UNSUPPORTED,
          {"needs a terminal"}},
         {"server: 'https://h'", EXEC ", args: x}", ERROR_INVALID, {"args"}},
-        {"server: 'https://h'", EXEC ", env: [{name: a}]}", ERROR_INVALID, {"exec.env"}},
+        {"server: 'https://h'", EXEC ", env: [{name: a, value: 7}]}", ERROR_INVALID, {"exec.env"}},
         {"server: 'https://h'", EXEC ", env: [{name: 'a=b', value: c}]}", ERROR_INVALID, {"exec.env"}},
     };
-#undef EXEC
     env_sim_file_put(env, "/ca.pem", CERTIFICATE);
     env_sim_file_put(env, "/key.pem", KEY);
     struct kube_config_options options = {.kubeconfig = "/k"};
@@ -333,7 +332,7 @@ static void bad_files_are_refused_by_name(void **state)
         {"[1, 2]", ERROR_INVALID, {"/k is not a kubeconfig"}},
         {"kind: Pod\napiVersion: v1\n", ERROR_INVALID, {"/k is not a kubeconfig", "Pod"}},
         {"clusters: {a: b}\n", ERROR_INVALID, {"clusters is not a list"}},
-        {"clusters: [7]\n", ERROR_INVALID, {"clusters has no name"}},
+        {"clusters: [7]\n", ERROR_INVALID, {"clusters is not a mapping"}},
         {"users: [{name: a, user: 7}]\n", ERROR_INVALID, {"user of 'a' is not a mapping"}},
         {"users: [{name: a}, {name: a}]\n", ERROR_INVALID, {"'a' twice"}},
         {"current-context: x\n", ERROR_NOT_FOUND, {"there is no context in /k"}},
@@ -453,6 +452,83 @@ static void base64_is_read_strictly(void **state)
     }
 }
 
+static void proxy_variables_follow_the_rules_of_go(void **state)
+{
+    struct env *env = *state;
+    static const struct {
+        const char *host, *no_proxy;
+        bool proxied;
+    } cases[] = {
+        {"a.test", "", true},
+        {"a.test", "*", false},
+        {"a.test", "x, A.TEST", false},
+        {"b.a.test", "a.test", false},
+        {"ba.test", "a.test", true},
+        {"a.test", ".a.test", true},
+        {"b.a.test", "*.a.test", false},
+        {"a.test", "a.test:443", false},
+        {"a.test:6443", "a.test:443", true},
+        {"10.1.2.3", "10.0.0.0/15", false},
+        {"10.2.2.3", "10.0.0.0/15", true},
+        {"10.1.2.3", "2.3,10.1.2.3/99,10.1.2.3/", true},
+        {"[fd00::1]:1", "fd00::/8", false},
+        {"[fd00::1]:1", "[fd00::1]:1", false},
+        {"localhost:1", "", false},
+        {"127.0.0.2", "", false},
+        {"[::1]", "", false},
+    };
+    env_sim_variable_set(env, "HTTPS_PROXY", "upper:1");
+    env_sim_variable_set(env, "https_proxy", "lower:1");
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_FREE char *cluster = xasprintf("server: 'https://%s'", cases[i].host);
+        put(env, "/home/a/.kube/config", cluster, "");
+        env_sim_variable_set(env, "no_proxy", cases[i].no_proxy);
+        CLEANUP_KUBE_CONFIG struct kube_config *config = load(env, NULL);
+        if (!str_equal(config->server.proxy_url, cases[i].proxied ? "http://upper:1" : NULL))
+            fail_msg("%s with no_proxy=%s", cases[i].host, cases[i].no_proxy);
+    }
+    put(env, "/home/a/.kube/config", "server: 'https://h', proxy-url: 'http://own'", "");
+    CLEANUP_KUBE_CONFIG struct kube_config *config = load(env, NULL);
+    assert_string_equal(config->server.proxy_url, "http://own");
+}
+
+static void unnamed_entries_empty_fields_and_duplicate_keys_are_accepted(void **state)
+{
+    env_sim_file_put(*state, "/home/a/.kube/config",
+                     "clusters: [{cluster: {server: 'https://h'}}]\ncontexts: [{name: ''}]\n"
+                     "users: [{user: {username: '', password: '', token: a, token: b}}]\n");
+    CLEANUP_KUBE_CONFIG struct kube_config *config = load(*state, NULL);
+    assert_string_equal(config->token, "b");
+}
+
+static void an_oidc_token_is_used_until_it_expires(void **state)
+{
+#define OIDC(claims) "auth-provider: {name: oidc, config: {id-token: e30." claims ".c2ln}}"
+    put(*state, "/home/a/.kube/config", "server: 'https://h'", OIDC("eyJleHAiOjQxMDI0NDQ4MDB9")); /* 2100 */
+    CLEANUP_KUBE_CONFIG struct kube_config *config = load(*state, NULL);
+    assert_string_equal(config->token, "e30.eyJleHAiOjQxMDI0NDQ4MDB9.c2ln");
+    put(*state, "/home/a/.kube/config", "server: 'https://h'", OIDC("eyJleHAiOjEwfQ")); /* 1970 */
+    refuses(*state, NULL, ERROR_UNAUTHORIZED, HOLDS("expired", "kubectl"));
+}
+
+static void a_static_certificate_wins_over_a_plugin(void **state)
+{
+    env_sim_file_put(*state, "/c", CERTIFICATE KEY);
+    put(*state, "/home/a/.kube/config", "server: 'https://h'",
+        "client-certificate: /c, client-key: /c, " EXEC "}");
+    CLEANUP_KUBE_CONFIG struct kube_config *config = load(*state, NULL);
+    assert_null(config->exec);
+}
+
+static void a_plugin_that_is_never_interactive_gets_no_stdin(void **state)
+{
+    put(*state, "/home/a/.kube/config", "server: 'https://h'", EXEC ", env: [{name: a}]}");
+    CLEANUP_KUBE_CONFIG struct kube_config *config =
+        load(*state, &(struct kube_config_options){.terminal = CHILD_SHARES_STDIN_AND_STDERR});
+    assert_int_equal(config->exec->terminal, CHILD_SHARES_STDERR);
+    assert_string_equal(config->exec->environment[0], "a=");
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make_env, free_env)
@@ -475,6 +551,11 @@ int main(void)
         TEST(in_a_pod_the_service_account_is_used),
         TEST(a_pod_without_its_account_says_so),
         TEST(base64_is_read_strictly),
+        TEST(proxy_variables_follow_the_rules_of_go),
+        TEST(unnamed_entries_empty_fields_and_duplicate_keys_are_accepted),
+        TEST(an_oidc_token_is_used_until_it_expires),
+        TEST(a_static_certificate_wins_over_a_plugin),
+        TEST(a_plugin_that_is_never_interactive_gets_no_stdin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

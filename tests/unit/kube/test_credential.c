@@ -187,7 +187,8 @@ static void run_plugin(void *context, const struct child_spec *spec, struct env_
     for (const char *const *at = spec->environment; *at; at++)
         snprintf(plugin->environment + strlen(plugin->environment),
                  sizeof(plugin->environment) - strlen(plugin->environment), "%s\n", *at);
-    assert_true(spec->timeout_us > 0 && spec->timeout_us <= 60 * US_PER_S);
+    assert_true(spec->timeout_us > 0 &&
+                spec->timeout_us <= (spec->terminal == CHILD_DETACHED ? 60 : 900) * US_PER_S);
     assert_true(spec->output_max <= 1024 * 1024);
     assert_null(spec->input);
 }
@@ -351,8 +352,6 @@ static void what_is_wrong_with_a_plugin_is_said_without_its_secrets(void **state
          "PEM"},
         {{.output = CREDENTIAL("{\"token\":\"hunter2\",\"expirationTimestamp\":\"soon\"}")},
          "expirationTimestamp"},
-        {{.output = CREDENTIAL("{\"token\":\"hunter2\",\"expirationTimestamp\":\"2026-11-30T06:00:00Z\"}")},
-         "an expired credential"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct plugin plugin = {.result = cases[i].result};
@@ -414,6 +413,49 @@ static void a_call_waits_for_a_plugin_no_longer_than_its_own_time(void **state)
     kube_client_free(client);
 }
 
+static void a_zero_or_past_expiry_is_still_used(void **state)
+{
+    struct model *model = *state;
+    for (int past = 0; past < 2; past++) {
+        CLEANUP_FREE char *output =
+            xasprintf(CREDENTIAL("{\"token\":\"t\",\"expirationTimestamp\":\"%s-01-01T00:00:00Z\"}"),
+                      past ? "1970" : "0001");
+        struct plugin plugin = {.result = {.output = output}};
+        env_sim_on_child(model->env, run_plugin, &plugin);
+        struct kube_client *client = kube_client_make(model->env, config_with_plugin());
+        struct seen seen = {0};
+        for (int i = 0; i < 2; i++) {
+            get(client, &seen);
+            struct env_sim_call *call = model_next(model);
+            assert_string_equal(token_of(call), "Bearer t");
+            model_answer(model, call, 200, "{}");
+            env_sim_run_for(model->env, 60 * US_PER_S);
+        }
+        assert_int_equal(plugin.runs, 1 + past);
+        kube_client_free(client);
+    }
+}
+
+static void a_slow_login_extends_a_read_but_not_a_write(void **state)
+{
+    struct model *model = *state;
+    struct plugin plugin = {
+        .result = {.duration_us = 120 * US_PER_S, .output = CREDENTIAL("{\"token\":\"t\"}")}};
+    env_sim_on_child(model->env, run_plugin, &plugin);
+    struct kube_config *config = config_with_plugin();
+    config->exec->terminal = CHILD_SHARES_STDIN_AND_STDERR;
+    struct kube_client *client = kube_client_make(model->env, config);
+    struct seen read = {0}, write = {0};
+    get(client, &read);
+    patch(client, &write);
+    model_expect_none_for(model, 119 * US_PER_S);
+    model_answer(model, model_next(model), 200, "{}");
+    assert_int_equal(read.http, 200);
+    assert_int_equal(write.outcome, KUBE_NOT_SENT);
+    assert_non_null(strstr(plugin.environment, "\"interactive\":true"));
+    kube_client_free(client);
+}
+
 int main(void)
 {
 #define TEST(function) cmocka_unit_test_setup_teardown(function, make, unmake)
@@ -433,6 +475,8 @@ int main(void)
         TEST(what_is_wrong_with_a_plugin_is_said_without_its_secrets),
         TEST(a_failing_plugin_is_not_run_at_every_request_and_may_recover),
         TEST(a_call_waits_for_a_plugin_no_longer_than_its_own_time),
+        TEST(a_zero_or_past_expiry_is_still_used),
+        TEST(a_slow_login_extends_a_read_but_not_a_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
