@@ -55,6 +55,7 @@ struct audit_filter {
     const char *namespace;
     const char *kind;    /* of operations: "rollout"; of entries: "intent"; of steps: "update-in-place" */
     const char *outcome; /* "open" means: none yet */
+    const char *operation_kind; /* only what belongs to operations of this kind */
     int64_t since_us;
     int64_t until_us;
     int64_t limit;

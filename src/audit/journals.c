@@ -238,6 +238,30 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
     return 0;
 }
 
+/* There is no discovery to ask, so this knows kubectl's names only for kinds that charts commonly render. */
+static const char *kind_named(const char *name)
+{
+    static const struct {
+        const char *kind, *plural, *short_name;
+    } kinds[] = {
+        {"ConfigMap", "configmaps", "cm"},
+        {"CronJob", "cronjobs", "cj"},
+        {"DaemonSet", "daemonsets", "ds"},
+        {"Deployment", "deployments", "deploy"},
+        {"HorizontalPodAutoscaler", "horizontalpodautoscalers", "hpa"},
+        {"Ingress", "ingresses", "ing"},
+        {"NetworkPolicy", "networkpolicies", "netpol"},
+        {"PodDisruptionBudget", "poddisruptionbudgets", "pdb"},
+        {"Service", "services", "svc"},
+        {"ServiceAccount", "serviceaccounts", "sa"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        if (str_equal(name, kinds[i].plural) || str_equal(name, kinds[i].short_name))
+            return kinds[i].kind;
+    enum kube_resource resource;
+    return kube_resource_by_name(name, &resource) == 0 ? kube_resource_info(resource)->kind : name;
+}
+
 int audit_parse_for(const char *text, struct audit_filter *filter, char **ret_memory, struct error **err)
 {
     const char *slash = strchr(text, '/');
@@ -246,9 +270,7 @@ int audit_parse_for(const char *text, struct audit_filter *filter, char **ret_me
                          "--for needs KIND/NAME, as in NeoSet/mysql or pod/mysql-3, not \"%s\"", text);
     char *memory = xstrdup(text);
     memory[slash - text] = '\0';
-    enum kube_resource resource;
-    filter->object =
-        kube_resource_by_name(memory, &resource) == 0 ? kube_resource_info(resource)->kind : memory;
+    filter->object = kind_named(memory);
     filter->name = memory + (slash - text) + 1;
     *ret_memory = memory;
     return 0;

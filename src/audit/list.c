@@ -45,7 +45,7 @@ static bool print_record(void *context, const struct record *record)
 static const char *nothing_of(const struct audit_filter *filter)
 {
     bool is_filtered = filter->object || filter->namespace || filter->kind || filter->outcome ||
-                       filter->since_us || filter->until_us;
+                       filter->operation_kind || filter->since_us || filter->until_us;
     return is_filtered ? "no operations match the filters: run `neoset-audit list` to see all operations"
                        : "no operations";
 }

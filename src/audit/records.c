@@ -254,13 +254,14 @@ static void sort_ids(struct id_list *list)
     list->count = kept;
 }
 
-/* An object either has operations of its own (a NeoSet) or is the target of other objects' steps and waits (a
- * Pod). */
+/* An object has operations of its own (a NeoSet), is the target of other objects' steps and waits (a Pod), or
+ * both (a release's StatefulSet that was resized). */
 static int find_own_operations(const struct flow *flow, int64_t limit, struct id_list *ret,
                                struct error **err)
 {
     const struct audit_filter *wanted = flow->query->filter;
-    struct journal_operation_filter own = {.object = wanted->object,
+    struct journal_operation_filter own = {.kind = wanted->operation_kind,
+                                           .object = wanted->object,
                                            .name = wanted->name,
                                            .namespace = wanted->namespace,
                                            .limit = limit,
@@ -283,6 +284,7 @@ static int find_operations_on_target(const struct flow *flow, struct id_list *re
 struct gather {
     struct flow *flow;
     struct held_list *list;
+    bool is_skipped;      /* the operation is of another kind than the filter asks for */
     bool is_own;          /* the operation is the object's own: all of it */
     struct id_list steps; /* of this operation that target the object */
 };
@@ -325,9 +327,11 @@ static bool gather_operation(void *context, const struct journal_operation_recor
 {
     struct gather *gather = context;
     const struct query *query = gather->flow->query;
-    gather->is_own = journal_object_matches(query->filter->object, operation->object) &&
-                     str_equal(operation->name, query->filter->name);
-    if (query->kind != RECORD_OPERATION || !fits_operation(query->filter, operation))
+    gather->is_skipped = !fits_text(query->filter->operation_kind, operation->kind);
+    gather->is_own =
+        !query->filter->object || (journal_object_matches(query->filter->object, operation->object) &&
+                                   str_equal(operation->name, query->filter->name));
+    if (gather->is_skipped || query->kind != RECORD_OPERATION || !fits_operation(query->filter, operation))
         return true;
     struct record record = {.kind = RECORD_OPERATION, .operation = operation};
     record.seq = operation->id;
@@ -340,7 +344,10 @@ static int gather_one(struct gather *gather, int64_t id, struct error **err)
 {
     struct journal_reader *reader = gather->flow->journal->reader;
     struct journal_operation_filter one = {.id = id};
+    gather->is_skipped = gather->flow->query->filter->operation_kind != NULL; /* if retention removed it */
     int r = journal_read_operations(reader, &one, gather_operation, gather, err);
+    if (gather->is_skipped)
+        return r;
     gather->steps.count = 0;
     if (r == 0 && gather->flow->query->kind == RECORD_ENTRY) {
         struct journal_entry_filter entries = {.operation = id};
@@ -397,12 +404,15 @@ static int read_operations_of_object(struct flow *flow, const struct id_list *op
 static int read_object(struct flow *flow, struct error **err)
 {
     struct id_list operations = {0};
-    bool is_list = flow->query->kind == RECORD_OPERATION;
+    const struct audit_filter *filter = flow->query->filter;
+    /* These have long histories, in their own operations: searching their steps too would only be slow. */
+    bool is_owner = str_equal(filter->object, "NeoSet") || str_equal(filter->object, "GitLabCore");
+    bool is_list = is_owner && flow->query->kind == RECORD_OPERATION && !filter->operation_kind;
     int r = find_own_operations(flow, is_list ? 1 : 0, &operations, err);
     if (r == 0 && operations.count > 0 && is_list) {
         r = read_straight(flow, 0, 0, err);
     } else if (r == 0) {
-        if (operations.count == 0)
+        if (filter->object && (!is_owner || operations.count == 0))
             r = find_operations_on_target(flow, &operations, err);
         if (r == 0)
             r = read_operations_of_object(flow, &operations, err);
@@ -545,12 +555,17 @@ int records_read(struct audit *audit, enum record_kind kind, const struct audit_
                  bool newest_first, record_each *each, void *context, struct error **err)
 {
     PRE(!newest_first || kind == RECORD_OPERATION);
-    struct query query = {
-        .kind = kind, .filter = filter, .newest_first = newest_first, .walks_object = filter->object != NULL};
+    struct query query = {.kind = kind,
+                          .filter = filter,
+                          .newest_first = newest_first,
+                          .walks_object = filter->object || filter->operation_kind};
     if (kind == RECORD_ENTRY && filter->outcome)
         return error_set(err, ERROR_USAGE, "entries have no outcome: use --kind applied,rejected");
     int r = kind == RECORD_ENTRY ? record_entry_kinds(filter->kind, &query.entry_kinds, err)
                                  : audit_check_words(audit, kind, filter, err);
+    if (r == 0)
+        r = audit_check_words(audit, RECORD_OPERATION, &(struct audit_filter){.kind = filter->operation_kind},
+                              err);
     return r < 0 ? r : read_query(audit, &query, each, context, err);
 }
 

@@ -99,6 +99,10 @@ static const struct option_spec specs[] = {
      .help = "operations (rollout, scale ...), steps (update-in-place ...) or entries (intent,applied ...) "
              "of this kind",
      .commands = ROWS},
+    {.name = "operation-kind",
+     .value = "KIND",
+     .help = "only what belongs to operations of this kind (repair, hooks, cleanup ...)",
+     .commands = OF(EXPORT)},
     {.name = "outcome",
      .value = "OUTCOME",
      .help = "only operations (completed, failed ...) or steps (applied, rejected ...) with this outcome; "
@@ -238,6 +242,8 @@ int audit_options_filter(const struct options *options, int64_t now_us, struct a
                          "--namespace and --all-namespaces contradict each other: give one of them");
     if (takes(options, "kind"))
         ret->kind = option_text(options, "kind");
+    if (takes(options, "operation-kind"))
+        ret->operation_kind = option_text(options, "operation-kind");
     if (takes(options, "outcome"))
         ret->outcome = option_text(options, "outcome");
     int r = takes(options, "since") ? filter_times(options, now_us, ret, err) : 0;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/entry.h"
 
+#include <strings.h>
+
 static const char *const texts[JOURNAL_KIND_COUNT] = {
 #define X(name, text) [JOURNAL_##name] = text,
     JOURNAL_KINDS(X)
@@ -34,5 +36,5 @@ bool journal_object_matches(const char *wanted, const char *object)
     if (!wanted || !object)
         return wanted == object;
     size_t length = strchr(wanted, '.') ? strlen(object) : strcspn(object, ".");
-    return strlen(wanted) == length && strncmp(wanted, object, length) == 0;
+    return strlen(wanted) == length && strncasecmp(wanted, object, length) == 0;
 }

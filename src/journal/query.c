@@ -38,6 +38,7 @@ void query_add_object(struct query *query, const char *wanted)
                    strchr(wanted, '.') ? " AND +object = "
                                        : " AND substr(object, 1, instr(object || '.', '.') - 1) = ",
                    wanted);
+    query_add(query, " COLLATE NOCASE");
 }
 
 void query_done(struct query *query)

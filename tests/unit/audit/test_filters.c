@@ -76,6 +76,23 @@ static void fail_the_open_one(struct history *history)
         fail_msg("%s", error_text(err));
 }
 
+static void an_operation_of_its_own_does_not_hide_what_others_did_to_an_object(void **state)
+{
+    struct history *history = *state;
+    audit_close(&history->audit);
+    journal_fixture_open(&history->fixture);
+    const struct journal_entry begin = {
+        .kind = JOURNAL_BEGIN, .action = "apply", .object = "Pod", .namespace = "prod", .name = "mysql-3"};
+    CLEANUP_FREE char *wanted = xasprintf("%d 2", (int)journal_append(history->fixture.journal, &begin));
+    history_pass(history, US_PER_S);
+    journal_fixture_crash(&history->fixture);
+    const char *path = history->fixture.path;
+    assert_int_equal(audit_open(&history->audit, &path, 1, NULL), 0);
+    const struct audit_filter filter = {.object = "Pod", .name = "mysql-3"};
+    expect_ids(history, audit_list, &filter, wanted);
+    expect_ids(history, audit_export_steps, &filter, "9");
+}
+
 /* Who asks for failures wants to see what stands failed now, first of all. */
 static void what_failed_and_is_not_over_is_among_the_failed_ones_and_the_open_ones(void **state)
 {
@@ -134,6 +151,12 @@ static void exports_steps_by_kind_outcome_and_object(void **state)
         {{.object = "Pod", .name = "mysql-3"}, "9"},
         {{.object = "NeoSet", .name = "mysql", .outcome = "rejected"}, ""},
         {{.limit = 1}, "3"},
+        {{.object = "pod", .name = "mysql-3"}, "9"},
+        {{.operation_kind = "rollout"}, "3 9 19"},
+        {{.operation_kind = "rollout", .outcome = "open"}, "19"},
+        {{.operation_kind = "rollout", .namespace = "test"}, ""},
+        {{.operation_kind = "rollout", .object = "Pod", .name = "mysql-3"}, "9"},
+        {{.operation_kind = "repair", .object = "Pod", .name = "mysql-3"}, ""},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++)
         expect_ids(history, audit_export_steps, &table[i].filter, table[i].wanted);
@@ -264,6 +287,8 @@ static void an_object_is_named_as_kubectl_names_it(void **state)
         {"neo/mysql", "NeoSet", "mysql"},
         {"neosets/mysql", "NeoSet", "mysql"},
         {"pod/mysql-3", "Pod", "mysql-3"},
+        {"deploy/x", "Deployment", "x"},
+        {"services/x", "Service", "x"},
         {"Widget/x", "Widget", "x"},
         {"mysql", NULL, NULL},
         {"/mysql", NULL, NULL},
@@ -342,6 +367,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         history_test(lists_operations_by_everything_that_they_have),
+        history_test(an_operation_of_its_own_does_not_hide_what_others_did_to_an_object),
         history_test(what_failed_and_is_not_over_is_among_the_failed_ones_and_the_open_ones),
         history_test(exports_entries_of_an_object_with_the_outcomes_that_do_not_name_it),
         history_test(exports_steps_by_kind_outcome_and_object),

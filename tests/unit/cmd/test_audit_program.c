@@ -84,6 +84,7 @@ static void exit_codes_are_those_that_scripts_rely_on(void **state)
         {"lst --journal JOURNAL", 2, "did you mean list?"},
         {"list --since whenever --journal JOURNAL", 2, "--since"},
         {"list --since today --until yesterday --journal JOURNAL", 2, "not before"},
+        {"export steps --operation-kind repairs --journal JOURNAL", 2, "unknown operation kind"},
         {"list --for mysql --journal JOURNAL", 2, "KIND/NAME"},
         {"list -A -n prod --journal JOURNAL", 2, "contradict"},
         {"list --namespace= --journal JOURNAL", 2, "give a name, or --all-namespaces"},
