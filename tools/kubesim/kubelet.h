@@ -25,6 +25,7 @@
  *   pending                            no node takes it
  *   old                                a kubelet of 1.33: no observedGeneration anywhere
  *                tag done*             exits with 0 after crash_after_us
+ *   finish-jobs                        the same for any image, unless the restartPolicy is Always
  *
  * A container whose command begins with /neoset-prefetch cannot start: exit code 128, StartError. */
 #pragma once

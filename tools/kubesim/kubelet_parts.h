@@ -22,7 +22,8 @@ enum behaviour {
     BEHAVE_NODE_LOST = 1 << 8,
     BEHAVE_PENDING = 1 << 9,
     BEHAVE_OLD = 1 << 10,
-    BEHAVE_DONE = 1 << 11, /* by image only */
+    BEHAVE_DONE = 1 << 11, /* by image, or by finish-jobs */
+    BEHAVE_FINISH_JOBS = 1 << 12,
 };
 
 enum { NEVER = 0 }; /* a timer that is not set */

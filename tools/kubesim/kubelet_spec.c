@@ -17,6 +17,7 @@ static const struct {
     {"node-lost", BEHAVE_NODE_LOST},
     {"pending", BEHAVE_PENDING},
     {"old", BEHAVE_OLD},
+    {"finish-jobs", BEHAVE_FINISH_JOBS},
 };
 
 bool behaviour_read(const char *text, unsigned *ret)
@@ -49,7 +50,7 @@ bool kubelet_behaviour_is_known(const char *behaviour)
 const char *kubelet_behaviour_words(void)
 {
     return "ok, slow-stop, slow-pull, fail-pull, crash, never-ready, same-digest, rename, evict, node-lost, "
-           "pending, old";
+           "pending, old, finish-jobs";
 }
 
 const char *kubelet_behaviour_help(void)
@@ -63,6 +64,7 @@ const char *kubelet_behaviour_help(void)
            "  fail-pull    tag none*           ErrImagePull, ImagePullBackOff\n"
            "  crash        tag crash*          exits with 3, again and again: CrashLoopBackOff\n"
            "               tag done*           exits with 0\n"
+           "  finish-jobs                      exits with 0, unless its restartPolicy is Always\n"
            "  never-ready  tag unready*        runs, the readiness probe fails\n"
            "  same-digest  tags X and Xsame    have one digest\n"
            "  rename                           the reported image is another tag of the digest\n"
@@ -184,6 +186,8 @@ struct pod_spec *pod_spec_read(const cJSON *pod, unsigned default_behaviour)
         spec->restart = RESTART_NEVER;
     else if (str_equal(restart, "OnFailure"))
         spec->restart = RESTART_ON_FAILURE;
+    if (spec->behaviour & BEHAVE_FINISH_JOBS && spec->restart != RESTART_ALWAYS)
+        spec->behaviour |= BEHAVE_DONE;
     spec->grace_us = seconds_of(tree, "terminationGracePeriodSeconds", 30);
     spec->is_deleting = json_str(meta, "deletionTimestamp") != NULL;
     spec->deletion_grace_us = seconds_of(meta, "deletionGracePeriodSeconds", 0);
