@@ -140,6 +140,21 @@ static void add_mistyped_path(const char *message, struct buf *summary)
                  (int)strcspn(path + 1, ": \n"), path + 1);
 }
 
+/* Names the admission policy or webhook that denied a request. Its own message may quote values. */
+static void add_denier(const char *message, struct buf *summary)
+{
+    static const char webhook[] = "admission webhook \"",
+                      policy[] = "is forbidden: ValidatingAdmissionPolicy '";
+    const char *name = strstr(message, policy);
+    if (str_starts_with(message, webhook)) {
+        name = message + strlen(webhook);
+        buf_addf(summary, ": denied by admission webhook %.*s", (int)strcspn(name, "\" "), name);
+    } else if (name) {
+        name += strlen(policy);
+        buf_addf(summary, ": denied by ValidatingAdmissionPolicy %.*s", (int)strcspn(name, "' "), name);
+    }
+}
+
 /* "409 Conflict: metadata.uid (FieldValueInvalid): first line", cut. */
 static void summarise(struct kube_answer *answer)
 {
@@ -156,6 +171,8 @@ static void summarise(struct kube_answer *answer)
             add_undecoded(answer->message, &summary);
         else if (answer->http == 500)
             add_mistyped_path(answer->message, &summary);
+        if (!message_is_safe(answer->reason))
+            add_denier(answer->message, &summary);
     } else if (answer->outcome != KUBE_OK) {
         kube_first_line(answer->message, line, sizeof(line));
         buf_addf(&summary, "%s: %s", answer->outcome == KUBE_NOT_SENT ? "not sent" : "no response", line);

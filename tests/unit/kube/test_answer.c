@@ -162,6 +162,14 @@ static void a_summary_says_what_a_history_needs(void **state)
          "{\"kind\":\"Status\",\"reason\":\"Invalid\",\"message\":\"m\",\"details\":{\"causes\":[{\"reason\":"
          "\"FieldValueInvalid\",\"field\":\"metadata.uid\"},{\"field\":\"spec\"},{\"reason\":\"Odd\"}]}}",
          "422 Invalid: metadata.uid (FieldValueInvalid), spec, Odd"},
+        {422,
+         "{\"kind\":\"Status\",\"reason\":\"Invalid\",\"message\":\"jobs.batch \\\"x\\\" is forbidden: "
+         "ValidatingAdmissionPolicy 'frozen' with binding 'b' denied request: hunter2\"}",
+         "422 Invalid: denied by ValidatingAdmissionPolicy frozen"},
+        {400,
+         "{\"kind\":\"Status\",\"message\":\"admission webhook \\\"w.example\\\" denied the request: "
+         "hunter2\"}",
+         "400: denied by admission webhook w.example"},
         {404, "{\"kind\":\"Status\",\"reason\":\"NotFound\",\"message\":\"pods \\\"x\\\" not found\"}",
          "404 NotFound: pods \"x\" not found"},
         {404, "404 page not found\n", "404"},
