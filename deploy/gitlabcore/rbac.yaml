@@ -17,6 +17,10 @@ rules:
     resources: [gitlabcores/finalizers]
     # Needed to set blockOwnerDeletion in owner references.
     verbs: [update]
+  - apiGroups: [batch]
+    resources: [jobs]
+    # To remove a hook Job's finalizer in a terminating namespace, whose RoleBinding may be deleted first.
+    verbs: [get, list, patch]
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     # To check allowVolumeExpansion before a volume is expanded.

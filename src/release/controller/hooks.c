@@ -122,12 +122,10 @@ static enum progress replace_leftover(struct pass *pass, const struct release_ob
     return pass_delete(pass, &(struct write){OPERATION_HOOKS, &hook->ref, live, reason});
 }
 
-static enum progress run_hook(struct pass *pass, size_t index)
+static enum progress run_hook(struct pass *pass, size_t index, const cJSON *live)
 {
     const struct release_object *hook = pass->chart->items[index];
     const char *kind = kind_of(&hook->ref);
-    const cJSON *live = NULL;
-    AWAIT(pass_get(pass, &hook->ref, &live));
     if (!live) {
         CLEANUP_FREE char *mark = hook_run_mark(pass->core, index);
         CLEANUP_JSON cJSON *body = hook_body(hook, mark);
@@ -163,7 +161,10 @@ static enum progress continue_run(struct pass *pass, const struct hook_run *run)
         return record(pass, "Succeeded", run->attempt, run->completed, "All pre-install hooks succeeded");
     }
     const struct kube_ref *ref = &pass->chart->items[run->completed]->ref;
-    enum progress progress = run_hook(pass, run->completed);
+    /* A get that is forbidden says nothing about the hook, so it must not fail the run. */
+    const cJSON *live = NULL;
+    AWAIT(pass_get(pass, ref, &live));
+    enum progress progress = run_hook(pass, run->completed, live);
     /* A create that is in doubt may have started the hook. */
     if (progress == FAILED &&
         !gateway_is_open(pass->services->gateway, ref->resource, ref->namespace, ref->name))
