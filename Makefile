@@ -240,6 +240,11 @@ demo: ## (start) show a rollout that survives a controller crash, on a simulated
 	$(call with_deps,build,all crash-programs)
 	@tools/demo $(if $(filter real,$(CLUSTER)),--real)
 
+.PHONY: demo-gitlab
+demo-gitlab: ## (start) install a small chart as a GitLabCore on a simulated cluster, with a crash and a drift repair
+	$(call with_deps,build,all)
+	@tools/demo-gitlab
+
 .PHONY: demo-bridge check-bridge bench-bridge
 demo-bridge: ## (start) open the Bridge web page on a simulated cluster
 	$(call with_deps,build,all)
@@ -255,15 +260,17 @@ KUBERNETES ?= $(or $(NEOSET_E2E_KUBERNETES),1.36.3)
 .PHONY: e2e e2e-node
 e2e: ## (real) test on a real control plane, built on first use (KUBERNETES="1.36.3 1.37.2": on both versions)
 	$(call with_deps,build,all crash-programs)
+	$(if $(LEFT_OUT),,@tests/release/record-renders --check)
 	@for version in $(KUBERNETES); do \
 	    export NEOSET_E2E_KUBERNETES=$$version; \
-	    for part in crd run adopt apply-killed resize resize-killed $(if $(LEFT_OUT),,gitlabsecrets); do tests/e2e/$$part; done; \
+	    for part in crd run adopt apply-killed resize resize-killed $(if $(LEFT_OUT),,gitlabsecrets gitlabcore); do tests/e2e/$$part; done; \
 	    NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server real $(STORY); \
 	done
 e2e-node: ## (real) test on a real kubelet and containerd; needs root (STORAGE=none: skip the CSI tests)
 	$(call with_deps,build,all)
 	@tests/e2e/run-node
 	@tests/e2e/resize-node
+	$(if $(LEFT_OUT),,@tests/e2e/gitlabcore-node)
 	$(if $(filter none,$(STORAGE)),,@tests/e2e/storage-node $(STORAGE) || [ $$? = 77 ])
 	@NEOSET_BUILD='$(abspath $(BUILD))' tests/stories/run --server node $(STORY)
 
@@ -291,11 +298,16 @@ e2e-charts: chart-programs ## (real) pull, verify and render charts with real He
 bench-charts: chart-programs ## (measure) event-loop stalls and memory while rendering a chart and reading a 4 MB index
 	@NEOSET_BUILD=$(BUILD) tests/bench/charts
 
-.PHONY: bench-real
+.PHONY: bench-gitlab bench-real
+bench-gitlab: bench-charts ## (measure) compare an unchanged GitLabCore pass with helm and kubectl (part of bench-real)
+	$(call with_deps,build,$(BUILD)/tests/bench/secrets_bench)
+	@tests/bench/run --build $(BUILD) --only secrets
+	@NEOSET_BUILD=$(BUILD) tests/bench/gitlabcore
 bench-real: ## (measure) compare the cost per pod with kube-controller-manager on a real control plane (SETS=200 REPLICAS=5)
 	$(call with_deps,build,all benches)
 	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/real
 	@NEOSET_BUILD=$(BUILD) tests/bench/apply
+	$(if $(LEFT_OUT),,@$(MAKE) -s bench-gitlab)
 
 BENCH_SOURCES := $(call sources,tests/bench/*.c)
 BENCHES := $(patsubst %.c,$(BUILD)/%,$(BENCH_SOURCES))

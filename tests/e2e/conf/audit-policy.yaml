@@ -13,10 +13,13 @@ rules:
   verbs: [delete, deletecollection]
   resources: [{group: "", resources: [pods, persistentvolumeclaims]}, {group: apps, resources: [statefulsets]}]
 - level: Request
-  users: [neoset-controller, person]
+  users: [neoset-controller, person, "system:serviceaccount:neoset-system:neoset-controller"]
   verbs: [create, update, patch, delete, deletecollection]
   resources: [{group: "*", resources: ["*/status"]}]
 - level: Metadata
   users: [neoset-controller, person]
   verbs: [create, update, patch, delete, deletecollection]
+# The GitLabCore tests use the shipped ServiceAccount, and also count its reads.
+- level: Metadata
+  users: ["system:serviceaccount:neoset-system:neoset-controller"]
 - level: None

@@ -1,0 +1,52 @@
+#!/bin/bash
+# shellcheck disable=SC2154 # ../lib/release.sh sets the variables
+# SPDX-License-Identifier: Apache-2.0
+# A larger Gitaly volume in the values.
+
+install_gitaly() {
+    make_class "$ns" true
+    make_volumes "$ns" 2
+    end_process resizer
+    start_process resizer tests/e2e/lib/resizer "$state" "$ns"
+    install_release 9.9.1 "gitlab: {gitaly: {replicas: 2, persistence: {storageClass: $ns}}}, shared-secrets: {enabled: false}"
+    eventually prints '["Bound","Bound"]' get pvc '[.items[].status.phase]'
+}
+
+expect_gitaly_size() {
+    eventually is_settled
+    expect "$1" get statefulset/gitlab-gitaly '.spec.volumeClaimTemplates[0].spec.resources.requests.storage'
+    eventually prints "$1 $1" get pvc '[.items[].status.capacity.storage] | join(" ")'
+    expect "$(get statefulset/gitlab-gitaly .metadata.uid)" get pod/gitlab-gitaly-1 '.metadata.ownerReferences[].uid'
+    end_process resizer
+}
+
+case_gitaly_volumes_expand() {
+    local pods
+    install_gitaly
+    pods=$(pod_uids)
+    set_values 'gitlab: {gitaly: {persistence: {size: 2Gi}}}'
+    expect_gitaly_size 2Gi
+    expect "$pods" pod_uids
+    expect '' requests '.responseStatus.code == 403'
+    expect 0 metric neoset_release_repairs_total
+
+    mark
+    set_values 'gitlab: {gitaly: {persistence: {size: 1Gi}}}'
+    eventually has_reason Available ApplyFailed
+    expect_match 'gitlab-gitaly.*previous size' message Available
+    expect '' requests '.verb == "delete" and .objectRef.resource == "statefulsets"'
+}
+
+case_gitaly_volumes_expand_through_kills() {
+    local pods point
+    install_gitaly
+    pods=$(pod_uids)
+    kill_controller
+    set_values 'gitlab: {gitaly: {persistence: {size: 2Gi}}}'
+    for point in outcome:grow-claim send:orphan-delete outcome:orphan-delete send:create-statefulset outcome:create-statefulset; do
+        crash_at "$point"
+    done
+    restart
+    expect_gitaly_size 2Gi
+    expect "$pods" pod_uids
+}

@@ -1,0 +1,37 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# SPDX-License-Identifier: Apache-2.0
+# What the demos share. Source it with $out set: it empties that folder, and stops the processes in $pids on exit.
+
+pids=()
+cleanup() {
+    local pid
+    for pid in "${pids[@]}"; do
+        kill "$pid" 2>/dev/null || true
+    done
+    wait 2>/dev/null || true
+    [ -z "${real:-}" ] || stop_control_plane || true
+}
+trap cleanup EXIT
+trap 'exit 130' INT TERM
+
+step() { printf '\n\033[1m%s\033[0m\n' "$*"; }
+[ -t 1 ] || step() { printf '\n%s\n' "$*"; }
+fail() {
+    echo "demo: $*" >&2
+    echo "demo: logs are in $out" >&2
+    exit 1
+}
+# wait_for SECONDS WHAT COMMAND...: polls until the command succeeds.
+wait_for() {
+    local until=$((SECONDS + $1)) what=$2
+    shift 2
+    until "$@" >/dev/null 2>&1; do
+        [ $SECONDS -lt $until ] || fail "timed out waiting for $what"
+        sleep 0.1
+    done
+}
+
+rm -rf "$out"
+mkdir -p "$out"
+export NEOSET_JOURNAL=$out/journal.db
+audit_log=$out/audit.log
