@@ -20,6 +20,9 @@ spec:
     connectionSecretRef: {name: gitlab-object-storage, key: connection}
   chart:
     values:
+      global:
+        ingress:
+          class: nginx # one from `kubectl get ingressclass`; no Ingress controller is installed for you
       prometheus:
         install: false # it needs RBAC objects, which the controller never applies
       gitlab:
