@@ -113,7 +113,11 @@ static void announce_changes(struct pass *pass)
     const cJSON *condition = NULL;
     cJSON_ArrayForEach (condition, pass->conditions) {
         const char *type = condition->string, *reason = json_str(condition, "reason");
-        bool is_news = !str_equal(json_str(kube_object_condition(pass->core, type), "reason"), reason);
+        const cJSON *old = kube_object_condition(pass->core, type);
+        /* One reason covers many causes, and fixing one often uncovers the next. */
+        bool is_news = !str_equal(json_str(old, "reason"), reason) ||
+                       (release_condition_is_failure(condition) &&
+                        !str_equal(json_str(old, "message"), json_str(condition, "message")));
         for (size_t i = 0; i < ARRAY_SIZE(quiet); i++)
             is_news = is_news && !str_equal(quiet[i], reason);
         bool is_warning = release_condition_is_failure(condition) || str_equal(reason, "CleanupFailed") ||

@@ -161,6 +161,15 @@ SCENARIO(a_version_that_is_not_bundled_names_those_that_are)
     assert_refused_before_any_write("RenderFailed", "9.8.4, 9.7.1");
 }
 
+SCENARIO(a_new_cause_with_the_same_reason_gets_an_event)
+{
+    begin_install("18.9.1");
+    await_status("phase", "Failed");
+    edit(CORE, "spec: {version: {version: 18.9.2}}");
+    run_for(100);
+    assert_contains(events(), "18.9.2 is not bundled");
+}
+
 SCENARIO(a_damaged_archive_is_named)
 {
     env_sim_file_put(lab.scene->world, archive_path("9.9.1"), "garbage");
@@ -326,6 +335,7 @@ int main(int argc, char **argv)
         release_test(the_controllers_own_namespace_is_refused),
         release_test(a_name_that_is_a_path_is_refused),
         release_test(a_version_that_is_not_bundled_names_those_that_are),
+        release_test(a_new_cause_with_the_same_reason_gets_an_event),
         release_test(a_damaged_archive_is_named),
         release_test(a_template_that_never_ends_is_stopped),
         release_test(a_missing_helm_is_retried),
