@@ -90,7 +90,9 @@ const struct option_program controller_program = {
     .summary = "reconciles stateful workloads and journals each change",
     .description = "Each change to a workload is journaled before the request and after the response. After "
                    "a crash the controller checks unfinished writes against the API server and resumes. On "
-                   "SIGTERM it waits for in-flight requests, releases the Lease and exits.",
+                   "SIGTERM it waits for in-flight requests, releases the Lease and exits. With "
+                   "ENABLE_BRIDGE=true in the environment it also reconciles GitLabCores and GitLabSecrets; "
+                   "deploy/docs/gitlabcore-charts.md lists the variables for Helm and charts.",
     .examples = examples,
     .options = specs,
     .exits = exits,

@@ -42,6 +42,12 @@ static int get_release(struct ctl_server *server, const char *name, cJSON **ret,
     return r;
 }
 
+/* A failed pull or render of the next version is reported by two conditions. */
+static bool repeats_upgrade(const struct release_view *view)
+{
+    return str_equal(view->reason, view->upgrade_reason) && str_equal(view->message, view->upgrade_detail);
+}
+
 static void find_in_view(const struct release_view *view, struct findings *findings)
 {
     findings_add(findings, "hostname", "%s", view->hostname);
@@ -51,7 +57,7 @@ static void find_in_view(const struct release_view *view, struct findings *findi
         findings_add(findings, "GitLab", "%s", view->gitlab_version);
     if (*view->upgrade_reason)
         findings_add(findings, "upgrade", "%s: %s", view->upgrade_reason, view->upgrade_detail);
-    if (*view->reason)
+    if (*view->reason && !repeats_upgrade(view))
         findings_add(findings, "condition", "%s: %s", view->reason, view->message);
     CLEANUP_BUF struct buf offered = BUF_INIT(REPORT_BYTES_MAX);
     const cJSON *offer = NULL;
@@ -174,7 +180,7 @@ int ctl_release_frame(const struct ctl_follow *what, struct ctl_frame *frame, st
     add_text(&text, what->look, &report);
     frame->text = buf_take(&text);
     add_head(&text, &(struct sheet_look){0}, view);
-    const char *const details[] = {view->upgrade_detail, view->message};
+    const char *const details[] = {view->upgrade_detail, repeats_upgrade(view) ? "" : view->message};
     for (size_t i = 0; view->is_observed && i < ARRAY_SIZE(details); i++) {
         buf_add_text(&text, *details[i] ? " - " : "");
         escape_plain(&text, details[i]);

@@ -220,6 +220,13 @@ static bool is_on_its_way_back(struct ctl_server *server, const char *name)
     return false;
 }
 
+static bool is_gitlabcore(struct ctl_server *server, const char *name)
+{
+    CLEANUP_FREE char *path = kube_path(KUBE_GITLABCORE, server->namespace, name, NULL);
+    CLEANUP_JSON cJSON *core = NULL;
+    return ctl_get(server, path, "GitLabCore", &core, NULL) == 0;
+}
+
 /* Looks around: where a wrong name or namespace was given, the right one is usually near. */
 static int no_such_set(struct ctl_server *server, const char *name, struct error **err)
 {
@@ -256,6 +263,11 @@ int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct
     int r = ctl_get(server, path, what, ret, &own);
     if (r == 0)
         return 0;
+    if (NEOSET_BRIDGE && (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED) && is_gitlabcore(server, name))
+        return error_set(err, ERROR_NOT_FOUND,
+                         "no NeoSet %s in namespace %s; for the GitLabCore, run "
+                         "`neosetctl status gitlabcore/%s -n %s`",
+                         name, server->namespace, name, server->namespace);
     if (r == -ERROR_UNSUPPORTED)
         return explain_unknown(server, STEAL(own), err);
     if (r == -ERROR_NOT_FOUND)

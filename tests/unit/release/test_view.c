@@ -12,6 +12,9 @@
 #define NOT_READY CONDITION("Available", "False", "WorkloadsNotReady")
 #define HOOKS_FAILED CONDITION("Initialized", "False", "HooksFailed")
 #define DOWNGRADE CONDITION("Upgradeable", "False", "DowngradeRefused")
+#define PULL_FAILED                                                                                          \
+    CONDITION("Initialized", "False", "ChartPullFailed")                                                     \
+    "," CONDITION("Upgradeable", "False", "ChartPullFailed")
 #define LISTED CONDITION("UpgradeVersionsListed", "True", "Listed")
 #define UNLISTED CONDITION("UpgradeVersionsListed", "False", "RepositoryUnreachable")
 #define STATIC "'type':'Static','version':'9.10.1'"
@@ -141,6 +144,7 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
                 "{'apiVersion':'apps.gitlab.com/"
                 "v2alpha1','kind':'GitLabCore','metadata':{'name':'g'},'spec':{'hostname':'g.example.com','"
                 "version':{" STATIC "}}}");
+    expect_run(stage, "status g", 1, NULL, "neosetctl status gitlabcore/g -n default");
     expect_run(stage, "why glc/g", 0, "ENABLE_BRIDGE=true", NULL);
     expect_run(stage, "status glc/g -w --timeout 1ms", 1, "Pending", "neosetctl why gitlabcore/g -n default");
     expect_run(stage, "status glc/g -w -o json", 64, NULL, "-w");
@@ -165,6 +169,11 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
     write_status(0, stage, "{'status':{'conditions':[" READY "," DOWNGRADE "]}}");
     expect_run(stage, "status glc/g -w --timeout 20s", 3, "About DowngradeRefused.", NULL);
     expect_run(stage, "why glc/g", 3, "cannot follow its spec", NULL);
+
+    write_status(0, stage, "{'status':{'phase':'Failed','conditions':[" PULL_FAILED "]}}");
+    expect_run(stage, "status glc/g -w", 3, "Failed - About ChartPullFailed.\n", NULL);
+    expect_run(stage, "status glc/g", 3, "About ChartPullFailed.", NULL);
+    assert_null(strstr(stage->run.output, "condition"));
 }
 
 static void a_missing_crd_is_named(void **state)
