@@ -167,6 +167,9 @@ static void summarise(struct kube_answer *answer)
         kube_first_line(answer->message, line, sizeof(line));
         if (message_is_safe(answer->reason) && *line)
             buf_addf(&summary, ": %s", line);
+        else if (strstr(answer->message, "quantities must match") ||
+                 strstr(answer->message, "unable to parse quantity"))
+            buf_add_text(&summary, ": a quantity is invalid; use a form such as 60Gi or 500m");
         else if (answer->http == 400)
             add_undecoded(answer->message, &summary);
         else if (answer->http == 500)

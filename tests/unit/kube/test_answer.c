@@ -173,6 +173,10 @@ static void a_summary_says_what_a_history_needs(void **state)
         {404, "{\"kind\":\"Status\",\"reason\":\"NotFound\",\"message\":\"pods \\\"x\\\" not found\"}",
          "404 NotFound: pods \"x\" not found"},
         {404, "404 page not found\n", "404"},
+        {500,
+         "{\"kind\":\"Status\",\"message\":\"failed to convert new object (default/x; /v1, Kind=Pod) to "
+         "proper version: unable to convert unstructured object to /v1, Kind=Pod: quantities must match\"}",
+         "500: a quantity is invalid; use a form such as 60Gi or 500m"},
         {503, "", "503"},
         {200, "{}", "200"},
     };
