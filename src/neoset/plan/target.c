@@ -38,7 +38,7 @@ static void note_refused(struct plan *plan, const char *name)
 {
     const struct refusal *refusal =
         neoset_memory_refusal(plan->at->memory, KUBE_REVISION, name, STEP_CREATE_REVISION);
-    if (refusal && refusal->http >= 400 && refusal->http != 409)
+    if (refusal && refusal->http >= 400 && refusal->http != 409 && refusal->http != 429)
         plan_note_refusal(plan, refusal->words);
 }
 
