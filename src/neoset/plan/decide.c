@@ -97,6 +97,24 @@ static void settle_stable(struct plan *plan)
     str_replace(&next->stable, stable->name);
 }
 
+/* The first status may predate the adoption, if the pods still had another owner. What they run below the
+ * partition is the current revision, not the template that the set was created with. */
+static void correct_first_stable(struct plan *plan)
+{
+    struct neoset_deciding *next = &plan->next;
+    if (!plan->now.present || next->stable_proven || !str_equal(next->stable, next->target) ||
+        plan_was_available(plan))
+        return;
+    for (size_t i = 0; i < plan->slot_count && plan->slots[i].index < plan_fence(plan); i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->in_range || !slot->ours || !slot->revision)
+            continue;
+        if (!ordinals_has(&next->left, slot->ordinal))
+            str_replace(&next->stable, slot->carries);
+        return;
+    }
+}
+
 /* --- the target ----------------------------------------------------------------------------------------- */
 
 /* Where the stage of a new target starts. */
@@ -359,6 +377,7 @@ void plan_decide(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
     settle_stable(plan);
+    correct_first_stable(plan);
     /* The old target is judged by this turn's facts before a new one is taken. */
     complete(plan);
     take_target(plan);
@@ -402,6 +421,8 @@ static char *describe(const struct plan *plan)
                          next->stage);
     if (!now->present)
         return xasprintf("initial revision: %s", to);
+    if (!str_equal(now->stable, next->stable) && !str_equal(next->stable, next->target))
+        return xasprintf("pods below the partition run %s: it becomes the current revision", from);
     if (!str_equal(now->stable, next->stable) || now->stable_proven != next->stable_proven)
         return xasprintf("every pod runs %s: it becomes the current revision", to);
     if (now->stage != next->stage)
