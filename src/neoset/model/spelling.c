@@ -207,6 +207,7 @@ static const char *table_key(const char *key)
 /* The parser bounds the depth. */
 static void unify(cJSON *node, const char *key)
 {
+    PRE(node);
     bool is_object = cJSON_IsObject(node);
     for (cJSON *child = node->child, *next = NULL; child; child = next) {
         next = child->next;

@@ -173,6 +173,10 @@ static void names_the_command_that_helps(void **state)
         {"'partition':2", ROLLING, READY_POD,
          "kubectl patch neo/mysql -n prod --type merge -p "
          "'{\"spec\":{\"updateStrategy\":{\"partition\":0}}}'"},
+        {"'partition':0,'rollingUpdate':{'partition':2}", ROLLING, READY_POD,
+         "kubectl patch neo/mysql -n prod --type merge -p "
+         "'{\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}}'"},
+        {"'type':'OnDelete'", ROLLING, READY_POD, "kubectl delete pod mysql-0 -n prod"},
         {"", COMPLETED, READY_POD, "neosetctl history mysql -n prod"},
         {"", COMPLETED, "'phase':'Running'", "neosetctl status mysql -n prod"},
     };
