@@ -155,6 +155,23 @@ static void add_denier(const char *message, struct buf *summary)
     }
 }
 
+bool kube_is_admission_denial(const char *text)
+{
+    return strstr(text, " denied request") || strstr(text, " denied the request");
+}
+
+/* The names of the object and the binding would leave no room for a policy's own message. */
+static void add_message(const char *line, struct buf *summary)
+{
+    const char *policy = strstr(line, "ValidatingAdmissionPolicy '");
+    const char *binding = policy ? strstr(policy, " with binding '") : NULL;
+    const char *denial = binding ? strstr(binding, " denied request") : NULL;
+    if (denial)
+        buf_addf(summary, ": %.*s%s", (int)(binding - policy), policy, denial);
+    else
+        buf_addf(summary, ": %s", line);
+}
+
 /* "409 Conflict: metadata.uid (FieldValueInvalid): first line", cut. */
 static void summarise(struct kube_answer *answer)
 {
@@ -166,7 +183,7 @@ static void summarise(struct kube_answer *answer)
         add_causes(answer, &summary);
         kube_first_line(answer->message, line, sizeof(line));
         if (message_is_safe(answer->reason) && *line)
-            buf_addf(&summary, ": %s", line);
+            add_message(line, &summary);
         else if (strstr(answer->message, "quantities must match") ||
                  strstr(answer->message, "unable to parse quantity"))
             buf_add_text(&summary, ": a quantity is invalid; use a form such as 60Gi or 500m");
@@ -427,7 +444,7 @@ static const char *advice(const struct kube_answer *answer)
     PRE(!answer->stranger);
     if (answer->http == 401)
         return "; the token or certificate is wrong or has expired: log in again, or renew it";
-    if (answer->http == 403)
+    if (answer->http == 403 && !kube_is_admission_denial(answer->message))
         return "; grant this user the RBAC permission, or use another context (check with kubectl auth "
                "can-i)";
     if (is_missing_collection(answer))

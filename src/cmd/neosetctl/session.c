@@ -3,6 +3,7 @@
 #include "base/time_text.h"
 #include "cmd/own_journal.h"
 #include "cmd/state_path.h"
+#include "kube/answer.h"
 #include "version.h"
 
 #include <errno.h>
@@ -277,7 +278,7 @@ static int refused(const struct ctl_session *session, const struct kube_ref *obj
 {
     const char *kind = kube_resource_info(object->resource)->kind;
     const char *namespace = object->namespace ? object->namespace : "";
-    if (session->refusal != ERROR_FORBIDDEN)
+    if (session->refusal != ERROR_FORBIDDEN || kube_is_admission_denial(session->summary))
         return error_set(err, session->refusal,
                          "%s %s in namespace %s: the API server rejected the request: %s", kind, object->name,
                          namespace, session->summary);

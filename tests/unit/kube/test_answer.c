@@ -389,6 +389,24 @@ static void words_of_several_lines_become_one(void **state)
     }
 }
 
+static void a_policy_denial_is_whole_and_has_no_rbac_hint(void **state)
+{
+    (void)state;
+    CLEANUP_DECODED struct kube_decoded decoded =
+        decode(403,
+               "{\"kind\":\"Status\",\"reason\":\"Forbidden\",\"message\":\"gitlabcores.apps.gitlab.com "
+               "\\\"gitlab\\\" is forbidden: ValidatingAdmissionPolicy 'neoset-gitlabcore-writers' with "
+               "binding 'neoset-gitlabcore-writers' denied request: writing this resource requires "
+               "permission to create deployments.apps in its namespace\"}",
+               KUBE_DECODE_WRITE);
+    CLEANUP_FREE char *sentence = kube_answer_sentence(&decoded.answer, "patch");
+    assert_string_equal(
+        sentence,
+        "patch: 403 Forbidden: ValidatingAdmissionPolicy 'neoset-gitlabcore-writers' denied request: writing "
+        "this resource requires permission to create deployments.apps in its namespace");
+    assert_true(kube_is_admission_denial(decoded.answer.summary));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +423,7 @@ int main(void)
         cmocka_unit_test(a_read_needs_its_body_and_a_write_does_not),
         cmocka_unit_test(a_request_that_was_not_answered_says_why),
         cmocka_unit_test(a_sentence_says_what_to_do),
+        cmocka_unit_test(a_policy_denial_is_whole_and_has_no_rbac_hint),
         cmocka_unit_test(an_answer_of_a_stranger_says_so),
         cmocka_unit_test(an_error_line_of_a_watch_is_a_status),
     };
