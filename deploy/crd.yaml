@@ -203,8 +203,6 @@ spec:
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeAttributesClassName) ? has(o.spec.volumeAttributesClassName) && t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName : !has(o.spec.volumeAttributesClassName))))
                         ? 'spec.volumeAttributesClassName of a claim template is immutable' :
                         'spec.resources.limits of a claim template is immutable'
-                    - rule: "self.all(t, oldSelf.all(o, o.metadata.name != t.metadata.name || quantity(string(t.spec.resources.requests.storage)).compareTo(quantity(string(o.spec.resources.requests.storage))) >= 0))"
-                      message: "a storage request cannot be decreased"
                   items:
                     type: object
                     required: [metadata, spec]
@@ -431,6 +429,8 @@ spec:
                           default: IfPossible
             status:
               type: object
+              # Without it, kstatus takes a NeoSet that no controller has seen for ready.
+              default: {observedGeneration: 0}
               properties:
                 observedGeneration: {type: integer, format: int64}
                 replicas: {type: integer, format: int32}
@@ -500,6 +500,10 @@ spec:
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
+                acceptedStorage:
+                  description: The size of new PVCs, by claim template. It differs from the spec while a shrink is refused.
+                  type: object
+                  additionalProperties: {type: string}
                 collisionCount: {type: integer, format: int32}
                 labelSelector: {type: string}
                 conditions:

@@ -100,3 +100,45 @@ subjects:
   - kind: ServiceAccount
     name: neoset-controller
     namespace: neoset-system
+---
+# For users: the built-in view, edit and admin roles get the same access to NeoSets as to StatefulSets.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-view
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [apps.neo.io]
+    resources: [neosets, neosets/status, neosets/scale]
+    verbs: [get, list, watch]
+---
+# Only the controller writes the status.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-edit
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  - apiGroups: [apps.neo.io]
+    resources: [neosets, neosets/status, neosets/scale]
+    verbs: [get, list, watch]
+  - apiGroups: [apps.neo.io]
+    resources: [neosets, neosets/scale]
+    verbs: [create, update, patch, delete, deletecollection]
+---
+# The same as neoset-edit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-admin
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+rules:
+  - apiGroups: [apps.neo.io]
+    resources: [neosets, neosets/status, neosets/scale]
+    verbs: [get, list, watch]
+  - apiGroups: [apps.neo.io]
+    resources: [neosets, neosets/scale]
+    verbs: [create, update, patch, delete, deletecollection]

@@ -50,7 +50,9 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .observed_generation = json_int64_or(status, "observedGeneration", 0),
         .created_us = kube_object_created_us(object),
         .is_deleting = kube_object_is_deleting(object),
-        .has_status = status != NULL && status->child != NULL,
+        /* The CRD's default is {observedGeneration: 0}. */
+        .has_status =
+            cJSON_GetArraySize(status) > (json_int64_or(status, "observedGeneration", -1) == 0 ? 1 : 0),
         .wanted = wanted,
         .first_ordinal = json_int64_or(json_get(spec, "ordinals"), "start", 0),
         .replicas = json_int64_or(status, "replicas", 0),

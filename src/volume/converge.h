@@ -67,6 +67,7 @@ struct converge_options {
     bool waits_for_file_system; /* done only when every claim has its size */
     bool recovers;              /* leads back from a growth that failed: claims are lowered, too */
     bool never_deletes;         /* no set is deleted: one that was made again with its old sizes stays so */
+    bool quotes_server;         /* errors go to a terminal only, so they may quote values of the manifest */
     bool plans_only; /* ends before the first write: proofs and probes, and the sentence of the plan */
 };
 struct converge *converge_make(const struct converge_options *options);

@@ -45,7 +45,6 @@ void choose_leaving(struct converge *converge)
     const cJSON *set = converge->look->set;
     const char *name = converge->name;
     bool is_orphaning = kube_object_has_finalizer(set, "orphan");
-    CLEANUP_FREE char *finalizers = kube_object_finalizers_text(set);
     if (!is_orphaning && anything_names(converge, kube_object_uid(set))) {
         converge_end(converge, ERROR_FAILED,
                      xasprintf("ALARM: StatefulSet %s is being deleted together with its pods by another "
@@ -55,8 +54,7 @@ void choose_leaving(struct converge *converge)
         return;
     }
     if (converge->options.plans_only) {
-        converge_end(converge, ERROR_FAILED,
-                     xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
+        converge_end(converge, ERROR_FAILED, keep_terminating_text("StatefulSet", set));
         return;
     }
     if (converge->kept && keep_is_of(converge->kept, set) && is_changed_meanwhile(converge->kept, set)) {
@@ -64,8 +62,7 @@ void choose_leaving(struct converge *converge)
         converge_go(converge, CONVERGE_NOTE);
         return;
     }
-    converge_wait(converge, LEAVING_POLL_US,
-                  xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
+    converge_wait(converge, LEAVING_POLL_US, keep_terminating_text("StatefulSet", set));
 }
 
 /* Its members by name, for a person; replicas with their number. The caller's. */

@@ -27,10 +27,11 @@ static char *done_text(const struct converge *converge)
     const char *colon = *told ? ": " : "";
     if (!converge->has_written)
         return xasprintf("StatefulSet %s: nothing to converge%s%s", converge->name, colon, told);
+    const char *claims =
+        converge->options.waits_for_file_system ? ", PVCs resized" : ", PVC expansion requested";
     return xasprintf("StatefulSet %s converged to %s%s%s%s%s", converge->name,
                      converge->sizes ? converge->sizes : "the requested sizes",
-                     converge->grown > 0 ? ", PVCs resized" : "", converge->was_made ? ", recreated" : "",
-                     colon, told);
+                     converge->grown > 0 ? claims : "", converge->was_made ? ", recreated" : "", colon, told);
 }
 
 /* Of a step that forestalled a delete. Where a manifest is kept of a set of this name, for whomever, who
@@ -136,7 +137,7 @@ static void refuse_shortage(struct converge *converge, const char *shortage)
     converge_end(converge, ERROR_FAILED,
                  xasprintf("StatefulSet %s: %s: raise the quota and rerun the command (%s)", converge->name,
                            shortage,
-                           converge->has_written ? "PVCs already expanded keep their new size"
+                           converge->has_written ? "PVCs already patched keep their new request"
                                                  : "nothing was written"));
 }
 
@@ -211,6 +212,13 @@ static char *account_of(const struct converge *converge)
                      converge->decision.recreate ? ", then the StatefulSet is recreated" : "");
 }
 
+/* The size may yet turn out infeasible, so no other PVC is patched and the StatefulSet stays. */
+static void wait_for_retry(struct converge *converge, const cJSON *claim)
+{
+    CLEANUP_FREE char *state = growth_state(converge, claim, GROWTH_RETRYING, 0);
+    converge_wait(converge, POLL_US, xasprintf("PVC %s: %s", kube_object_name(claim), state));
+}
+
 void choose_before(struct converge *converge)
 {
     int count = 0;
@@ -241,6 +249,8 @@ void choose_before(struct converge *converge)
     bool is_led_back = converge->options.recovers && decision->claims.count > 0;
     if (claim && growth == GROWTH_INFEASIBLE && !is_led_back)
         converge_end(converge, ERROR_FAILED, infeasible_text(converge, claim));
+    else if (claim && growth == GROWTH_RETRYING && !is_led_back && !converge->options.plans_only)
+        wait_for_retry(converge, claim);
     else if (!first_is_awaited(converge))
         choose_growing(converge);
 }

@@ -59,7 +59,7 @@ static void refuse_probe(struct converge *converge, enum probe_verdict verdict, 
                            : verdict == PROBE_BAD_SIZE ? ERROR_INVALID
                                                        : ERROR_FAILED;
     const char *written =
-        converge->has_written ? "PVCs already expanded keep their new size" : "nothing was written";
+        converge->has_written ? "PVCs already patched keep their new request" : "nothing was written";
     converge_end(converge, code,
                  xasprintf("StatefulSet %s: PVC %s cannot be expanded from %s to %s: %s: %s (%s)",
                            converge->name, claim->name, claim->from ? claim->from : "none", claim->to,
@@ -86,7 +86,8 @@ void take_probe(struct converge *converge, const struct kube_answer *answer)
     } else if (verdict == PROBE_MOVED && ++converge->conflicts < CONFLICTS_MAX) {
         converge_wait(converge, 0, NULL);
     } else {
-        refuse_probe(converge, verdict, answer->summary);
+        CLEANUP_FREE char *words = converge_explanation(converge, answer);
+        refuse_probe(converge, verdict, words);
     }
 }
 
@@ -184,7 +185,7 @@ void claim_rejected(struct converge *converge, const struct converge_outcome *ou
     converge_end(converge, ERROR_FAILED,
                  xasprintf("StatefulSet %s: PVC %s cannot be expanded from %s to %s although its dry run "
                            "passed: %s. The PVCs together may exceed a ResourceQuota, or the StorageClass "
-                           "may no longer allow expansion. %d PVCs already expanded keep their new size. "
+                           "may no longer allow expansion. %d PVCs already patched keep their new request. "
                            "StatefulSet %s is unchanged. Fix the cause and rerun the command",
                            converge->name, claim->name, claim->from ? claim->from : "none", claim->to, words,
                            converge->grown, converge->name));
@@ -235,7 +236,8 @@ const cJSON *find_growing(const struct converge *converge, int64_t since_us, int
         if (is_as_large_as_it_gets(converge->look->set, claim, growth))
             continue;
         (*ret_count)++;
-        if (!found || growth == GROWTH_INFEASIBLE) {
+        if (!found || growth == GROWTH_INFEASIBLE ||
+            (growth == GROWTH_RETRYING && *ret != GROWTH_INFEASIBLE)) {
             found = claim;
             *ret = growth;
         }

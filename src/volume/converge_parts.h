@@ -45,6 +45,7 @@ struct converge {
     char *proven_uid;   /* of the set that the dry runs of this run were well for */
     bool is_last_proof; /* the one right before the delete */
     cJSON *manifest;    /* of the newest proof: the set as it will be made again, with the declared sizes */
+    bool omits_pod_template; /* the manifest does not suit server-side apply */
     char *proof_uid, *proof_version;
     size_t right; /* the one that is asked for */
     int trial_names, unreadable, later;
@@ -122,6 +123,8 @@ void choose_done(struct converge *converge);
 struct step_request *step_before(struct converge *converge);
 
 /* converge_prove.c */
+/* Why the server rejected a dry run; the caller's. */
+char *converge_explanation(const struct converge *converge, const struct kube_answer *answer);
 void begin_proof(struct converge *converge, bool is_last);
 void ask_proof(struct converge *converge, struct exempt_request *ret);
 void take_proof(struct converge *converge, const struct kube_answer *answer, int64_t boot_us);

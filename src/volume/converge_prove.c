@@ -88,14 +88,45 @@ static void ask_apply(struct converge *converge, cJSON *body, struct exempt_requ
     converge_ask(converge, ret, "PATCH", converge->name, KUBE_APPLY, body);
     ret->field_manager =
         converge->field_manager ? converge->field_manager : recreate_applier(converge->look->set);
-    ret->is_forced = converge->options.is_forced;
+    /* Only the sizes are written, so it does not matter who owns the other fields. */
+    ret->is_forced = converge->stage == CONVERGE_PROVE_APPLY;
+}
+
+static void ask_manifest(struct converge *converge, struct exempt_request *ret)
+{
+    cJSON *body = recreate_swapped(converge->desired, converge->look->set);
+    if (converge->omits_pod_template) {
+        json_remove(json_get(body, "spec"), "template");
+        json_remove(json_get(body, "spec"), "updateStrategy");
+    }
+    ask_apply(converge, body, ret);
+}
+
+/* Client-side apply accepts duplicate variables and ports, and removes fields that server-side apply would
+ * merge, such as a probe's previous handler. A resize writes none of them. */
+static bool may_suit_client_side_apply(const struct converge *converge, enum prove_verdict verdict,
+                                       const struct kube_answer *answer)
+{
+    if (converge->stage != CONVERGE_PROVE_APPLY || converge->omits_pod_template || converge->field_manager ||
+        recreate_applier(converge->look->set))
+        return false;
+    return (verdict == PROVE_UNREADABLE && strstr(answer->message, "duplicate entries for key")) ||
+           (verdict == PROVE_BAD_MANIFEST && answer->http == 422);
+}
+
+char *converge_explanation(const struct converge *converge, const struct kube_answer *answer)
+{
+    CLEANUP_FREE char *words = kube_answer_words(answer);
+    if (!converge->options.quotes_server || strstr(answer->summary, words))
+        return xstrdup(answer->summary);
+    return xasprintf("%d%s%s: %s", answer->http, *answer->reason ? " " : "", answer->reason, words);
 }
 
 void ask_proof(struct converge *converge, struct exempt_request *ret)
 {
     switch (converge->stage) {
     case CONVERGE_PROVE_APPLY:
-        ask_apply(converge, recreate_swapped(converge->desired, converge->look->set), ret);
+        ask_manifest(converge, ret);
         return;
     case CONVERGE_PROVE_RIGHTS:
         ask_right(converge, ret);
@@ -144,11 +175,12 @@ static void refuse_proof(struct converge *converge, enum prove_verdict verdict,
                            : verdict == PROVE_FORBIDDEN                                 ? ERROR_FORBIDDEN
                                                                                         : ERROR_REFUSED;
     const char *hint = verdict == PROVE_MANAGERS ? " (--force-conflicts takes them over)" : "";
+    CLEANUP_FREE char *words = converge_explanation(converge, answer);
     CLEANUP_FREE char *permission = converge_permission_hint(converge, answer->http);
     converge_end(converge, code,
                  xasprintf("StatefulSet %s: dry run failed while %s: %s%s%s%s: %s%s", converge->name,
                            converge_stage_text(converge->stage), prove_text(verdict), *fields ? ": " : "",
-                           fields, hint, answer->summary, permission));
+                           fields, hint, words, permission));
 }
 
 /* A set that was scaled since its pods were looked at has pods that are too young for the delete; one that
@@ -225,7 +257,10 @@ static void proven(struct converge *converge, const struct kube_answer *answer, 
 static enum prove_verdict judge_sizes(const struct kube_answer *answer)
 {
     enum prove_verdict verdict = prove_apply(answer);
-    return verdict == PROVE_MANAGERS || verdict == PROVE_LATER ? verdict : PROVE_WELL;
+    bool is_owned =
+        verdict == PROVE_MANAGERS && (answer->cause_count == KUBE_CAUSES_MAX ||
+                                      kube_answer_has_cause_field(answer, ".spec.volumeClaimTemplates"));
+    return is_owned || verdict == PROVE_LATER ? verdict : PROVE_WELL;
 }
 
 static enum prove_verdict judge_proof(const struct converge *converge, const struct kube_answer *answer)
@@ -244,6 +279,13 @@ static enum prove_verdict judge_proof(const struct converge *converge, const str
 void take_proof(struct converge *converge, const struct kube_answer *answer, int64_t boot_us)
 {
     enum prove_verdict verdict = judge_proof(converge, answer);
+    if (may_suit_client_side_apply(converge, verdict, answer)) {
+        CLEANUP_FREE char *words = converge_explanation(converge, answer);
+        converge_note(converge, "server-side apply would reject the rest of the manifest (%s)", words);
+        converge->omits_pod_template = true;
+        converge_wait(converge, 0, NULL);
+        return;
+    }
     bool once_more = verdict == PROVE_UNREADABLE && ++converge->unreadable < UNREADABLE_MAX;
     if (verdict == PROVE_WELL && converge->stage == CONVERGE_PROVE_APPLY && has_moved(converge, answer->body))
         verdict = PROVE_MOVED;

@@ -43,8 +43,10 @@ static enum growth answered(const cJSON *claim, int64_t since_us)
     const char *state = json_path_str(claim, "status", "allocatedResourceStatuses", "storage", NULL);
     bool is_past_controller = state && str_starts_with(state, "NodeResize");
     if (str_equal(state, "ControllerResizeInfeasible") ||
-        (!is_past_controller && kube_object_condition_is_true(claim, "ControllerResizeError")))
+        str_equal(state, "ControllerResizeFailed")) /* its name up to 1.30 */
         return GROWTH_INFEASIBLE;
+    if (!is_past_controller && kube_object_condition_is_true(claim, "ControllerResizeError"))
+        return GROWTH_RETRYING;
     if (str_equal(state, "NodeResizeInfeasible") || kube_object_condition_is_true(claim, "NodeResizeError"))
         return GROWTH_NODE_FAILED;
     if (is_past_controller)
@@ -129,7 +131,7 @@ char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us)
 bool growth_is_answered(enum growth growth)
 {
     return growth != GROWTH_UNANSWERED && growth != GROWTH_CONTROLLER && growth != GROWTH_NOBODY &&
-           growth != GROWTH_STUCK;
+           growth != GROWTH_STUCK && growth != GROWTH_RETRYING;
 }
 
 cJSON *growth_patch(const char *size)

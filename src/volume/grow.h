@@ -15,6 +15,7 @@
     X(STUCK, "the expansion has stalled (see `kubectl describe pvc`)", false)                                \
     X(NOBODY, "the expansion has not started: check that the CSI driver's external-resizer is running",      \
       false)                                                                                                 \
+    X(RETRYING, "the storage driver reported an error and will retry", false)                                \
     X(NODE_FAILED, "file system resize failed on the node", false)                                           \
     X(INFEASIBLE, "the storage driver cannot provide that size", true)
 

@@ -73,6 +73,16 @@ const char *keep_leaving_phrase(const cJSON *statefulset, const cJSON *kept)
                   "may be deleted; there is no manifest backup";
 }
 
+char *keep_terminating_text(const char *kind, const cJSON *object)
+{
+    CLEANUP_FREE char *finalizers = kube_object_finalizers_text(object);
+    return xasprintf("%s %s is terminating (finalizers: %s)%s", kind, kube_object_name(object), finalizers,
+                     kube_object_has_finalizer(object, "orphan")
+                         ? " until the garbage collector has orphaned its pods; if this lasts, check "
+                           "kube-controller-manager and `kubectl get apiservices`"
+                         : "");
+}
+
 void keep_put_pods(cJSON *kept, const cJSON *picture)
 {
     CLEANUP_FREE char *text = json_print_sorted(picture);

@@ -36,6 +36,8 @@ bool keep_is_of(const cJSON *kept, const cJSON *statefulset);
  * carries the finalizer `orphan`; who deletes it otherwise lets the pods go with it that still name it. kept:
  * its manifest, or NULL. */
 const char *keep_leaving_phrase(const cJSON *statefulset, const cJSON *kept);
+/* What a terminating object waits for; the caller's. */
+char *keep_terminating_text(const char *kind, const cJSON *object);
 /* picture: of verify_picture(). */
 void keep_put_pods(cJSON *kept, const cJSON *picture);
 /* NULL: it is not kept; the caller's. */

@@ -116,9 +116,17 @@ def other_immutable($live):
       then "spec.podManagementPolicy" else empty end),
      (if (.selector // {} | selector) != ($live.spec.selector // {} | selector) then "spec.selector" else empty end)];
 
+def is_being_expanded: .metadata.deletionTimestamp == null and .status.allocatedResources.storage == request;
+
+# The message of an error after which the driver tries again.
+def retry_message:
+    select(is_being_expanded and .status.allocatedResourceStatuses.storage == "ControllerResizeInProgress")
+    | .status.conditions[]? | select(.type == "ControllerResizeError" and .status == "True")
+    | .message // "none" | gsub("[[:cntrl:]]"; " ") | .[:256];
+
 # A size that its driver will never reach must not become the template's.
 def is_infeasible:
-    .metadata.deletionTimestamp == null and .status.allocatedResources.storage == request
+    is_being_expanded
     and ((.status.allocatedResourceStatuses.storage // "") | test("\\AControllerResize(Infeasible|Failed)\\z"));
 
 # The size that a growth failed at can be lowered again: no claim has got there.
@@ -175,6 +183,8 @@ def judge_claims($live; $claims; $plan):
             unbound: [$unbound[] | "PVC \(.name) is \(.phase // "not bound"), and only a Bound PVC can be expanded: bind it to a volume, or delete it"],
             infeasible: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[] | select(is_infeasible)
                 | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
+            retrying: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[]
+                | "PVC \(.metadata.name): the storage driver reported an error and will retry; driver message: \(retry_message)"],
             says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
@@ -189,14 +199,14 @@ def judge($live; $claims):
     end;
 
 # account  NAME SENTENCE: of each set, for people
-# refused, fault, unbound, infeasible  SENTENCE: what is in the way
+# refused, fault, unbound, infeasible, retrying  SENTENCE: what is in the way
 # claim    NAME FROM TO and patches to the same size, the target, one byte more
 # set      NAME UID GENERATION; gone NAME UID: it is being deleted already
 ($ENV.RESIZE_DECLARED | fromjson) as $declared
 | [range($declared | length) as $i | $declared[$i] | {name, live: $lives[$i]} + judge($lives[$i]; $claims[0].items)]
 | (.[] | "StatefulSet \(.name): " as $who | (.says[] | ["account", $who + .]),
     (select(.outcome == "refused" or .outcome == "fault") | [.outcome, $who + .says[]]),
-    (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .])),
+    (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .]), (.retrying[]? | ["retrying", $who + .])),
   (map(select(.outcome == "grow" and .live.metadata.deletionTimestamp == null)) | map(.claims[]) | sort_by(.name)[] | ["claim", .name, .from, .to] + .patches),
   (.[] | select(.outcome == "grow") | .name as $name | .live
     | if .metadata.deletionTimestamp then ["gone", $name, .metadata.uid]

@@ -8,7 +8,7 @@
 #
 # RESIZE_NAMESPACE         namespace of the StatefulSets
 # RESIZE_DECLARED          their desired state, as printed by `neosetctl resize declared`
-# RESIZE_TIMEOUT_SECONDS   how long to wait for a deleted StatefulSet to disappear (default 300)
+# RESIZE_TIMEOUT_SECONDS   how long to wait for a deleted StatefulSet to disappear, or for a driver that retries (default 300)
 # RESIZE_QUIET_SECONDS     how long a StatefulSet must be Ready and unchanged before it is deleted (default 6)
 #
 # Exit codes: 0 ready for the apply; 2 refused, nothing was written and a retry will not help; 1 any other failure, which
@@ -139,7 +139,7 @@ probe_claim() { # name from to and the patches to the same size, the target, one
 grow_claims() {
     while IFS=$tab read -r name from to same target more; do
         patch_claim "$name" "$target" ||
-            fail "PVC $name was not expanded (any listed above were); rerun to continue: $(why)"
+            fail "PVC $name was not expanded (any listed above request the new size); rerun to continue: $(why)"
         say "PVC $name: $from -> $to"
     done <"$work/grow"
 }
@@ -189,7 +189,7 @@ how_far() { jq -r '"\(.status.readyReplicas // 0) of \(.spec.replicas // 1) pods
 check_quiet() {
     while IFS=$tab read -r name uid generation; do
         read_quiet "$name" "$uid" "$generation" ||
-            fail "StatefulSet $name is not stable: $(how_far); its PVCs are expanded; rerun to continue"
+            fail "StatefulSet $name is not stable: $(how_far); its PVCs request the new size; rerun to continue"
     done <"$work/sets"
 }
 
@@ -197,7 +197,7 @@ delete_set() { # name uid generation
     tries=0
     while [ "$tries" -lt "$deletes_max" ]; do
         tries=$((tries + 1))
-        read_quiet "$1" "$2" "$3" || fail "StatefulSet $1 changed during the resize: its PVCs are expanded; rerun to continue"
+        read_quiet "$1" "$2" "$3" || fail "StatefulSet $1 changed during the resize: its PVCs request the new size; rerun to continue"
         if delete "$1"; then
             is_orphaning || fail "StatefulSet $1: ALARM: the delete did not orphan its pods: check the pods now"
             say "StatefulSet $1: deleted (cascade=orphan); its pods keep running"
@@ -205,7 +205,7 @@ delete_set() { # name uid generation
         fi
         sleep 1
     done
-    fail "StatefulSet $1 was not deleted; its PVCs are expanded; rerun to continue: $(why)"
+    fail "StatefulSet $1 was not deleted; its PVCs request the new size; rerun to continue: $(why)"
 }
 
 wait_gone() { # name uid
@@ -217,7 +217,7 @@ wait_gone() { # name uid
             return 0
         fi
         [ "$waited" -lt "$timeout_seconds" ] ||
-            fail "StatefulSet $1 is still terminating after $timeout_seconds s, with finalizers: $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); rerun to keep waiting"
+            fail "StatefulSet $1 is still terminating after $timeout_seconds s, with finalizers: $(jq -r '.metadata.finalizers // [] | join(", ")' "$work/set"); the garbage collector removes the orphan finalizer: check kube-controller-manager and \`kubectl get apiservices\`; rerun to keep waiting"
         waited=$((waited + 1))
         sleep 1
     done
@@ -228,6 +228,21 @@ stop_at_infeasible() {
     has infeasible || return 0
     complain_of infeasible
     fail "the StatefulSets are unchanged: set a smaller size, then run \`neosetctl resize recover\`"
+}
+
+retry_seconds=0
+wait_for_retries() {
+    plan retrying
+    while has retrying && ! has infeasible; do
+        if [ "$retry_seconds" -ge "$timeout_seconds" ]; then
+            complain_of retrying
+            fail "the StatefulSets are unchanged; rerun to keep waiting"
+        fi
+        retry_seconds=$((retry_seconds + 2))
+        sleep 2
+        read_all
+    done
+    stop_at_infeasible
 }
 
 # --- the whole --------------------------------------------------------------------------------------------------------
@@ -284,14 +299,16 @@ while [ -s "$work/grow" ]; do
     plan set >"$work/sets"
 done
 stop_at_infeasible
-if [ -s "$work/sets" ]; then
+while [ -s "$work/sets" ]; do
+    wait_for_retries
     check_quiet
     sleep "$quiet_seconds"
     check_quiet
     read_all
     ! has claim || fail "PVCs were created during the resize; rerun to expand them"
     stop_at_infeasible
-fi
+    has retrying || break
+done
 while IFS=$tab read -r name uid generation; do
     delete_set "$name" "$uid" "$generation"
     printf '%s\t%s\n' "$name" "$uid" >>"$work/gone"

@@ -39,6 +39,11 @@ check uids_are db "$pods"
 check restarts_are db 0 0
 check always_ready db 2
 When a smaller size is asked for
-Then the server refuses it
-# Only a real API server evaluates the CEL rule.
-[[ $SERVER_HAS != *cel* ]] || check refused PATCH "$(path_of neoset db)" '[{"op":"replace","path":"/spec/volumeClaimTemplates/0/spec/resources/requests/storage","value":"1Gi"}]' application/json-patch+json
+edit db volumeClaimTemplates.0.spec.resources.requests.storage=1Gi
+Then the controller refuses it
+wait_until condition_is db Stalled True
+check request_is data-db-0 2Gi
+When the size is restored
+edit db volumeClaimTemplates.0.spec.resources.requests.storage=2Gi
+Then the set is ready again
+wait_until condition_is db Ready True

@@ -219,15 +219,13 @@ static int leaving(struct adoption *adoption, const struct sight *sight, enum tu
 {
     const char *name = adoption->wanted->name;
     int owned = quiet_count_owned(sight->pods, kube_object_uid(sight->set));
-    CLEANUP_FREE char *finalizers = kube_object_finalizers_text(sight->set);
     if (!kube_object_has_finalizer(sight->set, "orphan") && owned > 0)
         return error_set(err, ERROR_FAILED,
                          "ALARM: StatefulSet %s is being deleted together with its pods by another client: "
                          "%d pods are still owned by it and may be deleted. %s%s",
                          name, owned, sight->kept ? "Its manifest is backed up as ControllerRevision " : "",
                          sight->kept ? kube_object_name(sight->kept) : "");
-    *ret = adoption_wait(adoption,
-                         xasprintf("StatefulSet %s is terminating (finalizers: %s)", name, finalizers));
+    *ret = adoption_wait(adoption, keep_terminating_text("StatefulSet", sight->set));
     return 0;
 }
 

@@ -166,14 +166,12 @@ static int leaving(struct adoption *adoption, const cJSON *owner, const struct s
 {
     const char *kind = json_str(owner, "kind");
     int owned = quiet_count_owned(sight->pods, kube_object_uid(owner));
-    CLEANUP_FREE char *finalizers = kube_object_finalizers_text(owner);
     if (!kube_object_has_finalizer(owner, "orphan") && owned > 0)
         return error_set(err, ERROR_FAILED,
                          "ALARM: %s %s is being deleted together with its pods by another client: %d pods "
                          "are still owned by it and may be deleted",
                          kind, adoption->wanted->name, owned);
-    *ret = adoption_wait(adoption, xasprintf("%s %s is terminating (finalizers: %s)", kind,
-                                             adoption->wanted->name, finalizers));
+    *ret = adoption_wait(adoption, keep_terminating_text(kind, owner));
     return 0;
 }
 

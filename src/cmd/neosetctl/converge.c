@@ -223,6 +223,7 @@ static struct drive *start_drive(struct run *run)
                                              .unready_will_do = wanted->unready_will_do,
                                              .waits_for_file_system = wanted->waits_for_file_system,
                                              .recovers = wanted->recovers,
+                                             .quotes_server = true,
                                              .plans_only = run->plans_only},
                                 .come_from = wanted->come_from,
                                 .gateway = run->session.gateway,

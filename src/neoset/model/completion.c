@@ -53,6 +53,26 @@ bool completion_is_seen(const struct pod_fact *pod)
     return pod->observed_generation == pod->generation;
 }
 
+bool completion_is_previous(const struct pod_fact *pod, const struct container_fact *container)
+{
+    const struct container_baseline *baseline =
+        pod->state ? in_place_state_container(pod->state, container->name) : NULL;
+    if (!baseline || !container->container_id)
+        return false;
+    /* After an unfinished update the baseline is older than the container that is being replaced. */
+    int restarts = pod_fact_restarts(pod) - pod->state->restarts;
+    if (str_equal(baseline->container_id, container->container_id) ||
+        (baseline->trial_count > 0 && restarts == 0))
+        return true;
+    /* The kubelet may restart the old image once more before it sees the patch. */
+    if (restarts > pod->state->container_count || same_image(container->image, container->spec_image))
+        return false;
+    for (size_t i = 0; i < baseline->trial_count; i++)
+        if (same_image(container->image, baseline->trials[i].image))
+            return true;
+    return same_image(container->image, baseline->image);
+}
+
 cJSON *completion_witness(const struct pod_fact *pod)
 {
     cJSON *containers = json_new_object();

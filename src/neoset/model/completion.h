@@ -54,6 +54,8 @@ bool completion_is_seen(const struct pod_fact *pod);
 /* What the record of an update says when it is taken from this version: {"main":"containerd://...",
  * "log":"none"}; the caller's. */
 cJSON *completion_witness(const struct pod_fact *pod);
+/* The reported container predates the last patch, so its crash is not the new image's. For messages only. */
+bool completion_is_previous(const struct pod_fact *pod, const struct container_fact *container);
 /* The kubelet reports no observedGeneration (1.33 and older) though it reports. */
 bool completion_is_old_kubelet(const struct pod_fact *pod);
 

@@ -55,6 +55,8 @@ static void read_volume(struct claim_fact *fact, const cJSON *object)
         (void)quantity_parse(fact->request, strlen(fact->request), &fact->request_value, NULL);
     fact->class = intern_get(fact->pool, volume_class_of(object));
     fact->phase = intern_get(fact->pool, json_path_str(object, "status", "phase", NULL));
+    fact->capacity = intern_get(fact->pool, json_path_str(object, "status", "capacity", "storage", NULL));
+    fact->resize_error = growth_said(object, NULL, 0);
     fact->growth = (uint8_t)growth_of(object, 0);
 }
 
@@ -89,6 +91,8 @@ void claim_fact_free(struct claim_fact *fact)
     intern_put(fact->pool, fact->pod_owner_uid);
     intern_put(fact->pool, fact->class);
     intern_put(fact->pool, fact->phase);
+    intern_put(fact->pool, fact->capacity);
+    free(fact->resize_error);
     free(fact->name);
     free(fact->uid);
     free(fact->version);

@@ -143,6 +143,7 @@ struct neoset_fact {
     struct neoset_deciding deciding; /* of status */
     char *described;                 /* the descriptive fields of status, compact and sorted */
     char *conditions;                /* status.conditions, compact JSON array, or NULL */
+    char *accepted_sizes;            /* status.acceptedStorage, the same */
     char *proven;                    /* status.provenRevisionNames, as far as kept, the same */
     char *last_update;               /* status.lastUpdateTime, or NULL */
     char
@@ -237,9 +238,6 @@ const struct container_fact *pod_fact_container(const struct pod_fact *pod, cons
 bool pod_fact_has_claim(const struct pod_fact *pod, const char *template_name);
 /* Every container, sidecars too, is `ready`. */
 bool pod_fact_probes_ready(const struct pod_fact *pod);
-/* No container of this name was started since we patched its image: what is said of it is of the one before.
- */
-bool pod_fact_is_from_before(const struct pod_fact *pod, const struct container_fact *container);
 /* Restarts of all containers, summed. */
 int pod_fact_restarts(const struct pod_fact *pod);
 /* A 64-bit digest for comparing texts that are kept nowhere; never 0. */
@@ -259,6 +257,8 @@ struct claim_fact {
     const char *pod_owner_uid;     /* uid of an owner of kind Pod; pool; NULL */
     char *request;                 /* resources.requests.storage as it came, or NULL */
     struct quantity request_value; /* 0 when there is none */
+    const char *capacity;          /* status.capacity.storage; pool; NULL */
+    char *resize_error;            /* the message of the storage driver or the node; NULL */
     const char *class;             /* that counts for a growth; pool; NULL */
     const char *phase;             /* pool; NULL */
     uint8_t growth;                /* enum growth: how far its volume is */

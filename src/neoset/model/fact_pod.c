@@ -421,13 +421,6 @@ bool pod_fact_probes_ready(const struct pod_fact *pod)
     return pod->container_count > 0;
 }
 
-bool pod_fact_is_from_before(const struct pod_fact *pod, const struct container_fact *container)
-{
-    const struct container_baseline *baseline =
-        pod->state ? in_place_state_container(pod->state, container->name) : NULL;
-    return baseline && baseline->container_id && str_equal(baseline->container_id, container->container_id);
-}
-
 int pod_fact_restarts(const struct pod_fact *pod)
 {
     int64_t sum = 0;

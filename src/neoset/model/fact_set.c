@@ -412,6 +412,8 @@ static void read_changing(struct neoset_fact *fact, const cJSON *object)
     fact->described = neoset_described_text(status);
     fact->conditions = cJSON_IsArray(conditions) ? json_print(conditions) : NULL;
     fact->proven = read_proven(status);
+    const cJSON *sizes = json_get(status, "acceptedStorage");
+    fact->accepted_sizes = cJSON_IsObject(sizes) ? json_print(sizes) : NULL;
     fact->last_update = filled_copy(status, "lastUpdateTime");
     const char *update_pod = json_str(status, "currentUpdatePod");
     const char *reason = json_str(fact_find_item(conditions, "type", "Progressing"), "reason");
@@ -425,7 +427,7 @@ static void read_changing(struct neoset_fact *fact, const cJSON *object)
 static void forget_changing(struct neoset_fact *fact)
 {
     char **const texts[] = {&fact->version,     &fact->described,  &fact->conditions, &fact->proven,
-                            &fact->last_update, &fact->failed_pod, &fact->refusal};
+                            &fact->last_update, &fact->failed_pod, &fact->refusal,    &fact->accepted_sizes};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(texts[i], NULL);
     neoset_deciding_done(&fact->deciding);

@@ -217,7 +217,7 @@ static void observe_crash(struct neoset_memory *memory, const struct pod_fact *p
         if (container->state != CONTAINER_WAITING || !str_equal(container->reason, "CrashLoopBackOff"))
             continue;
         /* The image that we replace ended, not the new one. */
-        if (!completion_is_seen(pod) || pod_fact_is_from_before(pod, container))
+        if (!completion_is_seen(pod) || completion_is_previous(pod, container))
             continue;
         struct crash *crash = ensure_crash(memory, pod->ordinal);
         crash->uid = uid_of(pod);

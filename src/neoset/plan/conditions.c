@@ -45,7 +45,9 @@ static void add_condition(struct plan *plan, cJSON *list, const cJSON *old_list,
 
 static struct wanted_condition available(const struct plan *plan)
 {
-    bool enough = plan->available >= MAX(plan->spec->replicas - plan->spec->budget, 0);
+    if (plan->spec->replicas == 0)
+        return (struct wanted_condition){"Available", "False", "ScaledToZero", xstrdup("replicas is 0")};
+    bool enough = plan->available >= MAX(plan->spec->replicas - plan->spec->budget, 1);
     return (struct wanted_condition){
         "Available", enough ? "True" : "False", enough ? "MinimumAvailable" : "TooFewAvailable",
         xasprintf("%d of %d pods are available", plan->available, plan->spec->replicas)};
@@ -66,7 +68,7 @@ static struct wanted_condition progressing(const struct plan *plan)
         wanted.reason = NEOSET_TEMPLATE_PENDING;
     } else if (plan->active) {
         wanted.reason = plan->phase;
-    } else if (plan->complete) {
+    } else if (plan->complete || (plan->spec->replicas == 0 && !plan_has_pods(plan))) {
         wanted.reason = "Complete";
     }
     size_t done = plan_template_is_new(plan) ? 0 : plan_count_in_range(plan, &plan->next.done);
@@ -74,10 +76,22 @@ static struct wanted_condition progressing(const struct plan *plan)
     return wanted;
 }
 
+/* kstatus clients give up at the first Stalled that they see. */
+static enum plan_weight stalled_weight(const struct plan *plan)
+{
+    /* The new template may be the fix: it does not inherit the failure of the previous one. */
+    if (plan_template_is_new(plan) && !plan->refused && !plan->unanswered && plan->weight <= SAY_FAILED)
+        return SAY_UPDATING;
+    /* A rollout stays failed while its pod is recreated for another attempt. */
+    if (plan->failed && !plan->spec->pause && plan->weight < SAY_FAILED)
+        return SAY_FAILED;
+    return plan->weight;
+}
+
 static struct wanted_condition stalled(const struct plan *plan)
 {
     struct wanted_condition wanted = {"Stalled", "True", "Blocked", NULL};
-    switch (plan->weight) {
+    switch (stalled_weight(plan)) {
     case SAY_FAILED:
         wanted.reason = NEOSET_DEADLINE_EXCEEDED;
         break;
@@ -112,11 +126,57 @@ static struct wanted_condition stalled(const struct plan *plan)
     return wanted;
 }
 
+/* Why the pods and PVCs do not match the spec yet, or NULL. Pods below the partition need only be available.
+ */
+static const char *pending_reason(const struct plan *plan)
+{
+    if (plan->set->deleting)
+        return "Deleting";
+    if (!plan->target || plan->wanted != plan->target)
+        return NEOSET_TEMPLATE_PENDING;
+    const char *reason = NULL;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->in_range && slot->ours && !slot->on_target && slot->index >= plan_fence(plan))
+            return plan->spec->pause ? "Paused" : "RollingOut";
+        if (slot->in_range && !slot->available)
+            reason = slot->moved ? "RollingOut" : "PodsUnavailable";
+        else if (!slot->in_range && slot->ours && !reason)
+            reason = "ScalingDown";
+    }
+    if (!reason && (str_equal(plan->volumes, "Growing") || str_equal(plan->volumes, "Resizing")))
+        return "ExpandingVolumes";
+    return reason;
+}
+
+/* At most one of Ready, Reconciling and Stalled is True. */
+static void add_kstatus(struct plan *plan, cJSON *list, const cJSON *old_list)
+{
+    const cJSON *stall = find_condition(list, "Stalled");
+    bool is_stalled = str_equal(json_str(stall, "status"), "True");
+    const char *pending = is_stalled ? json_str(stall, "reason") : pending_reason(plan);
+    bool is_working = pending && !is_stalled && !str_equal(pending, "Paused");
+    const char *reason = pending                     ? pending
+                         : plan->spec->replicas == 0 ? "ScaledToZero"
+                         : plan->active              ? "PartitionReached"
+                                                     : "Complete";
+    const char *message = plan->message ? plan->message : "";
+    struct wanted_condition reconciling = {"Reconciling", is_working ? "True" : "False", reason,
+                                           xstrdup(is_working ? message : "")};
+    add_condition(plan, list, old_list, &reconciling);
+    struct wanted_condition ready = {"Ready", pending ? "False" : "True", reason, xstrdup(message)};
+    add_condition(plan, list, old_list, &ready);
+}
+
 static struct wanted_condition volumes(const struct plan *plan)
 {
     bool converged = str_equal(plan->volumes, VOLUMES_CONVERGED);
-    return (struct wanted_condition){"VolumesConverged", converged ? "True" : "False", plan->volumes,
-                                     xstrdup(plan->volumes_text)};
+    bool unknown = str_equal(plan->volumes, VOLUMES_UNVERIFIED);
+    return (struct wanted_condition){"VolumesConverged",
+                                     converged ? "True"
+                                     : unknown ? "Unknown"
+                                               : "False",
+                                     plan->volumes, xstrdup(plan->volumes_text)};
 }
 
 /* A condition that is there only where it is, or was, true. message: taken over. */
@@ -160,11 +220,40 @@ static void add_others(cJSON *list, const cJSON *old_list)
         json_append_item(list, cJSON_DetachItemViaPointer(others, others->child));
 }
 
-cJSON *plan_conditions(struct plan *plan)
+static cJSON *stored_conditions(const struct plan *plan)
 {
-    CLEANUP_JSON cJSON *old = NULL;
+    cJSON *old = NULL;
     if (plan->set->conditions)
         ENSURE(json_parse(plan->set->conditions, strlen(plan->set->conditions), &old, NULL) == 0);
+    return old;
+}
+
+static bool is_retrying_pod_write(const struct plan *plan)
+{
+    static const enum step_kind kinds[] = {STEP_CREATE_POD, STEP_UPDATE_IN_PLACE, STEP_GATE, STEP_DELETE};
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        CLEANUP_FREE char *name = plan->slots[i].is_open ? slot_name(plan, &plan->slots[i]) : NULL;
+        for (size_t k = 0; name && k < ARRAY_SIZE(kinds); k++)
+            if (neoset_memory_refusal(plan->at->memory, KUBE_POD, name, kinds[k]))
+                return true;
+    }
+    return false;
+}
+
+void plan_keep_rejection(struct plan *plan)
+{
+    if (plan->set->told_generation != plan->set->generation || !is_retrying_pod_write(plan))
+        return;
+    CLEANUP_JSON cJSON *old = stored_conditions(plan);
+    const cJSON *stall = find_condition(old, "Stalled");
+    const char *message = json_str(stall, "message");
+    if (message && str_equal(json_str(stall, "reason"), "Refused"))
+        plan_say(plan, SAY_REFUSED, "%s", message);
+}
+
+cJSON *plan_conditions(struct plan *plan)
+{
+    CLEANUP_JSON cJSON *old = stored_conditions(plan);
     cJSON *list = json_new_array();
     struct wanted_condition wanted[] = {available(plan), progressing(plan), stalled(plan)};
     for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
@@ -173,6 +262,7 @@ cJSON *plan_conditions(struct plan *plan)
         struct wanted_condition wanted_volumes = volumes(plan);
         add_condition(plan, list, old, &wanted_volumes);
     }
+    add_kstatus(plan, list, old);
     add_exceptions(plan, list, old);
     add_others(list, old);
     return list;

@@ -45,6 +45,9 @@ static bool ensure_claims(struct plan *plan, const struct slot *slot, const char
         struct step_request *request =
             plan_request(plan, STEP_CREATE_CLAIM, KUBE_CLAIM, name, NULL, NULL, operation);
         request->body = body_claim(plan->set, template, slot->ordinal);
+        const char *size = json_str(plan->accepted_sizes, template->name);
+        if (size && !str_equal(size, template->size)) /* a shrink was refused */
+            json_set_str(json_path(request->body, "spec", "resources", "requests", NULL), "storage", size);
         request->fingerprint = xstrdup("create");
         request->reason = xasprintf("create PVC %s for %s", name, pod);
         plan_emit(plan, request);

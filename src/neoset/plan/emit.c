@@ -115,7 +115,7 @@ int plan_emit(struct plan *plan, struct step_request *request)
     struct neoset_open_step open = {0};
     bool is_open = plan->at->open_step(plan->at->context, request->resource, request->name, &open);
     bool precondition = request->uid && request->version && *request->uid && *request->version;
-    if ((is_open && !open.in_doubt) || is_refused_for_now(plan, request) || is_flooded(plan, request) ||
+    if (is_refused_for_now(plan, request) || (is_open && !open.in_doubt) || is_flooded(plan, request) ||
         !(step_creates(request->kind) || precondition) || plan->out->step_count == STEPS_MAX ||
         is_written_already(plan, request) || (!request->restores_service && plan_lacks_room(plan))) {
         step_request_free(request);

@@ -334,6 +334,7 @@ void plan_model_done(struct plan *plan)
     free(plan->slots);
     free(plan->message);
     free(plan->volumes_text);
+    json_delete(plan->accepted_sizes);
     neoset_deciding_done(&plan->now);
     neoset_deciding_done(&plan->next);
 }

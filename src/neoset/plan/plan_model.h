@@ -105,6 +105,7 @@ struct plan {
     const struct slot *waited_for; /* for status.currentUpdatePod */
     const char *volumes;           /* reason of VolumesConverged; static; NULL: the set has no claims */
     char *volumes_text;            /* its message */
+    cJSON *accepted_sizes;         /* status.acceptedStorage; NULL: unchanged */
     const char *phase;             /* static */
     enum plan_weight weight;
     char *message;
@@ -148,6 +149,8 @@ bool plan_retain_claims(struct plan *plan, const struct slot *slot);
 
 /* The reason of VolumesConverged when it is True. */
 #define VOLUMES_CONVERGED "AsLargeAsDeclared"
+/* When it is Unknown: there is nothing to expand, but a pod has no volume of the declared size. */
+#define VOLUMES_UNVERIFIED "Unverified"
 /* Claims below their template's size are raised, one alone first. */
 void plan_volumes(struct plan *plan);
 
@@ -254,6 +257,8 @@ void plan_status(struct plan *plan);
 /* The template is new, and not the target yet. The status is of its generation already: whoever waits for
  * that and for updatedReplicas must not take the old version's pods for the new one's. */
 bool plan_template_is_new(const struct plan *plan);
+/* A rejected pod write stays in the status while its retry is in flight. */
+void plan_keep_rejection(struct plan *plan);
 /* status.conditions as it should be; the caller's. */
 cJSON *plan_conditions(struct plan *plan);
 

@@ -363,7 +363,7 @@ void plan_ends(struct plan *plan)
     }
     end_operation(plan, "cleanup", "completed", false, "nothing is left to clean up");
     end_operation(plan, "adopt", "completed", false, "all matching pods and revisions are adopted");
-    if (str_equal(plan->volumes, VOLUMES_CONVERGED))
+    if (str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED))
         end_operation(plan, "resize", "completed", false, "every PVC has the requested size");
     end_operation(plan, "settings", "completed", false, "PVC owner references match the retention policy");
 }

@@ -94,7 +94,10 @@ static void tell_broken(struct plan *plan)
         /* Between two crashes it is even ready, and the words stay the same. */
         const struct container_fact *by = slot->broken_by;
         bool crashes = *trouble && (!by || str_equal(by->reason, "CrashLoopBackOff"));
-        plan_say(plan, SAY_BLOCKED, "%s %s%s%s. For details: kubectl describe pod %s -n %s.", slot->pod->name,
+        /* A new pod may crash until a dependency is up. It has until its deadline. */
+        bool has_deadline = !plan->next.stable_proven && slot->on_target && *trouble;
+        plan_say(plan, has_deadline ? SAY_UPDATING : SAY_BLOCKED,
+                 "%s %s%s%s. For details: kubectl describe pod %s -n %s.", slot->pod->name,
                  crashes ? "is crash-looping" : "is not ready", *trouble ? ": " : "", trouble,
                  slot->pod->name, plan->set->namespace);
     }
@@ -113,6 +116,7 @@ static void tell_in_doubt(struct plan *plan)
 static void tell_rest(struct plan *plan)
 {
     tell_in_doubt(plan);
+    plan_keep_rejection(plan);
     tell_broken(plan);
     if (plan->set->problem)
         plan_say(plan, SAY_INVALID, "invalid spec: %s", plan->set->problem);
@@ -238,6 +242,9 @@ static void write_status(struct plan *plan, const cJSON *described)
     cJSON_ArrayForEach (member, described)
         json_add_item(status, member->string, json_copy(member));
     add_proven(plan, status);
+    /* It changes only with the generation or a condition, so it needs no write of its own either. */
+    if (plan->accepted_sizes)
+        json_add_item(status, "acceptedStorage", json_copy(plan->accepted_sizes));
 }
 
 void plan_status(struct plan *plan)

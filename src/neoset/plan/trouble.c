@@ -32,7 +32,7 @@ static char *crash_words(const struct slot *slot, const struct container_fact *c
 {
     CLEANUP_FREE char *time = backoff_time(trouble);
     CLEANUP_FREE char *ended = how_it_ended(trouble);
-    if (!slot->proven && pod_fact_is_from_before(slot->pod, container))
+    if (!slot->proven && completion_is_previous(slot->pod, container))
         return xasprintf("the kubelet waits%s%s before it starts container %s with the new image, because "
                          "the previous container kept exiting (CrashLoopBackOff)",
                          *time ? " up to " : "", time, container->name);

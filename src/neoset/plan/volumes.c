@@ -3,7 +3,8 @@
  * A claim template asks for more: every claim of the set that asks for less is raised, those of ordinals that
  * were scaled away too; which ones, and what may be in the way, says src/volume/decide. Nothing is
  * re-created: a NeoSet's template may change. Of each template one claim goes first, alone: a size that the
- * storage cannot have is a fault of one volume then, not of all. */
+ * storage cannot have is a fault of one volume then, not of all. A request that the storage has not met
+ * follows a lowered template; a template below an existing volume is refused. */
 #include "neoset/plan/plan_model.h"
 
 #include "base/time_text.h"
@@ -20,15 +21,20 @@ struct claims {
     size_t asking;                     /* for the size, or more, of a volume that is there */
     bool answered;                     /* the storage made something of one that asks */
     const struct claim_fact *hopeless; /* one that asks for what it cannot have */
+    bool retrying;                     /* the driver failed to expand one, and tries again */
+    const struct claim_fact *largest;  /* by provided_size() */
 };
 
 struct volumes {
     struct plan *plan;
-    struct claims *of;                /* of each template */
-    size_t count;                     /* claims */
-    size_t done;                      /* that are as large as their template says */
-    const struct claim_fact *lagging; /* the first by name that asks for less */
-    const struct claim_fact *waiting; /* the first by name whose volume is not there yet */
+    struct claims *of;                  /* of each template */
+    size_t count;                       /* claims */
+    size_t done;                        /* that are as large as their template says */
+    const struct claim_fact *lagging;   /* the first by name that asks for less */
+    const struct claim_fact *waiting;   /* the first by name whose volume is not there yet */
+    const struct claim_fact *retried;   /* the first by name whose expansion the driver retries */
+    const struct claim_fact *excessive; /* the first by name whose unmet request cannot be lowered */
+    const struct claims *shrunk;        /* a template that was lowered below one of its volumes */
 };
 
 /* --- what is there -------------------------------------------------------------------------------------- */
@@ -73,6 +79,32 @@ static const struct claim_fact *first_by_name(const struct claim_fact *a, const 
     return !a || strcmp(b->name, a->name) < 0 ? b : a;
 }
 
+/* A missing or invalid size counts as 0. */
+static int compare_sizes(const char *a, const char *b)
+{
+    struct quantity left = {0}, right = {0};
+    if (a)
+        (void)quantity_parse(a, strlen(a), &left, NULL);
+    if (b)
+        (void)quantity_parse(b, strlen(b), &right, NULL);
+    return quantity_compare(&left, &right);
+}
+
+/* How much of its request the volume has. A driver may provide more than was requested. */
+static const char *provided_size(const struct claim_fact *claim)
+{
+    bool is_met =
+        claim->growth == GROWTH_DONE || claim->growth == GROWTH_NODE || claim->growth == GROWTH_NODE_FAILED;
+    return is_met ? claim->request : claim->capacity;
+}
+
+/* The API server allows a lower request only above the capacity. */
+static bool needs_lowering(const struct claim_fact *claim, const struct claim_template *template)
+{
+    return quantity_compare(&claim->request_value, &template->size_value) > 0 &&
+           str_equal(claim->phase, "Bound") && compare_sizes(provided_size(claim), template->size) < 0;
+}
+
 static void look_at(struct volumes *volumes, const struct claim_fact *claim)
 {
     int ordinal = -1;
@@ -81,11 +113,27 @@ static void look_at(struct volumes *volumes, const struct claim_fact *claim)
         return;
     volumes->count++;
     bool bound = str_equal(claim->phase, "Bound");
+    if (bound &&
+        (!claims->largest || compare_sizes(provided_size(claim), provided_size(claims->largest)) > 0))
+        claims->largest = claim;
     if (quantity_compare(&claim->request_value, &claims->template->size_value) < 0) {
         volumes->lagging = first_by_name(volumes->lagging, claim);
         return;
     }
     claims->asking += bound;
+    if (needs_lowering(claim, claims->template)) {
+        volumes->lagging = first_by_name(volumes->lagging, claim);
+        return;
+    }
+    if (claim->growth != GROWTH_DONE && compare_sizes(claim->capacity, claims->template->size) >= 0) {
+        volumes->excessive = first_by_name(volumes->excessive, claim);
+        volumes->done++;
+        return;
+    }
+    if (claim->growth == GROWTH_RETRYING) {
+        claims->retrying = true;
+        volumes->retried = first_by_name(volumes->retried, claim);
+    }
     claims->answered = claims->answered || (bound && growth_is_answered(claim->growth));
     if (claim->growth == GROWTH_INFEASIBLE)
         claims->hopeless = claim;
@@ -93,6 +141,34 @@ static void look_at(struct volumes *volumes, const struct claim_fact *claim)
         volumes->done++;
     else
         volumes->waiting = first_by_name(volumes->waiting, claim);
+}
+
+/* Only the previously accepted size tells a shrink from a PVC that someone expanded directly. */
+static void accept_sizes(struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    CLEANUP_JSON cJSON *stored = NULL;
+    if (plan->set->accepted_sizes)
+        ENSURE(json_parse(plan->set->accepted_sizes, strlen(plan->set->accepted_sizes), &stored, NULL) == 0);
+    plan->accepted_sizes = json_new_object();
+    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
+        const struct claims *claims = &volumes->of[i];
+        const char *size = claims->template->size;
+        const char *before = json_str(stored, claims->template->name);
+        const char *provided = claims->largest ? provided_size(claims->largest) : NULL;
+        const char *least = compare_sizes(before, provided) < 0 ? before : provided;
+        if (least && claims->largest && compare_sizes(size, least) < 0) {
+            volumes->shrunk = claims;
+            size = least;
+        }
+        if (size)
+            json_set_str(plan->accepted_sizes, claims->template->name, size);
+    }
+}
+
+static bool is_accepted(const struct plan *plan, const struct claim_template *template)
+{
+    return template->size && str_equal(json_str(plan->accepted_sizes, template->name), template->size);
 }
 
 /* --- asking the decision -------------------------------------------------------------------------------- */
@@ -242,7 +318,8 @@ static void grow_claims(struct volumes *volumes, const struct volume_items *item
         const struct volume_item *item = &items->items[i];
         int ordinal = -1;
         struct claims *claims = claims_of(volumes, item->name, &ordinal);
-        if (!claims || claims->hopeless || (claims->asking > 0 && !claims->answered && waits))
+        if (!claims || claims->hopeless || claims->retrying || !is_accepted(plan, claims->template) ||
+            (claims->asking > 0 && !claims->answered && waits))
             continue;
         bool is_first = claims->asking == 0;
         int step = grow(plan, item);
@@ -254,6 +331,32 @@ static void grow_claims(struct volumes *volumes, const struct volume_items *item
             plan_event(plan, step, false, "VolumesGrow", NULL,
                        "Expanding the PVCs of template %s to %s, %s first.", item->template, item->to,
                        item->name);
+    }
+}
+
+/* Another NeoSet may have a PVC of the same name, unless one of our pods uses it. */
+static bool is_unambiguous(const struct plan *plan, int ordinal)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].ordinal == ordinal && plan->slots[i].ours)
+            return true;
+    return plan->at->rival_count == 0;
+}
+
+static void lower_claims(const struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    for (size_t i = 0; volumes->lagging && i < plan->at->claim_count; i++) {
+        const struct claim_fact *claim = plan->at->claims[i];
+        int ordinal = -1;
+        const struct claims *claims = claims_of(volumes, claim->name, &ordinal);
+        if (claims && is_ours(plan, claim) && is_accepted(plan, claims->template) &&
+            needs_lowering(claim, claims->template) && is_unambiguous(plan, ordinal))
+            grow(plan, &(struct volume_item){.name = claim->name,
+                                             .uid = claim->uid,
+                                             .version = claim->version,
+                                             .from = claim->request,
+                                             .to = claims->template->size});
     }
 }
 
@@ -304,6 +407,57 @@ static const struct refusal *refusal_of(const struct volumes *volumes)
                             : NULL;
 }
 
+static char *expansion_state(const struct claim_fact *claim)
+{
+    const char *state = growth_text((enum growth)claim->growth);
+    bool is_current = claim->resize_error && claim->growth != GROWTH_UNANSWERED;
+    return is_current ? xasprintf("%s; driver message: %s", state, claim->resize_error) : xstrdup(state);
+}
+
+static void tell_shrink(struct plan *plan, const struct claims *claims)
+{
+    const struct claim_template *template = claims->template;
+    tell(plan, "ShrinkRefused", SAY_BLOCKED,
+         xasprintf("claim template %s requests %s, but %s already has %s, and a volume cannot shrink. "
+                   "Request at least %s",
+                   template->name, template->size, claims->largest->name, provided_size(claims->largest),
+                   json_str(plan->accepted_sizes, template->name)));
+}
+
+/* Why a PVC that needs no expansion by us is still not known to have its size, or NULL. */
+static const char *unverified_text(const struct claim_fact *claim, const struct claim_template *template)
+{
+    if (!claim || !str_equal(claim->phase, "Bound"))
+        return claim && quantity_compare(&claim->request_value, &template->size_value) > 0
+                   ? "is not Bound, so its request cannot be lowered: delete it to have it recreated"
+                   : "is not Bound";
+    if (quantity_compare(&claim->request_value, &template->size_value) < 0)
+        return "is too small, but is terminating or has another owner";
+    return NULL;
+}
+
+static void tell_idle(const struct volumes *volumes, const char *progress)
+{
+    struct plan *plan = volumes->plan;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        for (size_t k = 0; plan->slots[i].in_range && k < plan->set->claim_template_count; k++) {
+            const struct claim_template *template = &plan->set->claim_templates[k];
+            CLEANUP_FREE char *name = body_claim_name(plan->set, template, plan->slots[i].ordinal);
+            const char *text = unverified_text(plan->at->claim(plan->at->context, name), template);
+            if (text) {
+                tell(plan, VOLUMES_UNVERIFIED, SAY_NOTHING, xasprintf("PVC %s %s", name, text));
+                return;
+            }
+        }
+    }
+    const struct claim_fact *claim = volumes->excessive;
+    tell(plan, VOLUMES_CONVERGED, SAY_NOTHING,
+         claim ? xasprintf(
+                     "%s; %s still requests %s, which can only be lowered to more than its capacity of %s",
+                     progress, claim->name, claim->request, claim->capacity)
+               : xstrdup(progress));
+}
+
 static void tell_progress(struct volumes *volumes)
 {
     struct plan *plan = volumes->plan;
@@ -312,24 +466,24 @@ static void tell_progress(struct volumes *volumes)
     if (hopeless) {
         plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s requests %s: %s.", hopeless->name,
                    hopeless->request, growth_text(GROWTH_INFEASIBLE));
+        CLEANUP_FREE char *state = expansion_state(hopeless);
         tell(plan, "Infeasible", SAY_BLOCKED,
-             xasprintf("%s requests %s: %s. No other PVC of its template is expanded. For details: kubectl "
-                       "describe pvc %s -n %s",
-                       hopeless->name, hopeless->request, growth_text(GROWTH_INFEASIBLE), hopeless->name,
-                       plan->set->namespace));
+             xasprintf("%s requests %s: %s. No other PVC of its template is expanded. Lower the request in "
+                       "volumeClaimTemplates. For details: kubectl describe pvc %s -n %s",
+                       hopeless->name, hopeless->request, state, hopeless->name, plan->set->namespace));
     } else if (refusal_of(volumes)) {
         tell(plan, "Refused", SAY_NOTHING, /* plan_emit() says it */
              xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
                        volumes->lagging->name, refusal_of(volumes)->words));
-    } else if (volumes->lagging) {
+    } else if (volumes->lagging && !volumes->retried) {
         tell(plan, "Growing", SAY_CREATING,
              xasprintf("%s; %s is not expanded yet", progress, volumes->lagging->name));
     } else if (volumes->waiting) {
-        tell(plan, "Resizing", SAY_CREATING,
-             xasprintf("%s; %s: %s", progress, volumes->waiting->name,
-                       growth_text((enum growth)volumes->waiting->growth)));
+        const struct claim_fact *claim = volumes->retried ? volumes->retried : volumes->waiting;
+        CLEANUP_FREE char *state = expansion_state(claim);
+        tell(plan, "Resizing", SAY_CREATING, xasprintf("%s; %s: %s", progress, claim->name, state));
     } else {
-        tell(plan, VOLUMES_CONVERGED, SAY_NOTHING, xstrdup(progress));
+        tell_idle(volumes, progress);
     }
     free(progress);
 }
@@ -369,11 +523,15 @@ void plan_volumes(struct plan *plan)
         of[i].template = &set->claim_templates[i];
     for (size_t i = 0; i < plan->at->claim_count; i++)
         look_at(&volumes, plan->at->claims[i]);
+    accept_sizes(&volumes);
+    lower_claims(&volumes);
     CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
     if (volumes.lagging)
         decide(plan, &decision);
     grow_claims(&volumes, &decision.claims);
-    if (decision.refused.count > 0)
+    if (volumes.shrunk)
+        tell_shrink(plan, volumes.shrunk);
+    else if (decision.refused.count > 0)
         tell(plan, reason_of(decision.outcome), SAY_BLOCKED, volume_decision_words(&decision));
     else if (!tell_unmounted(plan))
         tell_progress(&volumes);

@@ -293,6 +293,83 @@ static void a_server_that_refuses_is_quoted(void **state)
     assert_string_equal(request(fake, "data-db-0"), "2Gi");
 }
 
+static void declare(struct fake *fake, const char *size)
+{
+    CLEANUP_FREE char *text = xasprintf(TEMPLATES("data", "%s"), size);
+    fake_edit(fake, text, "volumeClaimTemplates", NULL);
+    fake_settle(fake);
+}
+
+static void a_mistyped_size_can_be_lowered(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(2);
+    declare(fake, "2000Ti");
+    set_status(fake, "data-db-0", "1Gi", "2000Ti", "ControllerResizeInfeasible");
+    declare(fake, "500Mi");
+    assert_non_null(strstr(volumes_message(fake), "Request at least 1Gi"));
+    declare(fake, "1Gi");
+    assert_true(fake_condition_is(fake, "Ready", "True"));
+    assert_non_null(strstr(volumes_message(fake), "data-db-0 still requests 2000Ti"));
+    declare(fake, "2Gi");
+    assert_string_equal(request(fake, "data-db-0"), "2Gi");
+    assert_string_equal(request(fake, "data-db-1"), "1Gi");
+    assert_true(fake_condition_is(fake, "Reconciling", "True"));
+    set_status(fake, "data-db-0", "2Gi", NULL, NULL);
+    fake_settle(fake);
+    assert_string_equal(request(fake, "data-db-1"), "2Gi");
+}
+
+static void a_shrink_is_refused_for_new_claims_too(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(1);
+    declare(fake, "500Mi");
+    fake_restart(fake);
+    fake_scale(fake, 2);
+    fake_run(fake, 10);
+    assert_string_equal(volumes_reason(fake), "ShrinkRefused");
+    assert_true(fake_condition_is(fake, "Stalled", "True"));
+    assert_string_equal(request(fake, "data-db-0"), "1Gi");
+    assert_string_equal(request(fake, "data-db-1"), "1Gi");
+    declare(fake, "1Gi");
+    assert_true(fake_condition_is(fake, "Stalled", "False"));
+    assert_true(fake_condition_is(fake, "VolumesConverged", "Unknown"));
+    assert_string_equal(volumes_message(fake), "PVC data-db-1 is not Bound.");
+}
+
+static void a_claim_expanded_directly_is_neither_lowered_nor_a_shrink(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(1);
+    json_set_str(json_path(claim(fake, "data-db-0"), "spec", "resources", "requests", NULL), "storage",
+                 "5Gi");
+    bind_all(fake, "1Gi");
+    fake_settle(fake);
+    assert_string_equal(request(fake, "data-db-0"), "5Gi");
+    bind_all(fake, "5Gi");
+    fake_settle(fake);
+    assert_true(fake_condition_is(fake, "VolumesConverged", "True"));
+}
+
+static void a_driver_that_retries_is_quoted_and_awaited(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(2);
+    declare(fake, "2Gi");
+    set_status(fake, "data-db-0", "1Gi", "2Gi", "ControllerResizeInProgress");
+    cJSON *error = json_new_object();
+    json_add_str(error, "type", "ControllerResizeError");
+    json_add_str(error, "status", "True");
+    json_add_str(error, "message", "throttled");
+    json_append_item(json_add_array(json_get(claim(fake, "data-db-0"), "status"), "conditions"), error);
+    fake->wait_expired = "grow";
+    fake_settle(fake);
+    assert_string_equal(request(fake, "data-db-1"), "1Gi");
+    assert_non_null(strstr(volumes_message(fake), "will retry; driver message: throttled"));
+    assert_true(fake_condition_is(fake, "Reconciling", "True"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +383,10 @@ int main(void)
         cmocka_unit_test(a_claim_without_a_volume_is_named_and_holds_up_nobody),
         cmocka_unit_test(a_claim_that_another_set_may_have_named_is_left_alone_unless_our_pod_uses_it),
         cmocka_unit_test(a_pause_does_not_hold_volumes),
+        cmocka_unit_test(a_mistyped_size_can_be_lowered),
+        cmocka_unit_test(a_shrink_is_refused_for_new_claims_too),
+        cmocka_unit_test(a_claim_expanded_directly_is_neither_lowered_nor_a_shrink),
+        cmocka_unit_test(a_driver_that_retries_is_quoted_and_awaited),
         cmocka_unit_test(a_server_that_refuses_is_quoted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

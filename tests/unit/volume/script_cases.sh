@@ -252,7 +252,7 @@ run_scenes() {
     expect "a claim that was born meanwhile grows too" 0 "PVC data-db-9: 1Gi -> 2Gi" "$BOTH grow data-db-9 delete db"
     # Report 37.
     scene collector "$all"; FAKE_FAULTS=collector-off run_script "$shell"
-    expect "a collector that is off is waited for, not for ever" 1 "with finalizers: orphan" "$BOTH delete db"
+    expect "a collector that is off is waited for, not for ever" 1 "with finalizers: orphan; the garbage collector" "$BOTH delete db"
     jq -c '.looks = 1' "$run/state.json" >"$run/new" && mv "$run/new" "$run/state.json"
     run_script "$shell"
     expect "and the same again waits on, without a second delete" 0 "gone" "$BOTH delete db"
@@ -262,6 +262,10 @@ run_scenes() {
     scene infeasible '.claims[0].spec.resources.requests.storage = "2Gi" | .claims[0].status += {allocatedResources: {storage: "2Gi"},
         allocatedResourceStatuses: {storage: "ControllerResizeInfeasible"}}'; run_script "$shell"
     expect "a size that the driver refuses stops it before the delete" 1 "the storage driver cannot provide 2Gi" "grow data-db-1"
+    scene retrying '.claims[0].spec.resources.requests.storage = "2Gi" | .claims[0].status += {allocatedResources: {storage: "2Gi"},
+        allocatedResourceStatuses: {storage: "ControllerResizeInProgress"},
+        conditions: [{type: "ControllerResizeError", status: "True", message: "rate\nlimit"}]}'; run_script "$shell"
+    expect "nothing is deleted while the driver retries" 1 "will retry; driver message: rate limit" "grow data-db-1"
     scene infeasible-late "$all"; FAKE_FAULTS=infeasible-late run_script "$shell"
     expect "and when the driver says so a moment later" 1 "the storage driver cannot provide 2Gi" "$BOTH"
     scene canary '.live += {updateStrategy: {type: "RollingUpdate", rollingUpdate: {partition: 1}}} | .liveStatus.updateRevision = "db-2"'; run_script "$shell"

@@ -36,7 +36,7 @@ static void the_whole_way(void **state)
     change(scene->set, "{'metadata':{'deletionTimestamp':'" OLD "','finalizers':['orphan']}}");
     look(scene);
     expect(scene, CONVERGE_LOOK);
-    expect_phrase(scene, "is terminating (finalizers: orphan)");
+    expect_phrase(scene, "is terminating (finalizers: orphan) until the garbage collector");
     set_goes(scene);
     look(scene);
     expect(scene, CONVERGE_MAKE);
@@ -63,7 +63,7 @@ static void the_whole_way(void **state)
     expect(scene, CONVERGE_DROP);
     apply(scene);
     expect_end(scene, ERROR_NONE, "the same 2 pods, none restarted");
-    expect_phrase(scene, "converged to data=2Gi, PVCs resized, recreated");
+    expect_phrase(scene, "converged to data=2Gi, PVC expansion requested, recreated");
 }
 
 /* --- refusals before the first write -------------------------------------------------------------------- */

@@ -186,6 +186,24 @@ static void what_an_earlier_run_asked_for_is_the_first_of_its_class_still(void *
     assert_string_equal(growth_request(named(scene->claims, "data-db-1")), "1Gi");
 }
 
+static void nothing_is_written_while_the_driver_retries(void **state)
+{
+    struct scene *scene = *state;
+    grow_first(scene);
+    cJSON *claim = named(scene->claims, "data-db-0");
+    change(claim, "{'status':{'allocatedResourceStatuses':{'storage':'ControllerResizeInProgress'},"
+                  "'conditions':[{'type':'ControllerResizeError','status':'True','message':'throttled'}]}}");
+    for (int minute = 0; minute < 5; minute++) {
+        scene->boot_us += 60 * US_PER_S;
+        look(scene);
+        expect(scene, CONVERGE_LOOK);
+        expect_phrase(scene, "will retry; driver message: throttled");
+    }
+    change(claim, "{'status':{'allocatedResourceStatuses':{'storage':'NodeResizePending'}}}");
+    look(scene);
+    expect(scene, CONVERGE_GROW);
+}
+
 /* Acceptance 19. */
 static void a_size_that_is_infeasible_stops_it_before_the_set_is_touched(void **state)
 {
@@ -213,7 +231,7 @@ static void a_growth_that_is_refused_leaves_the_others_grown(void **state)
     tell(scene, JOURNAL_REJECTED);
     expect_end(scene, ERROR_FAILED,
                "PVC data-db-1 cannot be expanded from 1Gi to 2Gi although its dry run passed");
-    expect_phrase(scene, "1 PVCs already expanded keep their new size");
+    expect_phrase(scene, "1 PVCs already patched keep their new request");
 }
 
 /* Claims that were grown already, by an earlier run or by a person, are left alone. Report 38. */
@@ -415,6 +433,7 @@ int main(void)
         RULE(pods_that_came_during_the_proof_are_seen),
         RULE(quotas_are_asked_for_the_sum),
         RULE(back_from_what_cannot_be_claims_are_lowered_above_what_they_have),
+        RULE(nothing_is_written_while_the_driver_retries),
         RULE(a_volume_never_shrinks),
         RULE(claims_are_led_back_in_the_order_of_their_names),
         RULE(where_only_claims_failed_the_set_is_left_alone),

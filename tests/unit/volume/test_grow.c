@@ -41,7 +41,8 @@ static const struct row {
     /* Nothing but events. */
     {"pool full", "10Gi", "2Gi", "10Gi", "ControllerResizeInProgress", NULL, 119, GROWTH_CONTROLLER},
     {"pool full", "10Gi", "2Gi", "10Gi", "ControllerResizeInProgress", NULL, 121, GROWTH_STUCK},
-    {"in use", "2Gi", "1Gi", "2Gi", "ControllerResizeInProgress", CONTROLLER_ERROR, 0, GROWTH_INFEASIBLE},
+    {"in use", "2Gi", "1Gi", "2Gi", "ControllerResizeInProgress", CONTROLLER_ERROR, 0, GROWTH_RETRYING},
+    {"1.30", "2Gi", "1Gi", "2Gi", "ControllerResizeFailed", NULL, 0, GROWTH_INFEASIBLE},
     {"node infeasible", "3Gi", "2Gi", "3Gi", "NodeResizeInfeasible", NODE_ERROR, 0, GROWTH_NODE_FAILED},
     {"node infeasible", "3Gi", "2Gi", "3Gi", "NodeResizePending", NODE_ERROR, 0, GROWTH_NODE_FAILED},
     {"an error of an earlier try", "3Gi", "2Gi", "3Gi", "NodeResizePending", CONTROLLER_ERROR, 0,
