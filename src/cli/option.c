@@ -238,14 +238,17 @@ static int add_use(struct reader *reader, const struct option_spec *spec, const 
     return 0;
 }
 
-/* `--name=text` of a flag: true and false only. */
+/* `--name=text` of a flag. */
 static int add_flag_with_value(struct reader *reader, const struct option_spec *spec, const char *text,
                                struct error **err)
 {
-    if (str_equal(text, "true"))
+    if (str_equal(text, "true") || str_equal(text, spec->true_word))
         return add_use(reader, spec, NULL, err);
-    if (str_equal(text, "false"))
+    if (str_equal(text, "false") || str_equal(text, spec->false_word))
         return add_use(reader, spec, "", err);
+    if (spec->true_word)
+        return error_set(err, ERROR_USAGE, "--%s takes no value (or =%s, =%s), not \"%s\"", spec->name,
+                         spec->true_word, spec->false_word, text);
     return error_set(err, ERROR_USAGE, "--%s takes no value (or =true, =false), not \"%s\"", spec->name,
                      text);
 }

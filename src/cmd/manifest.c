@@ -24,6 +24,7 @@ struct reading {
     size_t bytes;
     size_t files;
     bool had_stdin;
+    bool is_recursive;
     struct error **err;
 };
 
@@ -193,11 +194,15 @@ static int add_file(struct reading *reading, const char *path, const char *name)
     return r < 0 ? r : add_text(reading, &text, name);
 }
 
-static int is_manifest_file(const struct dirent *entry)
+/* A mounted ConfigMap has each file a second time in a hidden directory. */
+static int is_visible(const struct dirent *entry)
 {
-    return entry->d_name[0] != '.' &&
-           (str_ends_with(entry->d_name, ".yaml") || str_ends_with(entry->d_name, ".yml") ||
-            str_ends_with(entry->d_name, ".json"));
+    return entry->d_name[0] != '.';
+}
+
+static bool is_manifest_name(const char *name)
+{
+    return str_ends_with(name, ".yaml") || str_ends_with(name, ".yml") || str_ends_with(name, ".json");
 }
 
 static int by_bytes(const struct dirent **a, const struct dirent **b)
@@ -208,18 +213,19 @@ static int by_bytes(const struct dirent **a, const struct dirent **b)
 static int add_folder(struct reading *reading, const char *path)
 {
     struct dirent **entries = NULL;
-    int count = scandir(path, &entries, is_manifest_file, by_bytes);
+    int count = scandir(path, &entries, is_visible, by_bytes);
     if (count < 0)
         return error_set_errno(reading->err, errno, "cannot read directory %s", path);
     int r = 0;
-    if (count == 0)
-        r = error_set(reading->err, ERROR_INVALID,
-                      "directory %s has no *.yaml, *.yml or *.json files (subdirectories are not read)",
-                      path);
     for (int i = 0; i < count; i++) {
         CLEANUP_FREE char *file =
             xasprintf("%s%s%s", path, str_ends_with(path, "/") ? "" : "/", entries[i]->d_name);
-        if (r == 0)
+        /* Links to directories are not followed, so there are no cycles. */
+        struct stat about;
+        bool is_folder = lstat(file, &about) == 0 && S_ISDIR(about.st_mode);
+        if (r == 0 && is_folder && reading->is_recursive)
+            r = add_folder(reading, file);
+        else if (r == 0 && !is_folder && is_manifest_name(file))
             r = add_file(reading, file, file);
         free(entries[i]);
     }
@@ -243,13 +249,24 @@ static int add_path(struct reading *reading, const char *path)
             "-f %s: URLs are not supported; download and review the manifest, then pass the file", path);
     if (stat(path, &about) < 0)
         return error_set_errno(reading->err, errno, "cannot open %s", path);
-    return S_ISDIR(about.st_mode) ? add_folder(reading, path) : add_file(reading, path, path);
+    size_t before = reading->files;
+    int r = S_ISDIR(about.st_mode) ? add_folder(reading, path) : add_file(reading, path, path);
+    if (r == 0 && reading->files == before)
+        return error_set(reading->err, ERROR_INVALID, "directory %s has no *.yaml, *.yml or *.json files%s",
+                         path, reading->is_recursive ? "" : " (subdirectories are not read without -R)");
+    return r;
 }
 
 int manifests_read(const struct options *options, struct manifests *ret, struct error **err)
 {
     struct manifests manifests = {0};
-    struct reading reading = {.manifests = &manifests, .err = err};
+    struct reading reading = {
+        .manifests = &manifests, .is_recursive = option_flag(options, "recursive"), .err = err};
+    const char *overlay = option_text(options, "kustomize");
+    if (overlay)
+        return error_set(err, ERROR_USAGE,
+                         "-k is not supported: run `kubectl kustomize %s | neosetctl %s -f -`", overlay,
+                         option_command_name(options));
     int count = option_count(options, "filename");
     if (count == 0)
         return error_set(err, ERROR_USAGE, "%s needs -f FILE (or a directory, or - for standard input)",

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The objects that -f FILE|DIR|- names, as kubectl reads them: YAML or JSON, documents in their order, the
- * files of a folder (*.yaml, *.yml, *.json, not of folders in it) by name, a List as its items. Bounded in
- * size and number. Judges no more than that each is an object with a kind and a name; talks to no server. */
+ * files of a folder (*.yaml, *.yml, *.json, of folders in it with -R) by name, a List as its items. Bounded
+ * in size and number. Judges no more than that each is an object with a kind and a name; talks to no server.
+ */
 #pragma once
 
 #include "base/json.h"

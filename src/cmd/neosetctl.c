@@ -11,6 +11,7 @@
 #include "cmd/neosetctl/bridge.h"
 #include "cmd/neosetctl/continue.h"
 #include "cmd/neosetctl/continue_resize.h"
+#include "cmd/neosetctl/edit.h"
 #include "cmd/neosetctl/follow.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/neosetctl/picture.h"
@@ -365,7 +366,7 @@ static int run_undo(struct program *program, struct error **err)
     const char *name = set_name(program);
     bool is_dry = option_flag(program->options, "dry-run");
     int r = choose_revision(program, &undo, err);
-    if (r == 0 && !undo.is_there && !is_dry)
+    if (r == 0 && !is_dry)
         r = ctl_write_undo(&program->server, name, &undo, &written, err);
     if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
         tell_undo(program, &undo, is_dry);
@@ -547,6 +548,10 @@ static int run_command(struct program *program, struct error **err)
         return run_history(program, err);
     if (str_equal(command, "undo"))
         return run_undo(program, err);
+    if (str_equal(command, "restart"))
+        return ctl_restart(&program->server, set_name(program), program->options, &program->out, err);
+    if (str_equal(command, "set image"))
+        return ctl_set_image(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "continue"))
         return run_continue(program, err);
     if (str_equal(command, "adopt"))

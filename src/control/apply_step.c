@@ -2,16 +2,12 @@
 #include "control/apply_step.h"
 
 #include "base/sha256.h"
+#include "kube/fields.h"
 #include "kube/object.h"
 
 const cJSON *apply_step_entry(const cJSON *object, const char *field_manager)
 {
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(object, "metadata", "managedFields", NULL))
-        if (str_equal(json_str(entry, "manager"), field_manager) &&
-            str_equal(json_str(entry, "operation"), "Apply") && !json_str(entry, "subresource"))
-            return entry;
-    return NULL;
+    return kube_fields_entry(json_path(object, "metadata", "managedFields", NULL), field_manager, "Apply");
 }
 
 const char *apply_step_time(const cJSON *object, const char *field_manager)

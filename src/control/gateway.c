@@ -218,6 +218,9 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     /* Not even a digest of it: uid and version name the content (README.md, "Secrets"). */
     /* A block holds none of its data, and recovery needs the bytes to send it again. */
     bool is_secret = step_is_secret(flight->resource) && flight->kind != STEP_BLOCK;
+    /* A pod template can hold passwords in env and args. */
+    bool keeps_body =
+        info->keep_body && !is_secret && !json_path(request->body, "spec", "template", "spec", NULL);
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-1", flight->key);
     CLEANUP_FREE char *detail = intent_detail(flight);
     flight->step = journal_append_intent(journal,
@@ -234,7 +237,7 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
                                                                  .reason = request->reason,
                                                                  .detail = detail},
                                          is_secret ? NULL : flight->body,
-                                         is_secret ? 0 : strlen(flight->body), info->keep_body && !is_secret);
+                                         is_secret ? 0 : strlen(flight->body), keeps_body);
     ENSURE(flight->step == seq);
     flight->newest_seq = seq;
     flight->state = FLIGHT_INTENT;

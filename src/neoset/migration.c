@@ -91,11 +91,8 @@ static void refuse_strategy(const cJSON *strategy, struct migration_list *ret)
     static const char *const members[] = {"type", "rollingUpdate", NULL};
     static const char *const rolling[] = {"partition", "maxUnavailable", NULL};
     const char *type = json_str(strategy, "type");
-    if (type && strcmp(type, "RollingUpdate") != 0)
-        add(ret,
-            "spec.updateStrategy.type: %s is not supported; set RollingUpdate first (a NeoSet holds updates "
-            "back with spec.updateStrategy.pause)",
-            type);
+    if (type && !str_equal(type, "RollingUpdate") && !str_equal(type, "OnDelete"))
+        add(ret, "spec.updateStrategy.type: %s is not supported", type);
     refuse_unknown(strategy, "spec.updateStrategy", members, ret);
     refuse_unknown(json_get(strategy, "rollingUpdate"), "spec.updateStrategy.rollingUpdate", rolling, ret);
 }
@@ -103,7 +100,6 @@ static void refuse_strategy(const cJSON *strategy, struct migration_list *ret)
 static void refuse_claim(const cJSON *claim, int index, struct migration_list *ret)
 {
     static const char *const members[] = {"apiVersion", "kind", "metadata", "spec", "status", NULL};
-    static const char *const metadata[] = {"name", "labels", "annotations", "creationTimestamp", NULL};
     static const char *const spec[] = {"accessModes", "selector",      "resources",
                                        "volumeName",  "volumeMode",    "storageClassName",
                                        "dataSource",  "dataSourceRef", "volumeAttributesClassName",
@@ -115,8 +111,6 @@ static void refuse_claim(const cJSON *claim, int index, struct migration_list *r
                                    : xasprintf("spec.volumeClaimTemplates[%d]", index);
     const cJSON *node = json_get(claim, "spec");
     refuse_unknown(claim, path, members, ret);
-    CLEANUP_FREE char *in_metadata = xasprintf("%s.metadata", path);
-    refuse_unknown(json_get(claim, "metadata"), in_metadata, metadata, ret);
     CLEANUP_FREE char *in_spec = xasprintf("%s.spec", path);
     refuse_unknown(node, in_spec, spec, ret);
     CLEANUP_FREE char *in_resources = xasprintf("%s.spec.resources", path);
@@ -165,15 +159,50 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
 
 /* --- labels of those who deploy ------------------------------------------------------------------------- */
 
-/* Who tracks by them takes what carries them, and is not in his repository, away. */
-static const char *const tracking_labels[] = {"app.kubernetes.io/instance", "argocd.argoproj.io/instance"};
+static const char *const metadata_maps[] = {"labels", "annotations"};
 
-static bool is_tracking(const char *label)
+static bool is_helm_release(const cJSON *statefulset)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(tracking_labels); i++)
-        if (strcmp(tracking_labels[i], label) == 0)
-            return true;
-    return false;
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL)) {
+        const char *manager = json_str(entry, "manager");
+        if (manager && str_starts_with(manager, "argocd"))
+            return false;
+    }
+    return kube_object_annotation(statefulset, "meta.helm.sh/release-name") != NULL;
+}
+
+/* Argo CD prunes an object that has such a key and is not in its repository. */
+static bool is_tracking(const cJSON *statefulset, const char *key)
+{
+    return str_equal(key, "argocd.argoproj.io/instance") ||
+           str_equal(key, "argocd.argoproj.io/tracking-id") ||
+           (str_equal(key, "app.kubernetes.io/instance") && !is_helm_release(statefulset));
+}
+
+/* The labels or annotations of set that move between statefulset and its NeoSet. */
+static cJSON *carried_metadata(const cJSON *set, const char *map, const cJSON *statefulset)
+{
+    cJSON *carried = json_new_object();
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, json_path(set, "metadata", map, NULL))
+        if (!is_tracking(statefulset, member->string) && !str_starts_with(member->string, "apps.neo.io/") &&
+            !str_equal(member->string, MIGRATION_LAST_APPLIED))
+            json_add_item(carried, member->string, json_copy(member));
+    return carried;
+}
+
+/* Client-side apply removes only the fields that this annotation lists. */
+static void carry_last_applied(const cJSON *statefulset, cJSON *neoset)
+{
+    const char *text = kube_object_annotation(statefulset, MIGRATION_LAST_APPLIED);
+    CLEANUP_JSON cJSON *applied = NULL;
+    if (!text || json_parse(text, strlen(text), &applied, NULL) < 0 || !json_get(applied, "kind"))
+        return;
+    json_set_str(applied, "apiVersion", json_str(neoset, "apiVersion"));
+    json_set_str(applied, "kind", json_str(neoset, "kind"));
+    CLEANUP_FREE char *converted = json_print(applied);
+    json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED, converted);
 }
 
 void migration_notes(const cJSON *statefulset, struct migration_list *ret)
@@ -188,11 +217,15 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
         add(ret,
             "replace the StatefulSet with the NeoSet in your chart or repository before you deploy again");
     add(ret, "point any autoscaler of StatefulSet %s at NeoSet %s", name, name);
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, json_path(statefulset, "metadata", "labels", NULL))
-        if (is_tracking(label->string))
-            add(ret, "the label %s is not copied: a GitOps tool that tracks it might prune the NeoSet",
-                label->string);
+    if (is_helm_release(statefulset))
+        add(ret, "with Helm 3, change only apiVersion and kind in that upgrade: it skips other changes");
+    for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
+        const cJSON *member = NULL;
+        cJSON_ArrayForEach (member, json_path(statefulset, "metadata", metadata_maps[i], NULL))
+            if (is_tracking(statefulset, member->string))
+                add(ret, "the %s %s is not copied: a GitOps tool that tracks it might prune the NeoSet",
+                    i == 0 ? "label" : "annotation", member->string);
+    }
 }
 
 /* --- the NeoSet ----------------------------------------------------------------------------------------- */
@@ -221,9 +254,16 @@ static cJSON *strategy_of(const cJSON *spec)
 {
     cJSON *strategy = json_new_object();
     const cJSON *rolling = json_path(spec, "updateStrategy", "rollingUpdate", NULL);
-    json_add_str(strategy, "type", "InPlace");
-    copy_member(rolling, strategy, "partition");
-    copy_member(rolling, strategy, "maxUnavailable");
+    const char *type = json_path_str(spec, "updateStrategy", "type", NULL);
+    json_add_str(strategy, "type", type ? type : "RollingUpdate");
+    /* The server's defaults stay behind: they would override a later updateStrategy.partition or
+     * .maxUnavailable. */
+    if (json_int64_or(rolling, "partition", 0) != 0)
+        copy_member(rolling, json_ensure_object(strategy, "rollingUpdate"), "partition");
+    if (json_get(rolling, "maxUnavailable") && json_int64_or(rolling, "maxUnavailable", 0) != 1)
+        copy_member(rolling, json_ensure_object(strategy, "rollingUpdate"), "maxUnavailable");
+    /* A StatefulSet waits for every readiness gate. */
+    json_add_str(json_add_object(strategy, "inPlaceUpdateStrategy"), "readiness", "Ready");
     /* Nothing moves before every pod is seen to be its own and on its revision. */
     json_add_bool(strategy, "pause", true);
     return strategy;
@@ -255,17 +295,14 @@ cJSON *migration_neoset(const cJSON *statefulset)
     cJSON *neoset =
         kube_manifest(KUBE_NEOSET, kube_object_namespace(statefulset), kube_object_name(statefulset));
     cJSON *metadata = json_get(neoset, "metadata");
-    cJSON *labels = json_new_object();
-    const cJSON *label = NULL;
-    cJSON_ArrayForEach (label, json_path(statefulset, "metadata", "labels", NULL))
-        if (!is_tracking(label->string))
-            json_add_item(labels, label->string, json_copy(label));
-    if (labels->child)
-        json_add_item(metadata, "labels", labels);
-    else
-        json_delete(labels);
-    json_add_str(json_add_object(metadata, "annotations"), NEOSET_ADOPTS_ANNOTATION,
+    for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
+        CLEANUP_JSON cJSON *map = carried_metadata(statefulset, metadata_maps[i], statefulset);
+        if (map->child)
+            json_add_item(metadata, metadata_maps[i], STEAL(map));
+    }
+    json_add_str(json_ensure_object(metadata, "annotations"), NEOSET_ADOPTS_ANNOTATION,
                  kube_object_uid(statefulset));
+    carry_last_applied(statefulset, neoset);
     json_add_item(neoset, "spec", spec_of(statefulset));
     return neoset;
 }
@@ -328,6 +365,10 @@ cJSON *migration_neoset_patch(const cJSON *neoset, const cJSON *statefulset)
             json_add_item(patch, member->string, json_copy(member));
         migration_list_done(&differs);
     }
+    cJSON_ArrayForEach (member, json_path(spec, "updateStrategy", "rollingUpdate", NULL))
+        if (!json_path(wanted, "updateStrategy", "rollingUpdate", member->string, NULL))
+            json_set_item(json_ensure_object(json_ensure_object(patch, "updateStrategy"), "rollingUpdate"),
+                          member->string, cJSON_CreateNull());
     if (!patch->child)
         return NULL;
     cJSON *body = json_new_object();
@@ -415,7 +456,6 @@ static const struct setting {
     {{"podManagementPolicy"}, {"podManagementPolicy"}, "\"OrderedReady\""},
     {{RETENTION, "whenDeleted"}, {RETENTION, "whenDeleted"}, "\"Retain\""},
     {{RETENTION, "whenScaled"}, {RETENTION, "whenScaled"}, "\"Retain\""},
-    {{"updateStrategy", "partition"}, {"updateStrategy", "rollingUpdate", "partition"}, "0"},
 };
 
 /* A member of the patch takes the place of the manifest's as a whole: it begins as a copy of that. */
@@ -438,11 +478,48 @@ static void return_setting(const struct setting *setting, const cJSON *neoset, c
     json_set_item(patch, to[last], json_copy(is));
 }
 
+static bool is_on_delete(const cJSON *set)
+{
+    return str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete");
+}
+
+static void return_strategy(const cJSON *neoset, const cJSON *manifest, cJSON *patch)
+{
+    static const struct setting flat = {
+        {"updateStrategy", "partition"}, {"updateStrategy", "rollingUpdate", "partition"}, "0"};
+    static const struct setting nested = {{"updateStrategy", "rollingUpdate", "partition"},
+                                          {"updateStrategy", "rollingUpdate", "partition"},
+                                          "0"};
+    bool is_nested = json_path(neoset, "spec", "updateStrategy", "rollingUpdate", "partition", NULL) != NULL;
+    if (is_on_delete(neoset) != is_on_delete(manifest))
+        json_add_str(json_add_object(patch, "updateStrategy"), "type",
+                     is_on_delete(neoset) ? "OnDelete" : "RollingUpdate");
+    if (!is_on_delete(neoset))
+        return_setting(is_nested ? &nested : &flat, neoset, manifest, patch);
+}
+
+/* Removes nothing: a NeoSet that the first release adopted never had the annotations. */
+static void return_metadata(const cJSON *neoset, const cJSON *manifest, cJSON *patch)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
+        const char *map = metadata_maps[i];
+        CLEANUP_JSON cJSON *carried = carried_metadata(neoset, map, manifest);
+        const cJSON *member = NULL;
+        cJSON_ArrayForEach (member, carried)
+            if (!str_equal(json_path_str(manifest, "metadata", map, member->string, NULL),
+                           member->valuestring))
+                copy_member(carried, json_ensure_object(json_ensure_object(patch, "metadata"), map),
+                            member->string);
+    }
+}
+
 cJSON *migration_return(const cJSON *neoset, const cJSON *manifest)
 {
     CLEANUP_JSON cJSON *patch = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
         return_setting(&settings[i], neoset, manifest, patch);
+    return_strategy(neoset, manifest, patch);
+    return_metadata(neoset, manifest, patch);
     cJSON *claims = grown_claims(neoset, manifest);
     if (claims)
         json_add_item(patch, "volumeClaimTemplates", claims);

@@ -9,6 +9,8 @@
 
 #include "neoset/model/fact.h"
 
+#define MIGRATION_LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
+
 /* Sentences without full stops, in the order of the object. */
 struct migration_list {
     char **items;
@@ -43,8 +45,8 @@ bool migration_means(const cJSON *revision, const cJSON *set);
  * NeoSet with which it may be collected. The caller's. */
 cJSON *migration_kept(const cJSON *statefulset, const cJSON *neoset);
 
-/* What of the NeoSet goes back into the StatefulSet's spec: replicas, policies, and larger claims. NULL: all
- * is as it was kept. The caller's. */
+/* What of the NeoSet goes back into the StatefulSet: replicas, policies, larger claims and, under "metadata",
+ * changed labels and annotations. NULL: all is as it was kept. The caller's. */
 cJSON *migration_return(const cJSON *neoset, const cJSON *manifest);
 /* Why there is no way back any more (a template that is not the StatefulSet's, moved ordinals ...). */
 void migration_refuse_return(const cJSON *neoset, const cJSON *manifest, struct migration_list *ret);

@@ -111,6 +111,15 @@ static void remove_finalizer(cJSON *metadata, const char *name)
         json_remove(metadata, "finalizers");
 }
 
+static void take_metadata(cJSON *metadata, const cJSON *maps)
+{
+    const cJSON *map = NULL, *member = NULL;
+    cJSON_ArrayForEach (map, maps)
+        cJSON_ArrayForEach (member, map)
+            if (map->string && member->string)
+                json_set_item(json_ensure_object(metadata, map->string), member->string, json_copy(member));
+}
+
 /* Whole members: a list in a merge patch is whole, and replicas is a number. */
 static void take_changes(cJSON *statefulset, const char *text)
 {
@@ -119,7 +128,9 @@ static void take_changes(cJSON *statefulset, const char *text)
         return;
     const cJSON *member = NULL;
     cJSON_ArrayForEach (member, patch) {
-        if (cJSON_IsNull(member))
+        if (str_equal(member->string, "metadata"))
+            take_metadata(json_get(statefulset, "metadata"), member);
+        else if (cJSON_IsNull(member))
             json_remove(json_get(statefulset, "spec"), member->string);
         else
             json_set_item(json_get(statefulset, "spec"), member->string, json_copy(member));

@@ -2,6 +2,8 @@
 #include "cmd/neosetctl/adopt_parts.h"
 
 #include "base/time_text.h"
+#include "cmd/neosetctl/managers.h"
+#include "cmd/neosetctl/write.h"
 #include "cmd/neosetctl/yaml.h"
 #include "kube/manifest.h"
 
@@ -241,6 +243,9 @@ static int finish(struct adoption *adoption, const struct sight *sight, struct e
     json_add_item(annotations, NEOSET_ADOPTS_ANNOTATION, cJSON_CreateNull());
     cJSON *strategy = json_add_object(json_add_object(request->body, "spec"), "updateStrategy");
     json_add_bool(strategy, "pause", false);
+    cJSON *managers = managers_after_adopt(sight->neo, keep_manifest(sight->kept));
+    if (managers)
+        json_add_item(json_get(request->body, "metadata"), "managedFields", managers);
     bool again = false;
     return adoption_send(adoption, request, &again, err);
 }
@@ -348,6 +353,9 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
             "NeoSet %s is being deleted: run `neosetctl adopt --undo %s` to restore the StatefulSet", name,
             name);
     } else {
+        struct kube_ref ref = {KUBE_NEOSET, adoption->wanted->server->namespace, name};
+        if (managers_spec_is_applied(sight.neo))
+            r = ctl_write_managers(&adoption->session, &ref, "adopt", NULL, err);
         say_adopted(adoption);
         *ret = TURN_DONE;
     }
@@ -409,6 +417,7 @@ static void show_yaml(const struct adoption *adoption, cJSON *object)
 {
     cJSON *metadata = json_get(object, "metadata");
     json_remove(json_get(metadata, "annotations"), NEOSET_ADOPTS_ANNOTATION);
+    json_remove(json_get(metadata, "annotations"), MIGRATION_LAST_APPLIED);
     if (cJSON_GetArraySize(json_get(metadata, "annotations")) == 0)
         json_remove(metadata, "annotations");
     json_remove(json_path(object, "spec", "updateStrategy", NULL), "pause");

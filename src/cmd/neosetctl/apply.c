@@ -2,6 +2,7 @@
 #include "cmd/neosetctl/apply.h"
 #include "base/time_text.h"
 #include "cmd/neosetctl/apply_parts.h"
+#include "cmd/neosetctl/write.h"
 #include "control/apply_step.h"
 #include "journal/reader.h"
 #include "kube/object.h"
@@ -18,12 +19,27 @@ static int read_options(struct apply *apply, struct error **err)
     apply->field_manager = option_text(options, "field-manager");
     apply->is_forced = option_flag(options, "force-conflicts");
     apply->is_dry = option_flag(options, "dry-run");
+    if (option_is_given(options, "server-side") && !option_flag(options, "server-side"))
+        return error_set(err, ERROR_USAGE,
+                         "--server-side=false is not supported: use kubectl for a client-side apply");
     if (!apply->field_manager)
         apply->field_manager = "neosetctl";
     if (!*apply->field_manager)
         return error_set(err, ERROR_USAGE, "--field-manager is empty: give a name or omit the flag");
     int r = duration_parse(option_text(options, "timeout"), &apply->limit_us, err);
     return r == -ERROR_INVALID ? error_wrap(err, -ERROR_USAGE, "--timeout") : r;
+}
+
+static void warn_of_hook(const struct apply *apply, const struct manifest *manifest)
+{
+    const char *hook = kube_object_annotation(manifest->object, "helm.sh/hook");
+    if (!hook)
+        return;
+    CLEANUP_FREE char *what = manifest_text(manifest);
+    CLEANUP_FREE char *sentence = xasprintf("warning: %s is a Helm hook (%s), but is applied now like any "
+                                            "other object: `helm template --no-hooks` leaves hooks out",
+                                            what, hook);
+    apply->wanted->say(apply->wanted->context, sentence);
 }
 
 static int read_items(struct apply *apply, struct error **err)
@@ -33,8 +49,10 @@ static int read_items(struct apply *apply, struct error **err)
         return r;
     apply->count = apply->manifests.count;
     apply->items = xcalloc(apply->count, sizeof *apply->items);
-    for (size_t i = 0; i < apply->count; i++)
+    for (size_t i = 0; i < apply->count; i++) {
         apply->items[i].manifest = &apply->manifests.items[i];
+        warn_of_hook(apply, apply->items[i].manifest);
+    }
     apply_forget_kinds(apply);
     r = apply_find_kinds(apply, err);
     return r < 0 ? r : manifests_check_unique(&apply->manifests, err);
@@ -203,6 +221,16 @@ static void end_operation(struct apply *apply, const struct apply_item *item, co
                               outcome, reason);
 }
 
+/* Ends the operation, after Helm or kubectl has its fields back. */
+static int finish_item(struct apply *apply, const struct apply_item *item, struct error **err)
+{
+    struct kube_ref ref = {item->resource, item->namespace, item->name};
+    int r = item->tool ? ctl_write_managers(&apply->session, &ref, "apply", item->tool, err) : 0;
+    if (r == 0)
+        end_operation(apply, item, "completed", NULL);
+    return r;
+}
+
 /* Until it is as wanted. An object that moved between the trial and the write is tried anew. */
 static int write_item(struct apply *apply, struct apply_item *item, struct error **err)
 {
@@ -216,8 +244,7 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
         if (r == 0 && (!again || item->result == APPLY_UNCHANGED)) {
             item->result = first;
             item->is_written = true;
-            end_operation(apply, item, "completed", NULL);
-            return 0;
+            return finish_item(apply, item, err);
         }
         if (r == 0 && item->result == APPLY_REFUSED)
             r = error_set(err, ERROR_FAILED, "%s", item->problem);
@@ -237,6 +264,10 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
 {
     close_session(apply);
     int r = apply_converge(apply, item, err);
+    /* In an exported manifest, these describe the StatefulSet that has just been replaced. */
+    static const char *const outdated[] = {"uid", "resourceVersion", "generation", "creationTimestamp"};
+    for (size_t i = 0; i < ARRAY_SIZE(outdated); i++)
+        json_remove(json_get(item->manifest->object, "metadata"), outdated[i]);
     if (r == 0)
         r = open_session(apply, item, err);
     if (r == 0)
@@ -246,6 +277,8 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
     else if (r == 0 && item->result != APPLY_UNCHANGED)
         r = error_set(err, ERROR_FAILED, "%s",
                       item->problem ? item->problem : "another writer changed the object during the apply");
+    else if (r == 0 && item->tool)
+        r = finish_item(apply, item, err);
     if (r == 0) {
         item->result = APPLY_GROWS;
         item->is_written = true;
@@ -423,6 +456,7 @@ int ctl_apply(const struct ctl_apply *wanted, struct error **err)
     for (size_t i = 0; i < apply.count; i++) {
         json_delete(apply.items[i].live);
         json_delete(apply.items[i].tried_on);
+        json_delete(apply.items[i].tool);
         free(apply.items[i].problem);
     }
     free(apply.items);

@@ -30,6 +30,7 @@ struct apply_item {
     bool is_looked_at; /* live is what a list of the server has of it, for the trial to take; NULL: nothing */
     cJSON *live;
     cJSON *tried_on; /* what apply_step_make() needs of the object that the dry run saw; NULL: not found */
+    cJSON *tool;     /* managers_other_tool() before the first write, or NULL */
     char *problem;   /* why it is refused, for people */
     bool is_written;
 };

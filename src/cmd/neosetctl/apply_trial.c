@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply_parts.h"
+#include "cmd/neosetctl/managers.h"
 #include "kube/object.h"
 
 enum {
@@ -123,6 +124,33 @@ static bool has_moved(const struct trial *trial, const struct kube_answer *answe
     return strcmp(now ? now : "", then ? then : "") != 0;
 }
 
+/* Applying an empty map or a default again can change nothing but the time in managedFields. */
+static cJSON *compared_copy(const struct apply_item *item, const cJSON *object)
+{
+    cJSON *copy = json_copy(object), *entry = NULL;
+    cJSON *metadata = json_ensure_object(copy, "metadata");
+    CLEANUP_JSON cJSON *managers = json_new_object();
+    /* The server sorts the entries by time. */
+    cJSON_ArrayForEach (entry, json_get(metadata, "managedFields")) {
+        json_remove(entry, "time");
+        CLEANUP_FREE char *text = json_print_sorted(entry);
+        json_set_str(managers, text, "");
+    }
+    json_remove(metadata, "managedFields");
+    if (!item->tool)
+        json_add_item(metadata, "managedFields", STEAL(managers));
+    return copy;
+}
+
+static bool is_unchanged(const struct trial *trial, const cJSON *applied)
+{
+    if (json_equal(trial->live, applied))
+        return true;
+    CLEANUP_JSON cJSON *before = compared_copy(trial->item, trial->live);
+    CLEANUP_JSON cJSON *after = compared_copy(trial->item, applied);
+    return json_equal(before, after);
+}
+
 static void tried(void *context, const struct kube_answer *answer)
 {
     struct trial *trial = context;
@@ -132,9 +160,9 @@ static void tried(void *context, const struct kube_answer *answer)
         return;
     }
     if (answer->outcome == KUBE_OK && answer->body) {
-        item->result = !trial->live                            ? APPLY_CREATED
-                       : json_equal(trial->live, answer->body) ? APPLY_UNCHANGED
-                                                               : APPLY_CHANGED;
+        item->result = !trial->live                        ? APPLY_CREATED
+                       : is_unchanged(trial, answer->body) ? APPLY_UNCHANGED
+                                                           : APPLY_CHANGED;
     } else if (says_immutable(item, answer)) {
         item->result = APPLY_GROWS;
     } else if (is_about_the_object(answer)) {
@@ -193,6 +221,8 @@ static void take_live(struct trial *trial, cJSON *live)
     trial->live = live;
     json_delete(trial->item->tried_on);
     trial->item->tried_on = live ? brief_copy(live) : NULL;
+    if (!trial->item->tool && !option_is_given(trial->trials->apply->wanted->options, "field-manager"))
+        trial->item->tool = managers_other_tool(live);
 }
 
 static void looked(void *context, const struct kube_answer *answer)

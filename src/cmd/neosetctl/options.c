@@ -12,6 +12,8 @@ enum {
     INDEX_UNDO,
     INDEX_PAUSE,
     INDEX_RESUME,
+    INDEX_RESTART,
+    INDEX_SET_IMAGE,
     INDEX_ADOPT,
     INDEX_CONTINUE,
     INDEX_SETTLE,
@@ -27,6 +29,9 @@ enum {
 enum { TIMEOUT_MAX_S = 600 };
 
 #define OF(name) (UINT64_C(1) << INDEX_##name)
+#define THAT_READ_MANIFESTS                                                                                  \
+    (OF(APPLY) | OF(RESIZE_DECLARED) | OF(RESIZE_JOB) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) |              \
+     OF(RESIZE_RECOVER))
 
 static const struct option_command commands[] = {
     [INDEX_GET] = {.name = "get", .arguments = "[NAME]", .help = "list NeoSets", .arguments_max = 1},
@@ -76,6 +81,22 @@ static const struct option_command commands[] = {
                       .help = "resume a paused rollout",
                       .arguments_min = 1,
                       .arguments_max = 1},
+    [INDEX_RESTART] = {.name = "restart",
+                       .arguments = "NAME",
+                       .help = "recreate a NeoSet's pods in a rolling update",
+                       .more =
+                           "Sets the pod template annotation kubectl.kubernetes.io/restartedAt, as `kubectl "
+                           "rollout restart` does. The rollout respects partition, maxUnavailable and pause.",
+                       .arguments_min = 1,
+                       .arguments_max = 1},
+    [INDEX_SET_IMAGE] = {.name = "set image",
+                         .arguments = "NAME CONTAINER=IMAGE...",
+                         .help = "change container images",
+                         .more =
+                             "CONTAINER is the name of a container or init container, or * for all of them. "
+                             "Update your manifest too, or the next deployment restores the old image.",
+                         .arguments_min = 2,
+                         .arguments_max = OPTION_ARGUMENTS_MAX - 2},
     [INDEX_ADOPT] =
         {.name = "adopt",
          .arguments = "statefulset/NAME",
@@ -164,10 +185,22 @@ static const struct option_spec specs[] = {
      .letter = 'f',
      .value = "FILE",
      .help = "manifest file, directory (*.yaml, *.yml, *.json) or - for standard input",
-     .commands = OF(APPLY) | OF(RESIZE_DECLARED) | OF(RESIZE_JOB) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) |
-                 OF(RESIZE_RECOVER),
+     .commands = THAT_READ_MANIFESTS,
      .repeats = true,
      .is_file = true},
+    {.name = "recursive",
+     .letter = 'R',
+     .help = "also read the subdirectories of a directory in -f",
+     .commands = THAT_READ_MANIFESTS},
+    {.name = "kustomize",
+     .letter = 'k',
+     .value = "DIR",
+     .help = "not supported; prints the pipe to use",
+     .commands = THAT_READ_MANIFESTS,
+     .is_hidden = true},
+    {.name = "server-side",
+     .help = "accepted as in kubectl; every apply is server-side",
+     .commands = OF(APPLY)},
     {.name = "all-namespaces",
      .letter = 'A',
      .help = "include all namespaces",
@@ -196,7 +229,9 @@ static const struct option_spec specs[] = {
      .commands = OF(UNDO)},
     {.name = "dry-run",
      .help = "show what would be done without writing anything",
-     .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE)},
+     .true_word = "server",
+     .false_word = "none",
+     .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE)},
     {.name = "undo",
      .help = "restore the StatefulSet; the argument is the NeoSet's NAME",
      .commands = OF(ADOPT)},
@@ -301,6 +336,8 @@ static const struct option_example examples[] = {
     {"undo", "Preview a rollback to revision 3", "neosetctl undo mysql --to-revision 3 --dry-run"},
     {"pause", "Pause a rollout", "neosetctl pause mysql -n prod"},
     {"resume", "Resume a rollout", "neosetctl resume mysql -n prod"},
+    {"restart", "Restart the pods and watch", "neosetctl restart mysql && neosetctl status mysql -w"},
+    {"set image", "Roll out a new image", "neosetctl set image mysql mysql=mysql:8.4"},
     {"adopt", "Preview the steps, then print the NeoSet manifest",
      "neosetctl adopt statefulset/db --dry-run && neosetctl adopt statefulset/db --dry-run -o yaml"},
     {"adopt", "Convert a StatefulSet, then restore it",
@@ -332,8 +369,8 @@ static const struct option_example examples[] = {
 
 /* Those that only look have nothing to be refused: what they cannot read is a failure. */
 #define THAT_MAY_BE_REFUSED                                                                                  \
-    (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) | OF(RESIZE_JOB) |               \
-     OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER))
+    (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(RESTART) | OF(SET_IMAGE) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) |  \
+     OF(RESIZE_JOB) | OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER))
 
 static const struct option_exit exits[] = {
     {NEOSETCTL_EXIT_DONE, "success", 0},

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/write.h"
 #include "base/time_text.h"
+#include "cmd/neosetctl/managers.h"
 #include "cmd/neosetctl/session.h"
 #include "kube/object.h"
 #include "neoset/undo.h"
@@ -14,12 +15,13 @@ enum { TRIES_MAX = 1000 };
 struct target {
     struct ctl_session *session;
     struct kube_ref ref;
+    enum step_kind step;
     const struct ctl_change *wanted;
 };
 
 static int get(struct ctl_server *server, const struct kube_ref *ref, cJSON **ret, struct error **err)
 {
-    if (ref->resource == KUBE_NEOSET)
+    if (ref->resource == KUBE_NEOSET && str_equal(ref->namespace, server->namespace))
         return ctl_get_set(server, ref->name, ret, err);
     CLEANUP_FREE char *path = kube_path(ref->resource, ref->namespace, ref->name, NULL);
     const char *kind = kube_resource_info(ref->resource)->kind;
@@ -33,7 +35,7 @@ static int make_request(const struct target *target, const cJSON *object, struct
                         struct error **err)
 {
     const struct kube_ref *ref = &target->ref;
-    struct step_request *request = step_request_make(STEP_PATCH, ref->resource, ref->namespace, ref->name);
+    struct step_request *request = step_request_make(target->step, ref->resource, ref->namespace, ref->name);
     request->uid = xstrdup_or_null(kube_object_uid(object));
     request->version = xstrdup_or_null(kube_object_version(object));
     request->operation_kind = xstrdup(target->wanted->kind);
@@ -79,19 +81,60 @@ static int converge(const struct target *target, enum ctl_written *ret, struct e
     return ctl_session_over(session, err);
 }
 
+static cJSON *managers_wanted(const cJSON *tool, const cJSON *object)
+{
+    return tool ? managers_after_apply(object, tool) : managers_after_patch(object);
+}
+
+static bool has_wanted_managers(void *tool, const cJSON *object)
+{
+    CLEANUP_JSON cJSON *entries = managers_wanted(tool, object);
+    return !entries;
+}
+
+static int fill_managers(void *tool, const cJSON *object, struct step_request *request, struct error **err)
+{
+    (void)err;
+    cJSON *entries = managers_wanted(tool, object);
+    request->body = json_new_object();
+    cJSON *metadata = json_add_object(request->body, "metadata");
+    if (entries)
+        json_add_item(metadata, "managedFields", entries);
+    request->fingerprint = xstrdup("managers");
+    request->reason = xasprintf("%s: return fields to their field manager", request->name);
+    return 0;
+}
+
+int ctl_write_managers(struct ctl_session *session, const struct kube_ref *ref, const char *kind,
+                       const cJSON *tool, struct error **err)
+{
+    struct ctl_change change = {
+        .kind = kind, .is_done = has_wanted_managers, .fill = fill_managers, .context = (void *)tool};
+    struct target target = {.session = session, .ref = *ref, .step = STEP_PATCH_METADATA, .wanted = &change};
+    enum ctl_written written = CTL_ALREADY;
+    if (converge(&target, &written, err) == 0)
+        return 0;
+    return error_wrap(err, -ERROR_FAILED,
+                      "the change was made, but neosetctl may still manage its fields, so your next "
+                      "server-side apply may need --force-conflicts");
+}
+
 int ctl_write(struct ctl_server *server, const char *name, const struct ctl_change *change,
               enum ctl_written *ret, struct error **err)
 {
     bool in_namespace = kube_resource_info(change->resource)->namespaced;
     struct ctl_session session;
     struct target target = {.session = &session,
+                            .step = STEP_PATCH,
                             .ref = {change->resource, in_namespace ? server->namespace : NULL, name},
                             .wanted = change};
     CLEANUP_JSON cJSON *object = NULL;
     int r = get(server, &target.ref, &object, err);
     if (r < 0)
         return r;
-    if (change->is_done(change->context, object)) {
+    bool returns_fields = (change->resource == KUBE_NEOSET || change->resource == KUBE_GITLABCORE) &&
+                          managers_spec_is_applied(object);
+    if (change->is_done(change->context, object) && (!returns_fields || has_wanted_managers(NULL, object))) {
         *ret = CTL_ALREADY;
         return 0;
     }
@@ -100,6 +143,8 @@ int ctl_write(struct ctl_server *server, const char *name, const struct ctl_chan
                          (struct ctl_limit){server->timeout_us, "--request-timeout"}, &own);
     if (r == 0)
         r = converge(&target, ret, &own);
+    if (r == 0 && returns_fields)
+        r = ctl_write_managers(&session, &target.ref, change->kind, NULL, &own);
     const char *outcome = r == 0 ? "completed" : (session.is_closed ? "failed" : "cancelled");
     bool is_open =
         session.gateway && gateway_is_open(session.gateway, target.ref.resource, target.ref.namespace, name);

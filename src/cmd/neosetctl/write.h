@@ -30,6 +30,12 @@ struct ctl_change {
 int ctl_write(struct ctl_server *server, const char *name, const struct ctl_change *change,
               enum ctl_written *ret, struct error **err);
 
+struct ctl_session;
+/* Gives up the fields that a write took from the user's own tool (managers.h), as a step of the operation
+ * `kind`. tool: after an apply, the result of managers_other_tool(); after a patch, NULL. */
+int ctl_write_managers(struct ctl_session *session, const struct kube_ref *ref, const char *kind,
+                       const cJSON *tool, struct error **err);
+
 /* Sets spec.updateStrategy.pause of a set. */
 int ctl_write_pause(struct ctl_server *server, const char *name, bool is_paused, enum ctl_written *ret,
                     struct error **err);

@@ -2,6 +2,7 @@
 #include "release/plan/fields.h"
 
 #include "control/apply_step.h"
+#include "kube/fields.h"
 #include "release/names.h"
 #include "release/plan/objects.h"
 
@@ -83,22 +84,6 @@ char *fields_describe_drift(const cJSON *desired, const cJSON *live)
     return changes->child ? strings_join(changes, "; ", NAMED_MAX) : NULL;
 }
 
-/* Removes the leaves that both sets have from theirs. True if there were any. */
-static bool subtract(cJSON *theirs, const cJSON *ours)
-{
-    bool has_changed = false;
-    const cJSON *field = NULL;
-    cJSON_ArrayForEach (field, ours) {
-        cJSON *shared = json_get(theirs, field->string);
-        if (!shared || (shared->child ? !subtract(shared, field) : field->child != NULL))
-            continue;
-        has_changed = true;
-        if (!shared->child)
-            json_remove(theirs, field->string);
-    }
-    return has_changed;
-}
-
 cJSON *fields_unshare(const cJSON *live)
 {
     const cJSON *ours = apply_step_entry(live, RELEASE_FIELD_MANAGER), *entry = NULL;
@@ -108,7 +93,7 @@ cJSON *fields_unshare(const cJSON *live)
         CLEANUP_JSON cJSON *copy = json_copy(entry);
         cJSON *fields = json_get(copy, "fieldsV1");
         if (str_equal(json_str(entry, "operation"), "Update") && !json_str(entry, "subresource") &&
-            subtract(fields, json_get(ours, "fieldsV1")))
+            kube_fields_remove(fields, json_get(ours, "fieldsV1")))
             has_changed = true;
         if (fields && fields->child)
             json_append_item(entries, STEAL(copy));

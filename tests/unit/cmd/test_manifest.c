@@ -14,7 +14,10 @@
 
 static const struct option_command commands[] = {{.name = "read", .help = "reads"}, {0}};
 static const struct option_spec specs[] = {
-    {.name = "filename", .letter = 'f', .value = "FILE", .help = "files", .repeats = true}, {0}};
+    {.name = "filename", .letter = 'f', .value = "FILE", .help = "files", .repeats = true},
+    {.name = "recursive", .help = "subdirectories"},
+    {.name = "kustomize", .value = "DIR", .help = "refused"},
+    {0}};
 static const struct option_program program = {
     .name = "try", .summary = "tries", .commands = commands, .options = specs, .usage_exit = 64};
 

@@ -173,10 +173,10 @@ static void what_cannot_be_carried_over_is_named_and_nothing_is_written(void **s
     static const struct {
         const char *patch, *words[3];
     } table[] = {
-        {"{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}},'metadata':{'finalizers':['a.b/"
+        {"{'spec':{'template':{'metadata':{'finalizers':['a.b/d']}}},'metadata':{'finalizers':['a.b/"
          "c'],"
          "'ownerReferences':[{'apiVersion':'v1','kind':'Operator','name':'boss','uid':'1'}]}}",
-         {"spec.updateStrategy.type: OnDelete", "metadata.finalizers: a.b/c", "is owned by Operator boss"}},
+         {"spec.template.metadata.finalizers", "metadata.finalizers: a.b/c", "is owned by Operator boss"}},
     };
     CLEANUP_FREE char *before = pods_text(stage, true);
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {

@@ -405,6 +405,49 @@ static void a_throttled_or_dropped_request_is_retried(void **state)
     }
 }
 
+static void helm_keeps_its_fields_unless_a_manager_is_named(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, NULL, false);
+    expect_apply(stage, MAP("a", "v1"), "--field-manager helm", 0, "created", NULL);
+    expect_apply(stage, MAP("a", "v1"), "", 0, "unchanged", NULL);
+    expect_apply(stage, MAP("a", "v2"), "--force-conflicts", 0, "configured", NULL);
+    expect_apply(stage, MAP("a", "v3"), "--field-manager helm", 0, "configured", NULL);
+    expect_apply(stage, MAP("a", "v4"), "--field-manager neosetctl --force-conflicts", 0, "configured", NULL);
+    expect_apply(stage, MAP("a", "v5"), "", 0, "configured", NULL);
+    expect_apply(stage, MAP("a", "v6"), "--field-manager helm", 2, "", "conflict");
+}
+
+static void flags_of_kubectl_work_or_name_the_alternative(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, NULL, false);
+    expect_apply(stage, MAP("a", "x"), "--server-side --dry-run=server", 0, "created", "nothing was written");
+    expect_apply(stage, MAP("a", "x"), "--dry-run=client", 64, "", "=server");
+    expect_apply(stage, MAP("a", "x"), "--server-side=false", 64, "", "use kubectl");
+    expect_run(stage, "apply -k prod", 64, "", "kubectl kustomize prod | neosetctl apply -f -");
+    assert_false(is_there(stage, MAPS "/a"));
+    CLEANUP_FREE char *outer = xasprintf("%s/outer", stage->folder), *inner = xasprintf("%s/inner", outer);
+    CLEANUP_FREE char *loop = xasprintf("%s/loop", inner);
+    assert_int_equal(mkdir(outer, 0700), 0);
+    assert_int_equal(mkdir(inner, 0700), 0);
+    assert_int_equal(symlink(outer, loop), 0);
+    free(put(stage, "outer/inner/a.yaml", MAP("a", "x")));
+    CLEANUP_FREE char *flat = xasprintf("apply -f %s", outer),
+                      *deep = xasprintf("%s -R --dry-run=none", flat);
+    expect_run(stage, flat, 2, "", "without -R");
+    expect_run(stage, deep, 0, "created", NULL);
+    assert_true(is_there(stage, MAPS "/a"));
+}
+
+static void a_helm_hook_gets_a_warning(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, NULL, false);
+    expect_apply(stage, MAP("a, annotations: {helm.sh/hook: pre-delete}", "x"), "", 0, "created",
+                 "is a Helm hook (pre-delete)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -424,6 +467,9 @@ int main(void)
         stage_test(among_many_others_they_are_asked_for_one_by_one),
         stage_test(who_may_not_list_asks_one_by_one),
         stage_test(what_moves_meanwhile_is_looked_at_again),
+        stage_test(helm_keeps_its_fields_unless_a_manager_is_named),
+        stage_test(flags_of_kubectl_work_or_name_the_alternative),
+        stage_test(a_helm_hook_gets_a_warning),
         stage_test(what_is_being_deleted_is_refused_in_a_list_too),
         stage_test(a_throttled_or_dropped_request_is_retried),
     };

@@ -60,7 +60,8 @@ static void the_neoset_has_all_that_the_statefulset_had_and_is_paused(void **sta
     CLEANUP_JSON cJSON *wanted = parse(
         "{'apiVersion':'apps.neo.io/"
         "v1alpha1','kind':'NeoSet','metadata':{'name':'db','namespace':'prod','labels':"
-        "{'app':'db'},'annotations':{'apps.neo.io/adopts':'u-123456789'}},'spec':{'replicas':3,'selector':"
+        "{'app':'db'},'annotations':{'a':'b','apps.neo.io/"
+        "adopts':'u-123456789'}},'spec':{'replicas':3,'selector':"
         "{'matchLabels':{'app':'db'}},'serviceName':'db','podManagementPolicy':'Parallel','minReadySeconds':"
         "4,"
         "'ordinals':{'start':2},'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'"
@@ -70,7 +71,8 @@ static void the_neoset_has_all_that_the_statefulset_had_and_is_paused(void **sta
         "'image':'mysql:8.0'}]}},'volumeClaimTemplates':[{'apiVersion':'v1','kind':'PersistentVolumeClaim','"
         "metadata':"
         "{'name':'data'},'spec':{'accessModes':['ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}},"
-        "'volumeMode':'Filesystem'}}],'updateStrategy':{'type':'InPlace','partition':1,'maxUnavailable':2,'"
+        "'volumeMode':'Filesystem'}}],'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':"
+        "1,'maxUnavailable':2},'inPlaceUpdateStrategy':{'readiness':'Ready'},'"
         "pause':true}}}");
     CLEANUP_FREE char *text = json_print_sorted(neoset);
     CLEANUP_FREE char *expected = json_print_sorted(wanted);
@@ -100,8 +102,8 @@ static void what_a_neoset_has_not_is_named_with_its_path(void **state)
         const char *refusal; /* NULL: none */
     } table[] = {
         {"{}", NULL},
-        {"{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}}}",
-         "spec.updateStrategy.type: OnDelete"},
+        {"{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}}}", NULL},
+        {"{'spec':{'updateStrategy':{'type':'Recreate'}}}", "spec.updateStrategy.type: Recreate"},
         {"{'spec':{'updateStrategy':{'rollingUpdate':{'surge':1}}}}",
          "spec.updateStrategy.rollingUpdate.surge"},
         {"{'spec':{'newField':{'x':1}}}", "spec.newField: a NeoSet has no such field"},
@@ -115,7 +117,7 @@ static void what_a_neoset_has_not_is_named_with_its_path(void **state)
         {"{'spec':{'volumeClaimTemplates':[{'metadata':{'name':'data','finalizers':['a/"
          "b']},'spec':{'resources':"
          "{'requests':{'storage':'1Gi'}}}}]}}",
-         "spec.volumeClaimTemplates[data].metadata.finalizers"},
+         NULL},
         {"{'spec':{'volumeClaimTemplates':[{'metadata':{'name':'data'},'spec':{'newField':1,'resources':{'"
          "requests':"
          "{'storage':'1Gi'}}}}]}}",
@@ -148,7 +150,7 @@ static void every_offence_is_named_at_once(void **state)
     (void)state;
     CLEANUP_JSON cJSON *set = parse(whole);
     CLEANUP_JSON cJSON *patch = parse(
-        "{'metadata':{'finalizers':['a/b']},'spec':{'one':1,'two':2,'updateStrategy':{'type':'OnDelete'}}}");
+        "{'metadata':{'finalizers':['a/b']},'spec':{'one':1,'two':2,'updateStrategy':{'type':'Recreate'}}}");
     merge(set, patch);
     struct migration_list list;
     migration_refuse(set, &list);
@@ -424,6 +426,50 @@ static void what_is_taken_off_a_set_on_its_way_out_stays_off(void **state)
     assert_true(json_equal(json_get(made, "spec"), spec));
 }
 
+static void change(cJSON *object, const char *text)
+{
+    CLEANUP_JSON cJSON *patch = parse(text);
+    merge(object, patch);
+}
+
+/* Frees actual. */
+static void expect_patch(cJSON *actual, const char *text)
+{
+    CLEANUP_JSON cJSON *wanted = parse(text);
+    assert_non_null(actual);
+    CLEANUP_FREE char *is = json_print_sorted(actual), *expected = json_print_sorted(wanted);
+    json_delete(actual);
+    assert_string_equal(is, expected);
+}
+
+static void the_strategy_carries_over_in_both_directions(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *set = parse(whole);
+    CLEANUP_JSON cJSON *neoset = migration_neoset(set);
+    change(set, "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':0,'maxUnavailable':1}}}}");
+    expect_patch(migration_neoset_patch(neoset, set),
+                 "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':null,'maxUnavailable':null}}}}");
+    change(set, "{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}}}");
+    expect_patch(migration_return(neoset, set),
+                 "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':1}}}");
+    CLEANUP_JSON cJSON *on_delete = migration_neoset(set), *rolling = parse(whole);
+    assert_null(migration_return(on_delete, set));
+    expect_patch(migration_return(on_delete, rolling), "{'updateStrategy':{'type':'OnDelete'}}");
+}
+
+static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *set = parse(whole);
+    change(set, "{'metadata':{'annotations':{'meta.helm.sh/release-name':'x'}}}");
+    CLEANUP_JSON cJSON *of_helm = migration_neoset(set);
+    assert_string_equal(kube_object_label(of_helm, "app.kubernetes.io/instance"), "x");
+    change(set, "{'metadata':{'managedFields':[{'manager':'argocd-controller'}]}}");
+    CLEANUP_JSON cJSON *of_argo = migration_neoset(set);
+    assert_null(kube_object_label(of_argo, "app.kubernetes.io/instance"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -440,6 +486,8 @@ int main(void)
         cmocka_unit_test(revisions_are_known_by_what_they_mean_and_by_their_names),
         cmocka_unit_test(pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision),
         cmocka_unit_test(policies_that_were_changed_go_back_with_it),
+        cmocka_unit_test(the_strategy_carries_over_in_both_directions),
+        cmocka_unit_test(the_instance_label_is_copied_for_helm_but_not_for_argo_cd),
         cmocka_unit_test(what_is_taken_off_a_set_on_its_way_out_stays_off),
     };
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
