@@ -37,7 +37,7 @@ static const struct option_command commands[] = {
     [INDEX_GET] = {.name = "get", .arguments = "[NAME]", .help = "list NeoSets", .arguments_max = 1},
     [INDEX_STATUS] = {.name = "status",
                       .arguments = "NAME",
-                      .help = "show a NeoSet's rollout progress and its pods",
+                      .help = "show a NeoSet's rollout and pods, or the state of gitlabcore/NAME",
                       .more = "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
                               "fails or has no more pods to wait for. It does not wait for volume "
                               "expansion.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
