@@ -55,8 +55,8 @@ static bool has_unknown_container(const struct pod_fact *pod)
 static char *why_recreate(const struct plan *plan, const struct slot *slot, struct template_diff *diff)
 {
     /* The first release made revisions of templates that differ only in spelling. */
-    bool is_equal =
-        slot->revision && str_equal(slot->revision->template_digest, plan->target->template_digest);
+    bool is_equal = !slot->on_target && slot->revision &&
+                    str_equal(slot->revision->template_digest, plan->target->template_digest);
     if (plan->spec->strategy == NEOSET_RECREATE && !is_equal)
         return xstrdup("the update strategy is Recreate");
     if (!slot->revision || !slot->revision->template_text)
