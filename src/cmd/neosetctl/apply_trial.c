@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply_parts.h"
 #include "cmd/neosetctl/managers.h"
+#include "kube/answer.h"
 #include "kube/object.h"
 
 enum {
@@ -83,7 +84,7 @@ static char *refusal_text(const struct apply_item *item, const struct kube_answe
         return xasprintf("%s: create the namespace first, or include it in -f", words);
     if (answer->http == 403 && has_cause(answer, "NamespaceTerminating", NULL))
         return xasprintf("%s: wait until the namespace is deleted, then include it in -f and rerun", words);
-    if (answer->http == 403)
+    if (answer->http == 403 && !kube_is_admission_denial(words))
         return xasprintf("%s: check your permissions with `kubectl auth can-i patch %s%s%s`", words,
                          kube_resource_info(item->resource)->plural, item->namespace ? " -n " : "",
                          item->namespace ? item->namespace : "");
