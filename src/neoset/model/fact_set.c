@@ -486,11 +486,9 @@ void neoset_fact_free(struct neoset_fact *fact)
 {
     if (!fact)
         return;
-    char *const texts[] = {fact->namespace,     fact->name,         fact->uid,           fact->version,
-                           fact->problem,       fact->service_name, fact->selector_text, fact->match_labels,
-                           fact->template_text, fact->first_image,  fact->described,     fact->conditions,
-                           fact->last_update,   fact->selector,     fact->proven,        fact->failed_pod,
-                           fact->refusal};
+    char *const texts[] = {fact->namespace,    fact->name,          fact->uid,          fact->problem,
+                           fact->service_name, fact->selector_text, fact->match_labels, fact->template_text,
+                           fact->first_image,  fact->selector};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     for (size_t i = 0; i < fact->claim_template_count; i++) {
@@ -499,6 +497,6 @@ void neoset_fact_free(struct neoset_fact *fact)
         free(fact->claim_templates[i].size);
     }
     free(fact->claim_templates);
-    neoset_deciding_done(&fact->deciding);
+    forget_changing(fact);
     free(fact);
 }
