@@ -210,6 +210,15 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
                                               adoption->wanted->name));
         return 0;
     }
+    /* A controller that rejects the spec would never adopt the orphaned pods. */
+    const cJSON *stalled = kube_object_condition(sight->neo, "Stalled");
+    if (str_equal(json_str(stalled, "reason"), "InvalidSpec")) {
+        const char *message = json_str(stalled, "message");
+        *ret = adoption_wait(
+            adoption, xasprintf("neoset-controller rejects NeoSet %s (is it older than neosetctl?): %s",
+                                adoption->wanted->name, message ? message : "invalid spec"));
+        return 0;
+    }
     return let_go(adoption, sight, err);
 }
 

@@ -318,6 +318,22 @@ static void begin(struct stage *stage)
                "neoset-controller has not seen NeoSet db");
 }
 
+static void the_statefulset_stays_while_an_older_controller_rejects_the_neoset(void **state)
+{
+    struct stage *stage = *state;
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    begin(stage);
+    stage_write(stage, "PATCH", NEOSETS "/db/status",
+                "{'status':{'observedGeneration':1,'conditions':[{'type':'Stalled','status':'True',"
+                "'reason':'InvalidSpec','message':'type must be InPlace or Recreate',"
+                "'lastTransitionTime':'2026-01-01T00:00:00Z'}]}}");
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL, "type must be InPlace or Recreate");
+    assert_pods(stage, before, "StatefulSet");
+    start_controller(stage);
+    expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
+    assert_pods(stage, before, "NeoSet");
+}
+
 static void what_still_names_the_statefulset_that_is_gone_names_it_no_more(void **state)
 {
     struct stage *stage = *state;
@@ -490,6 +506,7 @@ int main(void)
         stage_test(who_gives_too_little_time_is_told_which_option_it_was),
         stage_test(without_a_controller_the_statefulset_keeps_its_pods),
         stage_test(who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on),
+        stage_test(the_statefulset_stays_while_an_older_controller_rejects_the_neoset),
         stage_test(what_still_names_the_statefulset_that_is_gone_names_it_no_more),
         stage_test(a_statefulset_that_goes_with_its_pods_is_an_alarm),
         stage_test(a_statefulset_that_changes_meanwhile_is_followed),
