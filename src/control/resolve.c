@@ -251,7 +251,7 @@ enum step_verdict step_resolve_delete(const struct step_doubt *doubt, const cJSO
     if (is_another(doubt, object))
         return STEP_OVERTAKEN;
     if (json_path_str(object, "metadata", "deletionTimestamp", NULL))
-        return STEP_APPLIED;
+        return doubt->may_have_landed ? STEP_APPLIED : STEP_OVERTAKEN;
     return open_or_absent(doubt, object);
 }
 

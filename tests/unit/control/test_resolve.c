@@ -210,6 +210,7 @@ static void each_row_of_the_table_has_its_verdict(void **state)
             .sent = sent,
             .owner = row->owner,
             .horizon_passed = row->horizon_passed,
+            .may_have_landed = row->kind == STEP_DELETE,
         };
         enum step_verdict verdict = step_kind_info(row->kind)->resolve(&doubt, object);
         if (verdict != row->verdict)
@@ -291,6 +292,14 @@ static void the_key_of_a_gate_is_in_the_message_of_its_condition(void **state)
         struct step_doubt doubt = {.kind = STEP_GATE, .key = KEY, .uid = "u1", .version = "10"};
         assert_int_equal(step_resolve_gate(&doubt, body), STEP_APPLIED);
     }
+}
+
+static void a_refused_delete_is_not_applied_by_another_writers_delete(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *object = parse("{" META("u1", "12", ",\"deletionTimestamp\":\"x\"") "}");
+    const struct step_doubt doubt = {.kind = STEP_DELETE, .key = KEY, .uid = "u1", .version = "10"};
+    assert_int_equal(step_resolve_delete(&doubt, object), STEP_OVERTAKEN);
 }
 
 static void status_is_not_stamped(void **state)
@@ -439,6 +448,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row_of_the_table_has_its_verdict),
+        cmocka_unit_test(a_refused_delete_is_not_applied_by_another_writers_delete),
         cmocka_unit_test(every_kind_has_a_name_of_its_own),
         cmocka_unit_test(only_words_of_the_list_are_those_of_operations),
         cmocka_unit_test(the_key_of_an_update_is_also_in_its_state_annotation),
