@@ -199,6 +199,24 @@ static bool is_stopped(const struct plan *plan)
            (plan->spec->replicas == 0 || plan->at->pod_count == 0);
 }
 
+/* A partition can keep a set that was upgraded while stopped from ever completing. Once the pods that started
+ * on the new template are available (all pods, if none did), the rest is an ordinary rollout. */
+static void end_cold_start(struct plan *plan)
+{
+    struct neoset_deciding *next = &plan->next;
+    if (next->stable_proven || !plan_was_available(plan) || plan->spec->replicas == 0 ||
+        str_equal(next->stable, next->target))
+        return;
+    int first = plan_fence(plan) < plan->spec->replicas ? plan_fence(plan) : 0;
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].in_range && plan->slots[i].index >= first && !plan->slots[i].available)
+            return;
+    next->stable_proven = true;
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].ours && !is_on(&plan->slots[i], next->stable))
+            plan_select(plan, &plan->slots[i]);
+}
+
 static void take_target(struct plan *plan)
 {
     struct neoset_deciding *next = &plan->next;
@@ -380,6 +398,7 @@ void plan_decide(struct plan *plan)
     correct_first_stable(plan);
     /* The old target is judged by this turn's facts before a new one is taken. */
     complete(plan);
+    end_cold_start(plan);
     take_target(plan);
     if (plan->spec->pause || plan->refused || plan->unanswered)
         plan_take_back(plan);
@@ -423,6 +442,8 @@ static char *describe(const struct plan *plan)
         return xasprintf("initial revision: %s", to);
     if (!str_equal(now->stable, next->stable) && !str_equal(next->stable, next->target))
         return xasprintf("pods below the partition run %s: it becomes the current revision", from);
+    if (now->stable_proven != next->stable_proven && !str_equal(next->stable, next->target))
+        return xasprintf("the pods have started: the rollout to %s continues as usual", to);
     if (!str_equal(now->stable, next->stable) || now->stable_proven != next->stable_proven)
         return xasprintf("every pod runs %s: it becomes the current revision", to);
     if (now->stage != next->stage)
@@ -482,7 +503,7 @@ static void announce(struct plan *plan, int step)
         else
             plan_event(plan, step, false, "RolloutStarted", NULL,
                        "Rolling from %s to %s, at most %d at a time.", come_from, go_to, plan->spec->budget);
-    } else if (now->present && next->stable_proven &&
+    } else if (now->present && next->stable_proven && str_equal(next->stable, next->target) &&
                (!now->stable_proven || !str_equal(now->stable, next->stable)))
         plan_event(plan, step, false, plan_was_available(plan) ? "RolloutCompleted" : "Created", NULL,
                    "All %d pods run %s.", plan->spec->replicas, to);
