@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # NeoSet, apps.neo.io/v1alpha1: a StatefulSet-like workload whose pods are updated in place.
+#
+# Charts often render a key without a value, and server-side apply does not drop such nulls. So an optional spec field has a
+# default or is nullable. An enum rejects null, so nullable fields use a pattern. Members of objects that a rule compares
+# with == are not nullable: a null there would count as a change.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -105,16 +109,19 @@ spec:
                   properties:
                     metadata:
                       type: object
+                      nullable: true
                       x-kubernetes-preserve-unknown-fields: true
                       properties:
                         labels:
                           type: object
+                          nullable: true
                           maxProperties: 128
                           additionalProperties:
                             type: string
                             maxLength: 63
                         annotations:
                           type: object
+                          nullable: true
                           additionalProperties: {type: string}
                     spec:
                       description: Pod spec. Fields that this CRD does not list are preserved.
@@ -127,12 +134,15 @@ spec:
                       properties:
                         restartPolicy:
                           type: string
-                          enum: [Always, ""]
+                          nullable: true
+                          pattern: '^(Always)?$'
                         activeDeadlineSeconds:
                           type: integer
+                          nullable: true
                           format: int64
                         ephemeralContainers:
                           type: array
+                          nullable: true
                           maxItems: 16
                           items:
                             type: object
@@ -158,6 +168,7 @@ spec:
                                 maxLength: 1024
                         initContainers:
                           type: array
+                          nullable: true
                           maxItems: 128
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys: [name]
@@ -207,8 +218,8 @@ spec:
                     type: object
                     required: [metadata, spec]
                     properties:
-                      apiVersion: {type: string, maxLength: 64}
-                      kind: {type: string, maxLength: 64}
+                      apiVersion: {type: string, maxLength: 64, nullable: true}
+                      kind: {type: string, maxLength: 64, nullable: true}
                       metadata:
                         type: object
                         required: [name]
@@ -220,25 +231,29 @@ spec:
                           creationTimestamp: {type: string, format: date-time, nullable: true}
                           labels:
                             type: object
+                            nullable: true
                             additionalProperties: {type: string, maxLength: 63}
                           annotations:
                             type: object
+                            nullable: true
                             additionalProperties: {type: string}
                           finalizers:
                             type: array
+                            nullable: true
                             items: {type: string}
                           ownerReferences: &objects
                             type: array
+                            nullable: true
                             items: {type: object, x-kubernetes-preserve-unknown-fields: true}
                           # Accepted as in a StatefulSet, and not copied to PVCs.
-                          namespace: {type: string}
-                          generateName: {type: string}
-                          selfLink: {type: string}
-                          uid: {type: string}
-                          resourceVersion: {type: string}
-                          generation: {type: integer, format: int64}
-                          deletionTimestamp: {type: string, format: date-time}
-                          deletionGracePeriodSeconds: {type: integer, format: int64}
+                          namespace: {type: string, nullable: true}
+                          generateName: {type: string, nullable: true}
+                          selfLink: {type: string, nullable: true}
+                          uid: {type: string, nullable: true}
+                          resourceVersion: {type: string, nullable: true}
+                          generation: {type: integer, format: int64, nullable: true}
+                          deletionTimestamp: {type: string, format: date-time, nullable: true}
+                          deletionGracePeriodSeconds: {type: integer, format: int64, nullable: true}
                           managedFields: *objects
                       spec:
                         type: object
@@ -246,12 +261,14 @@ spec:
                         properties:
                           accessModes:
                             type: array
+                            nullable: true
                             minItems: 1
                             maxItems: 4
                             x-kubernetes-list-type: atomic
                             items: {type: string, enum: [ReadWriteOnce, ReadOnlyMany, ReadWriteMany, ReadWriteOncePod]}
                           selector:
                             type: object
+                            nullable: true
                             properties:
                               matchLabels:
                                 type: object
@@ -287,27 +304,31 @@ spec:
                                     pattern: '^\+?([0-9]+|[0-9]+\.[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$'
                               limits:
                                 type: object
+                                nullable: true
                                 properties:
                                   storage: *quantity
-                          volumeName: {type: string, maxLength: 253}
-                          storageClassName: {type: string, maxLength: 253}
-                          volumeMode: {type: string, enum: [Filesystem, Block]}
+                          volumeName: {type: string, maxLength: 253, nullable: true}
+                          storageClassName: {type: string, maxLength: 253, nullable: true}
+                          volumeMode: {type: string, maxLength: 16, pattern: '^(Filesystem|Block)$', nullable: true}
                           dataSource:
                             type: object
+                            nullable: true
                             properties:
                               apiGroup: {type: string, maxLength: 253}
                               kind: {type: string, maxLength: 253}
                               name: {type: string, maxLength: 253}
                           dataSourceRef:
                             type: object
+                            nullable: true
                             properties:
                               apiGroup: {type: string, maxLength: 253}
                               kind: {type: string, maxLength: 253}
                               name: {type: string, maxLength: 253}
                               namespace: {type: string, maxLength: 253}
-                          volumeAttributesClassName: {type: string, maxLength: 253}
+                          volumeAttributesClassName: {type: string, maxLength: 253, nullable: true}
                       status:
                         type: object
+                        nullable: true
                         maxProperties: 8
                         x-kubernetes-preserve-unknown-fields: true
                 serviceName:
@@ -333,6 +354,7 @@ spec:
                   default: 0
                 ordinals:
                   type: object
+                  nullable: true
                   properties:
                     start:
                       description: The first ordinal.
@@ -384,11 +406,13 @@ spec:
                     rollingUpdate:
                       description: The StatefulSet spelling of partition and maxUnavailable. A value set here wins.
                       type: object
+                      nullable: true
                       properties:
-                        partition: {type: integer, format: int32, minimum: 0, maximum: 2147483647}
+                        partition: {type: integer, format: int32, minimum: 0, maximum: 2147483647, nullable: true}
                         maxUnavailable:
                           anyOf: [{type: integer}, {type: string}]
                           x-kubernetes-int-or-string: true
+                          nullable: true
                           minimum: 1
                           pattern: '^(100|[1-9][0-9]?)%$'
                     pause:

@@ -490,7 +490,8 @@ static void return_strategy(const cJSON *neoset, const cJSON *manifest, cJSON *p
     static const struct setting nested = {{"updateStrategy", "rollingUpdate", "partition"},
                                           {"updateStrategy", "rollingUpdate", "partition"},
                                           "0"};
-    bool is_nested = json_path(neoset, "spec", "updateStrategy", "rollingUpdate", "partition", NULL) != NULL;
+    bool is_nested =
+        cJSON_IsNumber(json_path(neoset, "spec", "updateStrategy", "rollingUpdate", "partition", NULL));
     if (is_on_delete(neoset) != is_on_delete(manifest))
         json_add_str(json_add_object(patch, "updateStrategy"), "type",
                      is_on_delete(neoset) ? "OnDelete" : "RollingUpdate");

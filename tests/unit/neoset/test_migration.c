@@ -456,6 +456,10 @@ static void the_strategy_carries_over_in_both_directions(void **state)
     CLEANUP_JSON cJSON *on_delete = migration_neoset(set), *rolling = parse(whole);
     assert_null(migration_return(on_delete, set));
     expect_patch(migration_return(on_delete, rolling), "{'updateStrategy':{'type':'OnDelete'}}");
+    json_set_item(json_get(neoset, "spec"), "updateStrategy",
+                  parse("{'partition':2,'rollingUpdate':{'partition':null}}"));
+    expect_patch(migration_return(neoset, set),
+                 "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':2}}}");
 }
 
 static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **state)
