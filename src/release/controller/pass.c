@@ -163,6 +163,7 @@ static const struct {
     {task_check_namespace, SCOPE_CONVERGE},
     {task_choose_version, SCOPE_CONVERGE},
     {task_render, SCOPE_CONVERGE},
+    {task_check_takeover, SCOPE_CONVERGE},
     {task_preflight, SCOPE_CONVERGE},
     {task_render_running, SCOPE_REPAIR},
     {task_add_finalizer, SCOPE_CONVERGE},

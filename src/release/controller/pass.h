@@ -238,6 +238,7 @@ void rendering_clear(struct rendering *rendering);
 /* The tasks, by file. */
 typedef bool pass_task(struct pass *pass);
 pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
+pass_task task_check_takeover;                                                   /* version.c */
 pass_task task_await_secrets;                                                    /* apply.c */
 pass_task task_run_hooks;                                                        /* hooks.c */
 pass_task task_await_migration, task_plan, task_advance;                         /* advance.c */

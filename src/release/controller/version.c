@@ -223,6 +223,44 @@ bool task_render(struct pass *pass)
     return true;
 }
 
+/* --- taking over an instance --- */
+
+/* The chart records its version in a ConfigMap, which its own upgrade check reads too. */
+static enum progress check_chart_info(struct pass *pass, const struct release_object *object)
+{
+    if (object->ref.resource != KUBE_CONFIGMAP || !strstr(object->name, "-chart-info"))
+        return DONE;
+    const cJSON *live = NULL;
+    struct semver found;
+    AWAIT(pass_get(pass, &object->ref, &live));
+    if (!semver_parse(json_path_str(live, "data", "gitlabChartVersion", NULL), &found) ||
+        semver_compare(&found, &pass->target.next) == 0)
+        return DONE;
+    pass_condition(pass, INITIALIZED, false, "TakeoverRefused",
+                   "ConfigMap %s shows that chart %s is installed, but spec.version selects %s. Set "
+                   "spec.version to {type: Static, version: %s}, and upgrade once the phase is Running. If "
+                   "that instance and its database are gone, delete the ConfigMap.",
+                   object->name, found.text, pass->target.next.text, found.text);
+    pass_limit(pass, SCOPE_REPORT);
+    return DONE;
+}
+
+/* An install has no hops or stages, so it must not change the version of an existing database. */
+bool task_check_takeover(struct pass *pass)
+{
+    if (*pass->target.running.text || json_str(pass_status(pass), "valuesDigest"))
+        return true;
+    enum progress progress = DONE;
+    for (size_t i = 0; i < pass->chart->count && progress == DONE; i++)
+        progress = check_chart_info(pass, pass->chart->items[i]);
+    if (progress == WAITING || progress == FAILED) {
+        pass_condition(pass, INITIALIZED, false, progress == FAILED ? "ApplyFailed" : "PreparingChart", "%s",
+                       pass->why);
+        pass_limit(pass, SCOPE_REPORT);
+    }
+    return progress != PENDING;
+}
+
 /* --- the dry run before an unattended upgrade --- */
 
 static enum progress try_object(struct pass *pass, const struct release_object *object)

@@ -56,7 +56,8 @@ bool release_condition_is_failure(const cJSON *condition)
 {
     static const char *const reasons[] = {"NamespaceRefused",    "VersionUnresolved",  "ChartPullFailed",
                                           "RenderFailed",        "HooksFailed",        "ApplyFailed",
-                                          "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed"};
+                                          "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed",
+                                          "TakeoverRefused"};
     /* A release that cannot upgrade still runs. */
     if (str_equal(json_str(condition, "type"), UPGRADEABLE))
         return false;

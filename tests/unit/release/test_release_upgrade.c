@@ -384,6 +384,30 @@ SCENARIO(a_version_that_is_unlisted_for_a_while_does_not_lift_the_hold)
     assert_reason("Upgradeable", "BatchedMigrationsUnchecked");
 }
 
+SCENARIO(a_takeover_needs_the_version_that_runs)
+{
+    install("9.8.4");
+    request("DELETE", CORE, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Orphan}");
+    run_for(30);
+    long writes = entries("action IS NOT NULL");
+    create_core("gitlab", "{type: Static, version: 9.7.1}");
+    run_for(60);
+    assert_reason("Initialized", "TakeoverRefused");
+    assert_string_equal(status_of("phase"), "Failed");
+    set_version("9.9.1");
+    run_for(60);
+    assert_contains(message_of("Initialized"), "{type: Static, version: 9.8.4}");
+    fault(lab.scene, "403,verb=get,resource=configmaps,times=0");
+    run_for(60);
+    kubesim_fault_clear(lab.sim);
+    assert_int_equal(entries("action IS NOT NULL"), writes);
+    set_version("9.8.4");
+    await_status("phase", "Running");
+    set_version("9.9.1");
+    await_status("version", "9.9.1");
+    assert_int_equal(creations(PRE_MIGRATIONS), 1);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -407,6 +431,7 @@ int main(int argc, char **argv)
         release_test(dependencies_are_not_restarted_under_a_running_migration),
         release_test(a_newer_patch_replaces_a_hop_that_cannot_finish),
         release_test(a_version_that_is_unlisted_for_a_while_does_not_lift_the_hold),
+        release_test(a_takeover_needs_the_version_that_runs),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
