@@ -126,6 +126,10 @@ static enum progress run_hook(struct pass *pass, size_t index, const cJSON *live
 {
     const struct release_object *hook = pass->chart->items[index];
     const char *kind = kind_of(&hook->ref);
+    if (!live && hook->ref.resource == KUBE_JOB) {
+        CLEANUP_FREE char *selector = xasprintf("job-name=%s", hook->name);
+        AWAIT(job_await_pods(pass, hook->namespace, selector, "hook"));
+    }
     if (!live) {
         CLEANUP_FREE char *mark = hook_run_mark(pass->core, index);
         CLEANUP_JSON cJSON *body = hook_body(hook, mark);

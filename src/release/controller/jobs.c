@@ -37,16 +37,15 @@ static enum progress await_migration_jobs(struct pass *pass)
 }
 
 /* The pods of a deleted or failed Job run on for their grace period. */
-static enum progress await_migration_pods(struct pass *pass, const char *namespace)
+enum progress job_await_pods(struct pass *pass, const char *namespace, const char *selector, const char *next)
 {
-    CLEANUP_FREE char *selector = xasprintf(RELEASE_MIGRATION_LABEL "=%s", pass->release->name);
     const struct response *pods = NULL;
     AWAIT(pass_list(pass, KUBE_POD, namespace, selector, &pods));
     const cJSON *pod = NULL;
     cJSON_ArrayForEach (pod, pods->body) {
         const char *phase = json_path_str(pod, "status", "phase", NULL);
         if (kube_object_name(pod) && !str_equal(phase, "Succeeded") && !str_equal(phase, "Failed"))
-            return pass_because(pass, WAITING, "The next migration waits for Pod %s to stop.",
+            return pass_because(pass, WAITING, "The next %s waits for Pod %s to stop.", next,
                                 kube_object_name(pod));
     }
     return DONE;
@@ -56,7 +55,8 @@ enum progress job_await_no_migration(struct pass *pass, const char *namespace)
 {
     AWAIT(pass_list_own(pass, KUBE_JOB, namespace, NULL));
     AWAIT(await_migration_jobs(pass));
-    return await_migration_pods(pass, namespace);
+    CLEANUP_FREE char *selector = xasprintf(RELEASE_MIGRATION_LABEL "=%s", pass->release->name);
+    return job_await_pods(pass, namespace, selector, "migration");
 }
 
 enum progress job_try_replacement(struct pass *pass, const struct release_object *object)

@@ -203,6 +203,9 @@ void apply_remember(struct pass *pass, const cJSON *live);
 /* jobs.c */
 bool job_is_recorded(const struct pass *pass, const struct release_object *job);
 enum progress job_record_completion(struct pass *pass, const struct release_object *job, const cJSON *live);
+/* DONE when no selected pod is running. next: what waits, "hook" or "migration". */
+enum progress job_await_pods(struct pass *pass, const char *namespace, const char *selector,
+                             const char *next);
 /* DONE when no migration of the release is running. */
 enum progress job_await_no_migration(struct pass *pass, const char *namespace);
 /* DONE when the Job can be applied. */

@@ -193,6 +193,20 @@ SCENARIO(nothing_happens_until_the_gitlabsecrets_is_ready)
     assert_int_equal(hook_runs(), 1);
 }
 
+SCENARIO(a_retry_waits_for_the_pod_of_the_timed_out_hook)
+{
+    begin_held_hook();
+    create(V1 "/pods", "{metadata: {name: old, labels: {job-name: gitlab-shared-secrets}}, "
+                       "spec: {containers: [{name: c, image: 'app:v1'}]}}");
+    run_for(750);
+    assert_int_equal(hook_runs(), 1);
+    assert_false(exists(HOOK));
+    assert_contains(message_of("Initialized"), "waits for Pod old to stop");
+    delete_object(V1 "/pods/old");
+    run_for(90);
+    assert_int_equal(hook_runs(), 2);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +221,7 @@ int main(int argc, char **argv)
         release_test(the_previous_spec_is_repaired_while_hooks_run),
         release_test(a_hook_pod_is_awaited_and_deleted_by_its_policy),
         release_test(nothing_happens_until_the_gitlabsecrets_is_ready),
+        release_test(a_retry_waits_for_the_pod_of_the_timed_out_hook),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
