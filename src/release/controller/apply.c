@@ -240,8 +240,14 @@ bool task_apply(struct pass *pass)
         operations_end(pass, "repair", "completed", NULL);
         operations_end(pass, "apply", "completed", NULL);
     }
-    if (pass->scope == SCOPE_REPAIR)
+    if (pass->scope == SCOPE_REPAIR) {
+        /* This concerns the previous spec. The new one may be the fix, so the phase is not Failed. */
+        const cJSON *old = kube_object_condition(pass->core, AVAILABLE);
+        if (progress == FAILED && *pass->target.running.text)
+            release_condition_add(pass->conditions, AVAILABLE, false, "RepairFailed", pass->why,
+                                  json_int64_or(old, "observedGeneration", 1));
         return true;
+    }
     pass->is_applied = progress == DONE;
     if (progress == FAILED)
         pass_condition(pass, AVAILABLE, false, "ApplyFailed", "%s", pass->why);

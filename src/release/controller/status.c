@@ -37,8 +37,14 @@ static bool check_progress(struct pass *pass, const struct object_set *plan)
     if (progress == PENDING)
         return false;
     const cJSON *old = kube_object_condition(pass->core, PROGRESSING);
+    const char *stale = kube_catalog_stale(pass->release->reconciler->catalog);
     if (progress != DONE)
         pass_condition(pass, PROGRESSING, progress == WAITING, reason, "%s", pass->why);
+    else if (stale)
+        pass_condition(pass, PROGRESSING, false, "CleanupPostponed",
+                       "Chart %s is applied. Objects that it no longer renders are not deleted while the API "
+                       "%s is down. Repair or delete its APIService; see `kubectl get apiservices`.",
+                       pass->chart->version, stale);
     else if (!str_equal(json_str(old, "reason"), "UpgradeComplete") ||
              json_int64_or(old, "observedGeneration", 0) != kube_object_generation(pass->core))
         pass_condition(pass, PROGRESSING, false, "Reconciled", "The cluster matches chart %s.",
@@ -121,6 +127,7 @@ static void announce_changes(struct pass *pass)
         for (size_t i = 0; i < ARRAY_SIZE(quiet); i++)
             is_news = is_news && !str_equal(quiet[i], reason);
         bool is_warning = release_condition_is_failure(condition) || str_equal(reason, "CleanupFailed") ||
+                          str_equal(reason, "CleanupPostponed") || str_equal(reason, "RepairFailed") ||
                           str_equal(type, UPGRADEABLE) || str_equal(type, VERSIONS_LISTED);
         bool is_repeated = !str_equal(type, UPGRADEABLE) &&
                            str_equal(json_path_str(pass->conditions, UPGRADEABLE, "reason", NULL), reason);

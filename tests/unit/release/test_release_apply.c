@@ -275,6 +275,22 @@ SCENARIO(other_immutable_changes_of_a_statefulset_are_refused)
     assert_string_equal(uid_of(GITALY), uid);
 }
 
+SCENARIO(a_repair_that_fails_while_hooks_run_is_reported)
+{
+    install("9.9.1");
+    hold_hook("9.9.1");
+    change_values();
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    delete_object(V1 "/services/gitlab-webservice");
+    run_for(60);
+    assert_reason("Available", "RepairFailed");
+    assert_contains(message_of("Available"), "Service gitlab-webservice");
+    assert_contains(events(), "RepairFailed");
+    kubesim_fault_clear(lab.sim);
+    await_status("conditions.Available.reason", "WorkloadsReady");
+    assert_string_equal(status_of("conditions.Available.observedGeneration"), "1");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +312,7 @@ int main(int argc, char **argv)
         release_test(a_running_migration_is_neither_deleted_nor_overlapped),
         release_test(a_larger_volume_keeps_its_pod),
         release_test(other_immutable_changes_of_a_statefulset_are_refused),
+        release_test(a_repair_that_fails_while_hooks_run_is_reported),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

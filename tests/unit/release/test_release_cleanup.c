@@ -187,6 +187,18 @@ SCENARIO(one_owned_object_does_not_undo_an_orphaning_delete)
     assert_true(exists(WEBSERVICE) && exists(GITALY));
 }
 
+SCENARIO(a_postponed_cleanup_names_the_api_that_is_down)
+{
+    install("9.9.1");
+    kubesim_set_stale_group(lab.sim, "policy");
+    run_for(60);
+    assert_reason("Progressing", "CleanupPostponed");
+    assert_contains(message_of("Progressing"), "policy/v1");
+    assert_string_equal(status_of("phase"), "Running");
+    kubesim_set_stale_group(lab.sim, NULL);
+    await_status("conditions.Progressing.reason", "Reconciled");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +212,7 @@ int main(int argc, char **argv)
         release_test(deleting_during_a_resize_leaves_no_statefulset),
         release_test(an_orphaning_delete_during_a_pass_leaves_everything_running),
         release_test(one_owned_object_does_not_undo_an_orphaning_delete),
+        release_test(a_postponed_cleanup_names_the_api_that_is_down),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
