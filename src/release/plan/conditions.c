@@ -54,10 +54,9 @@ cJSON *release_conditions_merge(const cJSON *core, const cJSON *found, int64_t w
 
 bool release_condition_is_failure(const cJSON *condition)
 {
-    static const char *const reasons[] = {"NamespaceRefused",    "VersionUnresolved",  "ChartPullFailed",
-                                          "RenderFailed",        "HooksFailed",        "ApplyFailed",
-                                          "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed",
-                                          "TakeoverRefused"};
+    static const char *const reasons[] = {
+        "NamespaceRefused", "VersionUnresolved",   "ChartPullFailed",    "RenderFailed",   "HooksFailed",
+        "ApplyFailed",      "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed", "TakeoverRefused"};
     /* A release that cannot upgrade still runs. */
     if (str_equal(json_str(condition, "type"), UPGRADEABLE))
         return false;
