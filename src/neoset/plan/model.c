@@ -213,7 +213,9 @@ static void fill_slot(struct plan *plan, struct slot *slot)
                      (now->stable_proven && str_equal(slot->carries, now->stable) && slot->in_range &&
                       !ordinals_has(&now->left, pod->ordinal));
     slot->proven = slot->live && (slot->completion.done || was_proven || slot->was_done);
-    slot->awaits_gate = pod->foreign_gate_down && ordinals_has(&now->left, pod->ordinal) &&
+    /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
+    bool heeds_gates = plan->spec->strategy != NEOSET_ON_DELETE;
+    slot->awaits_gate = heeds_gates && pod->foreign_gate_down && ordinals_has(&now->left, pod->ordinal) &&
                         !ordinals_has(&now->gated, pod->ordinal);
     slot->ready = slot->live && !slot->awaits_gate && is_ready(plan, pod);
     set_available(plan, slot);

@@ -308,7 +308,7 @@ static void follow_deletions(struct plan *plan)
         outdated += !slot->on_target;
         if (slot->on_target && plan->target != plan->stable && !plan->at->journal_is_full)
             ordinals_add(&plan->next.left, slot->ordinal);
-        if (!slot->on_target && slot->broken)
+        if (!slot->on_target && slot->broken && !slot->ready)
             plan_say(plan, SAY_BLOCKED,
                      "%s is not ready, and the update strategy is OnDelete. To update it: kubectl delete pod "
                      "%s -n %s.",

@@ -89,7 +89,8 @@ static void tell_broken(struct plan *plan)
             (!slot->broken && !neoset_memory_crash(plan->at->memory, slot->pod, &told)))
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
-        if (!slot->broken && !*trouble)
+        /* It may be ready by the readiness setting although a gate keeps it from being Ready. */
+        if ((!slot->broken || slot->ready) && !*trouble)
             continue;
         /* Between two crashes it is even ready, and the words stay the same. */
         const struct container_fact *by = slot->broken_by;
