@@ -289,14 +289,15 @@ static void end_admission(const struct asked *asked, struct set_group *group,
 {
     struct env *env = asked->controller->env;
     struct turn *turn = group->turn;
-    struct admission admission = {ADMISSION_HIDDEN, answer->summary};
+    struct admission admission = {.state = ADMISSION_HIDDEN, .detail = answer->summary};
     CLEANUP_FREE char *field = NULL;
     if (!next_pod(asked)) {
         field = admission_difference(asked->results);
-        admission = (struct admission){field ? ADMISSION_DIFFERS : ADMISSION_SAME, field};
+        admission = (struct admission){.state = field ? ADMISSION_DIFFERS : ADMISSION_SAME, .detail = field};
         turn->probe_failures = 0;
     } else if (!judges_template(answer) && answer->http != 409) {
         admission.state = ADMISSION_FAILING;
+        admission.since_boot_us = env_boot_us(env);
         turn->probe_not_before_boot_us =
             env_boot_us(env) + kube_backoff_us(env, turn->probe_failures++, answer->retry_after_us);
     }

@@ -19,7 +19,8 @@ enum admission_state {
 
 struct admission {
     enum admission_state state;
-    const char *detail; /* the field that differs, or the server's error; NULL if there is neither */
+    const char *detail;    /* the field that differs, or the server's error; NULL if there is neither */
+    int64_t since_boot_us; /* of ADMISSION_FAILING: the first failure in a row */
 };
 
 /* The spec of the admitted pod, and the labels and annotations that admission set. The caller frees it. */

@@ -61,6 +61,7 @@ struct neoset_memory {
     enum probe_state probe_state;
     int probe_refused; /* in a row */
     bool probe_is_failing;
+    int64_t probe_failing_boot_us;
     int64_t probe_answered_boot_us;
     int64_t probe_again_boot_us;
 };
@@ -427,6 +428,8 @@ void neoset_observe_prefetch(struct neoset_memory *memory, const struct pod_fact
     }
     if (prefetch_judge(pod) == PREFETCH_FOUND)
         seen->found_boot_us = boot_us;
+    if (!seen->words)
+        seen->failing_boot_us = boot_us;
     if (pod->words && !str_equal(pod->words, seen->words))
         str_replace(&seen->words, pod->words);
 }
@@ -514,6 +517,8 @@ void neoset_note_outcome(struct neoset_memory *memory, const struct step_outcome
 void neoset_note_probe(struct neoset_memory *memory, const char *revision, enum probe_state state,
                        const char *words, int64_t boot_us)
 {
+    if (!memory->probe_is_failing || !str_equal(memory->probe_revision, revision))
+        memory->probe_failing_boot_us = boot_us;
     memory->probe_is_failing = state == PROBE_UNANSWERED;
     if (!str_equal(memory->probe_revision, revision)) {
         str_replace(&memory->probe_revision, revision);
@@ -542,6 +547,9 @@ void neoset_note_admission(struct neoset_memory *memory, const char *update, str
 {
     cJSON *entry = json_new_object();
     json_add_int64(entry, "state", admission.state);
+    struct admission old = neoset_memory_admission(memory, update);
+    json_add_int64(entry, "since",
+                   old.state == admission.state ? old.since_boot_us : admission.since_boot_us);
     if (admission.detail)
         json_add_str(entry, "detail", admission.detail);
     if (!memory->admissions)
@@ -553,15 +561,16 @@ struct admission neoset_memory_admission(const struct neoset_memory *memory, con
 {
     const cJSON *entry = json_get(memory->admissions, update);
     return (struct admission){(enum admission_state)json_int64_or(entry, "state", ADMISSION_UNCHECKED),
-                              json_str(entry, "detail")};
+                              json_str(entry, "detail"), json_int64_or(entry, "since", 0)};
 }
 
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision)
 {
     if (!revision || !str_equal(memory->probe_revision, revision))
         return (struct probe){.state = PROBE_UNKNOWN};
-    return (struct probe){memory->probe_state, memory->probe_words, memory->probe_again_boot_us,
-                          memory->probe_answered_boot_us, memory->probe_is_failing};
+    return (struct probe){memory->probe_state,         memory->probe_words,
+                          memory->probe_again_boot_us, memory->probe_answered_boot_us,
+                          memory->probe_is_failing,    memory->probe_failing_boot_us};
 }
 
 /* --- revisions looked up, owners of claims -------------------------------------------------------------- */

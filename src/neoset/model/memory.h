@@ -116,8 +116,9 @@ int64_t neoset_memory_retention(const struct neoset_memory *memory);
 struct prefetch_observation {
     struct prefetch_observation *next;
     char *name;
-    int64_t found_boot_us; /* when every image of it was on its node; NEOSET_NEVER */
-    char *words;           /* the last that the registry said; NULL */
+    int64_t found_boot_us;   /* when every image of it was on its node; NEOSET_NEVER */
+    char *words;             /* the last that the registry said; NULL */
+    int64_t failing_boot_us; /* when words was first set */
 };
 /* NULL: nothing. */
 const struct prefetch_observation *neoset_memory_prefetch(const struct neoset_memory *memory,
@@ -128,7 +129,8 @@ struct probe {
     const char *words;     /* the server's, or NULL; they live until the next answer is noted */
     int64_t again_boot_us; /* of a refusal: not asked again before */
     int64_t answered_boot_us;
-    bool is_failing; /* the latest dry run did not complete; state may be that of an earlier one */
+    bool is_failing;         /* the latest dry run did not complete; state may be that of an earlier one */
+    int64_t failing_boot_us; /* the first such failure in a row */
 };
 struct probe neoset_memory_probe(const struct neoset_memory *memory, const char *revision);
 

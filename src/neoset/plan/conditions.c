@@ -114,6 +114,7 @@ static struct wanted_condition stalled(const struct plan *plan)
     case SAY_HELD:
     case SAY_CREATING:
     case SAY_UPDATING:
+    case SAY_RETRYING:
     case SAY_PAUSED:
         wanted.status = "False";
         wanted.reason = "NothingInTheWay";

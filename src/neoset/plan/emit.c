@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/plan/plan_model.h"
 
+#include "base/time_text.h"
+
 /* What one turn may ask for: more waits for the next one. */
 enum { STEPS_MAX = 500, EVENTS_MAX = 64 };
 
@@ -150,6 +152,13 @@ void plan_wake(struct plan *plan, int64_t boot_us)
 {
     if (boot_us > plan->at->boot_us)
         plan->out->wake_boot_us = MIN(plan->out->wake_boot_us, boot_us);
+}
+
+enum plan_weight plan_retry_weight(struct plan *plan, int64_t since_boot_us, int grace_seconds)
+{
+    int64_t until_us = since_boot_us + grace_seconds * US_PER_S;
+    plan_wake(plan, until_us);
+    return plan->at->boot_us < until_us ? SAY_RETRYING : SAY_BLOCKED;
 }
 
 void plan_say(struct plan *plan, enum plan_weight weight, const char *format, ...)

@@ -82,7 +82,7 @@ bool plan_check_injection(struct plan *plan, const struct slot *slot)
         return true;
     if (admission.state == ADMISSION_FAILING)
         plan_say(
-            plan, SAY_BLOCKED,
+            plan, plan_retry_weight(plan, admission.since_boot_us, DRY_RUN_GRACE_S),
             "%s is not updated: the server-side dry run of its new labels and annotations did not complete: "
             "%s. Check the API server and its admission webhooks for pods.",
             slot->pod->name, admission.detail);

@@ -63,6 +63,7 @@ enum plan_weight {
     SAY_HELD,     /* the fence holds pods back */
     SAY_CREATING, /* pods are being made or taken away */
     SAY_UPDATING, /* an update runs its course */
+    SAY_RETRYING, /* an error that may be transient */
     SAY_BLOCKED,  /* something that a person may have to mend */
     SAY_PAUSED,
     SAY_FAILED,
@@ -275,5 +276,9 @@ int plan_emit(struct plan *plan, struct step_request *request);
 void plan_event(struct plan *plan, int after_step, bool warning, const char *reason, const struct slot *slot,
                 const char *format, ...) __attribute__((format(printf, 6, 7)));
 void plan_wake(struct plan *plan, int64_t boot_us);
+enum { DRY_RUN_GRACE_S = 30, PULL_GRACE_S = 60 };
+/* The weight of an error that is being retried. It sets Stalled only if it lasts, because kstatus clients
+ * give up at once. */
+enum plan_weight plan_retry_weight(struct plan *plan, int64_t since_boot_us, int grace_seconds);
 void plan_say(struct plan *plan, enum plan_weight weight, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

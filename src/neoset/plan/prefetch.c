@@ -68,6 +68,7 @@ struct need {
     struct prefetch_image *images; /* their strings belong to diff or template */
     const struct pod_fact *pod;    /* that is named so, whoever owns it; NULL */
     const char *words;             /* of the registry, or NULL */
+    int64_t failing_boot_us;
 };
 
 static void need_done(struct need *need)
@@ -132,6 +133,7 @@ static bool need_make(const struct plan *plan, const struct slot *slot, struct n
     ret->pod = find_pod(plan, ret->name);
     const struct prefetch_observation *seen = neoset_memory_prefetch(plan->at->memory, ret->name);
     ret->words = seen ? seen->words : NULL;
+    ret->failing_boot_us = seen ? seen->failing_boot_us : 0;
     return true;
 }
 
@@ -270,8 +272,9 @@ static void tell_waiting(struct plan *plan, const struct slot *slot, const struc
                  "%s is not updated: %s cannot be pulled to node %s, and prefetch is Required: %.*s.",
                  slot->pod->name, images, need->node, WORDS_MAX, why);
     else if (need->words)
-        plan_say(plan, SAY_BLOCKED, "%s will be updated once %s is on node %s; last error: %.*s.",
-                 slot->pod->name, images, need->node, WORDS_MAX, need->words);
+        plan_say(plan, plan_retry_weight(plan, need->failing_boot_us, PULL_GRACE_S),
+                 "%s will be updated once %s is on node %s; last error: %.*s.", slot->pod->name, images,
+                 need->node, WORDS_MAX, need->words);
     else
         plan_say(plan, SAY_UPDATING, "%s will be updated once %s is on node %s.", slot->pod->name, images,
                  need->node);

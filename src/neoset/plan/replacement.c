@@ -82,7 +82,7 @@ bool plan_check_replacement(struct plan *plan, const struct slot *slot)
         plan_repeat_refusal(plan);
     if (probe.is_failing)
         plan_say(
-            plan, SAY_BLOCKED,
+            plan, plan_retry_weight(plan, probe.failing_boot_us, DRY_RUN_GRACE_S),
             "%s is not recreated: the server-side dry run of its replacement did not complete. Check the "
             "API server and its admission webhooks for pods.",
             slot->pod->name);

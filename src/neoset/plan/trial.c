@@ -76,7 +76,7 @@ enum probe_state plan_try(struct plan *plan, const struct revision_fact *revisio
     else
         plan_repeat_refusal(plan);
     if (probe.state == PROBE_UNANSWERED)
-        plan_say(plan, SAY_BLOCKED,
+        plan_say(plan, plan_retry_weight(plan, probe.failing_boot_us, DRY_RUN_GRACE_S),
                  "the server-side dry run of the new template did not complete: %s. No update starts until "
                  "it does. Check the API server and its admission webhooks for pods.",
                  words);

@@ -113,6 +113,34 @@ static void an_undo_is_not_blamed_for_the_crashes_before_it(void **state)
     assert_stays(scene, "Current", 40);
 }
 
+static void a_dry_run_stalls_only_if_it_keeps_failing(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    fault(scene, "500,verb=create,name=mysql-try,times=2");
+    set_image(scene, "mysql:8.1");
+    assert_ends(scene, "Current");
+    fault(scene, "500,verb=create,name=mysql-try,times=1000");
+    set_image(scene, "mysql:8.2");
+    assert_stays(scene, "InProgress", 25);
+    assert_says(scene, "did not complete");
+    pass(scene, 10 * US_PER_S);
+    assert_stays(scene, "Failed", 60);
+}
+
+static void a_prefetch_stalls_only_if_it_keeps_failing(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"prefetch\":\"Required\"}}}}");
+    set_image(scene, "mysql:none1");
+    assert_stays(scene, "InProgress", 50);
+    assert_says(scene, "last error");
+    pass(scene, 15 * US_PER_S);
+    assert_stays(scene, "Failed", 30);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -122,6 +150,8 @@ int main(void)
         scene_test(a_new_single_pod_is_unavailable_and_has_until_its_deadline),
         scene_test(a_rejection_lasts_through_its_retries),
         scene_test(an_undo_is_not_blamed_for_the_crashes_before_it),
+        scene_test(a_dry_run_stalls_only_if_it_keeps_failing),
+        scene_test(a_prefetch_stalls_only_if_it_keeps_failing),
     };
     return cmocka_run_group_tests_name("conditions", tests, NULL, NULL);
 }
