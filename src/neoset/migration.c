@@ -205,6 +205,8 @@ static void carry_last_applied(const cJSON *statefulset, cJSON *neoset)
     json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED, converted);
 }
 
+static cJSON *strategy_of(const cJSON *spec);
+
 void migration_notes(const cJSON *statefulset, struct migration_list *ret)
 {
     *ret = (struct migration_list){0};
@@ -217,6 +219,12 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
         add(ret,
             "replace the StatefulSet with the NeoSet in your chart or repository before you deploy again");
     add(ret, "point any autoscaler of StatefulSet %s at NeoSet %s", name, name);
+    CLEANUP_JSON cJSON *strategy = strategy_of(json_get(statefulset, "spec"));
+    const cJSON *nested = NULL;
+    cJSON_ArrayForEach (nested, json_get(strategy, "rollingUpdate"))
+        add(ret,
+            "spec.updateStrategy.%s will be ignored: scripts must set spec.updateStrategy.rollingUpdate.%s",
+            nested->string, nested->string);
     if (is_helm_release(statefulset))
         add(ret, "with Helm 3, change only apiVersion and kind in that upgrade: it skips other changes");
     for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {

@@ -382,7 +382,7 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
     CLEANUP_FREE char *kept = keep_name(set);
     struct migration_list notes;
     migration_notes(set, &notes);
-    struct plan_row rows[16] = {
+    struct plan_row rows[20] = {
         {"statefulset", xasprintf("%s, uid %s, %" PRId64 " pods on revision %s", name, kube_object_uid(set),
                                   json_int64_or(json_get(set, "spec"), "replicas", 1),
                                   json_path_str(set, "status", "updateRevision", NULL))},

@@ -60,6 +60,9 @@ struct neoset_spec {
     int partition;              /* the fence, an index; under OnDelete it holds back every pod */
     const char *partition_path; /* the field that sets it, for messages; static */
     int budget;                 /* effective: at least 1; a percentage of replicas is rounded down */
+    bool has_nested_partition;
+    const char
+        *ignored_field; /* a flat field that was set, and that rollingUpdate overrides; static, or NULL */
     enum neoset_readiness readiness;
     int64_t readiness_timeout_seconds;
     int64_t grace_period_seconds; /* after the drain, before the patch */

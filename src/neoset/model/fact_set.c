@@ -142,6 +142,13 @@ static enum neoset_strategy read_strategy_type(struct neoset_fact *fact, const c
     return NEOSET_IN_PLACE;
 }
 
+static bool is_overridden(const cJSON *strategy, const char *key, int64_t crd_default)
+{
+    const cJSON *rolling = json_get(strategy, "rollingUpdate");
+    return is_set(rolling, key) && is_set(strategy, key) && json_int64_or(strategy, key, -1) != crd_default &&
+           !json_equal(json_get(strategy, key), json_get(rolling, key));
+}
+
 /* The fields under rollingUpdate win, because the CRD always fills in the flat ones. */
 static void read_rollout_limits(struct neoset_fact *fact, const cJSON *strategy)
 {
@@ -156,6 +163,10 @@ static void read_rollout_limits(struct neoset_fact *fact, const cJSON *strategy)
     spec->budget = is_set(rolling, "maxUnavailable")
                        ? read_budget(fact, rolling, spec->replicas, "spec.updateStrategy.rollingUpdate")
                        : read_budget(fact, strategy, spec->replicas, "spec.updateStrategy");
+    spec->has_nested_partition = nested;
+    spec->ignored_field = is_overridden(strategy, "partition", 0)        ? "partition"
+                          : is_overridden(strategy, "maxUnavailable", 1) ? "maxUnavailable"
+                                                                         : NULL;
 }
 
 static void read_strategy(struct neoset_fact *fact, const cJSON *spec_node)

@@ -264,8 +264,9 @@ static void tell_held(struct plan *plan)
     }
     CLEANUP_FREE char *odd = odd_below_fence(plan);
     if (held > 0)
-        plan_say(plan, SAY_HELD, "%d pod%s held back by partition %d%s: lower %s to continue.", held,
-                 held == 1 ? " is" : "s are", plan_fence(plan), odd, plan->spec->partition_path);
+        plan_say(plan, SAY_HELD, "%d pod%s held back by partition %d%s: lower %s to continue.%s", held,
+                 held == 1 ? " is" : "s are", plan_fence(plan), odd, plan->spec->partition_path,
+                 plan->spec->has_nested_partition ? " It overrides spec.updateStrategy.partition." : "");
 }
 
 static void tell_waiting(struct plan *plan)

@@ -119,6 +119,11 @@ static void tell_rest(struct plan *plan)
     tell_in_doubt(plan);
     plan_keep_rejection(plan);
     tell_broken(plan);
+    if (plan->spec->ignored_field && plan->set->told_generation != plan->set->generation)
+        plan_event(
+            plan, -1, true, "FieldIgnored", NULL,
+            "spec.updateStrategy.%s is ignored: change or remove spec.updateStrategy.rollingUpdate.%s.",
+            plan->spec->ignored_field, plan->spec->ignored_field);
     if (plan->set->problem)
         plan_say(plan, SAY_INVALID, "invalid spec: %s", plan->set->problem);
     if (plan->set->deleting)

@@ -474,6 +474,21 @@ static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **sta
     assert_null(kube_object_label(of_argo, "app.kubernetes.io/instance"));
 }
 
+static void the_notes_name_the_flat_fields_that_will_be_ignored(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *set = parse(whole);
+    struct migration_list nested, flat;
+    migration_notes(set, &nested);
+    change(set, "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':0,'maxUnavailable':1}}}}");
+    migration_notes(set, &flat);
+    assert_int_equal(nested.count, flat.count + 2);
+    assert_non_null(strstr(nested.items[2], "spec.updateStrategy.partition will be ignored"));
+    assert_non_null(strstr(nested.items[3], "spec.updateStrategy.maxUnavailable will be ignored"));
+    migration_list_done(&nested);
+    migration_list_done(&flat);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -493,6 +508,7 @@ int main(void)
         cmocka_unit_test(the_strategy_carries_over_in_both_directions),
         cmocka_unit_test(the_instance_label_is_copied_for_helm_but_not_for_argo_cd),
         cmocka_unit_test(what_is_taken_off_a_set_on_its_way_out_stays_off),
+        cmocka_unit_test(the_notes_name_the_flat_fields_that_will_be_ignored),
     };
     return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
 }
