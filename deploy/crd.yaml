@@ -426,9 +426,10 @@ spec:
                         readiness:
                           description: >-
                             Ready: the pod's Ready condition. Probe: every container is ready, and a pod that was
-                            Ready before its update is Ready again.
+                            Ready before its update is Ready again. Containers: every container is ready; other controllers'
+                            readiness gates are ignored.
                           type: string
-                          enum: [Probe, Ready]
+                          enum: [Probe, Ready, Containers]
                           default: Probe
                         readinessTimeoutSeconds:
                           description: How long an updated pod may take to become ready.

@@ -46,7 +46,7 @@ enum { NEOSET_PREFETCH_HASH_LENGTH = 10 };
 /* --- the set -------------------------------------------------------------------------------------------- */
 
 enum neoset_strategy { NEOSET_IN_PLACE, NEOSET_RECREATE, NEOSET_ROLLING_UPDATE, NEOSET_ON_DELETE };
-enum neoset_readiness { NEOSET_PROBE, NEOSET_READY };
+enum neoset_readiness { NEOSET_PROBE, NEOSET_READY, NEOSET_CONTAINERS };
 enum neoset_management { NEOSET_ORDERED_READY, NEOSET_PARALLEL };
 enum neoset_prefetch { NEOSET_PREFETCH_IF_POSSIBLE, NEOSET_PREFETCH_NEVER, NEOSET_PREFETCH_REQUIRED };
 

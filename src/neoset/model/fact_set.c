@@ -169,6 +169,19 @@ static void read_rollout_limits(struct neoset_fact *fact, const cJSON *strategy)
                                                                          : NULL;
 }
 
+static enum neoset_readiness read_readiness(struct neoset_fact *fact, const cJSON *in_place)
+{
+    const char *text = json_str(in_place, "readiness");
+    if (str_equal(text, "Ready"))
+        return NEOSET_READY;
+    if (str_equal(text, "Containers"))
+        return NEOSET_CONTAINERS;
+    if (is_set(in_place, "readiness") && !str_equal(text, "Probe"))
+        complain(fact,
+                 "spec.updateStrategy.inPlaceUpdateStrategy.readiness must be Probe, Ready or Containers.");
+    return NEOSET_PROBE;
+}
+
 static void read_strategy(struct neoset_fact *fact, const cJSON *spec_node)
 {
     struct neoset_spec *spec = &fact->spec;
@@ -178,10 +191,7 @@ static void read_strategy(struct neoset_fact *fact, const cJSON *spec_node)
     spec->strategy = read_strategy_type(fact, strategy);
     read_rollout_limits(fact, strategy);
     spec->pause = read_bool(fact, strategy, "pause", "spec.updateStrategy.pause");
-    spec->readiness = read_second(fact, in_place, "readiness", "Probe", "Ready",
-                                  "spec.updateStrategy.inPlaceUpdateStrategy.readiness")
-                          ? NEOSET_READY
-                          : NEOSET_PROBE;
+    spec->readiness = read_readiness(fact, in_place);
     spec->readiness_timeout_seconds =
         read_int(fact, in_place, "readinessTimeoutSeconds", 1, 300,
                  "spec.updateStrategy.inPlaceUpdateStrategy.readinessTimeoutSeconds");

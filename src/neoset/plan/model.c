@@ -101,7 +101,7 @@ static int64_t good_since(const struct plan *plan, const struct slot *slot)
     if (!seen)
         return plan->at->boot_us;
     int64_t since = seen->ready_boot_us;
-    if (plan->spec->readiness == NEOSET_PROBE)
+    if (plan->spec->readiness != NEOSET_READY)
         since = slot->pod->ready == IS_TRUE ? MAX(seen->probes_boot_us, seen->ready_boot_us)
                                             : seen->probes_boot_us;
     const struct in_place_state *state = slot->pod->state;
@@ -214,7 +214,7 @@ static void fill_slot(struct plan *plan, struct slot *slot)
                       !ordinals_has(&now->left, pod->ordinal));
     slot->proven = slot->live && (slot->completion.done || was_proven || slot->was_done);
     /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
-    bool heeds_gates = plan->spec->strategy != NEOSET_ON_DELETE;
+    bool heeds_gates = plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS;
     slot->awaits_gate = heeds_gates && pod->foreign_gate_down && ordinals_has(&now->left, pod->ordinal) &&
                         !ordinals_has(&now->gated, pod->ordinal);
     slot->ready = slot->live && !slot->awaits_gate && is_ready(plan, pod);

@@ -232,6 +232,9 @@ void plan_gates(struct plan *plan);
 
 /* --- progress.c, status.c, conditions.c ----------------------------------------------------------------- */
 
+#define GATE_ADVICE                                                                                          \
+    "another controller's readiness gate is not True. If that is normal (a gate for the leader only), set "  \
+    "spec.updateStrategy.inPlaceUpdateStrategy.readiness to Containers"
 /* What keeps its container from running, in words that a person understands; "" when nothing is known. The
  * caller's. */
 char *slot_trouble(struct plan *plan, const struct slot *slot);

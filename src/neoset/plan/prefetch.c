@@ -258,8 +258,11 @@ static void tell_failed(struct plan *plan, const struct slot *slot, const struct
     plan_want_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, words);
     plan_say(plan, why ? SAY_REFUSED : SAY_FAILED,
              "%s was not changed: %s could not be pulled to node %s %s: %.*s. Push the image, or apply a "
-             "corrected template.",
-             slot->pod->name, images, need->node, within, WORDS_MAX, words);
+             "corrected template.%s",
+             slot->pod->name, images, need->node, within, WORDS_MAX, words,
+             need->template ? " If the pod is moving to other nodes (another CPU architecture), set "
+                              "spec.updateStrategy.inPlaceUpdateStrategy.prefetch to Never."
+                            : "");
     plan_event(plan, -1, true, "PrefetchFailed", slot, "%s could not be pulled to node %s: %.*s.", images,
                need->node, WORDS_MAX, words);
 }

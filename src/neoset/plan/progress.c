@@ -51,9 +51,8 @@ static char *waiting_text(struct plan *plan, const struct slot *slot, bool is_la
     if (!slot->proven)
         return xasprintf("%s is patched; its container %s is not yet verified to run the new image", name,
                          slot->completion.container);
-    if (slot->awaits_gate && pod_fact_probes_ready(slot->pod))
-        return xasprintf("%s is updated but not Ready: another controller's readiness gate is not True",
-                         name);
+    if (!slot->ready && slot->pod->foreign_gate_down && pod_fact_probes_ready(slot->pod))
+        return xasprintf("%s is updated but not Ready: " GATE_ADVICE, name);
     if (!slot->ready)
         return xasprintf("%s is updated but not ready", name);
     return xasprintf("%s is ready, but not yet for long enough to count as available", name);

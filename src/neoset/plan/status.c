@@ -92,6 +92,8 @@ static void tell_broken(struct plan *plan)
         /* It may be ready by the readiness setting although a gate keeps it from being Ready. */
         if ((!slot->broken || slot->ready) && !*trouble)
             continue;
+        if (!*trouble && slot->pod->foreign_gate_down && pod_fact_probes_ready(slot->pod))
+            plan_say(plan, SAY_BLOCKED, "%s is not ready: " GATE_ADVICE ".", slot->pod->name);
         /* Between two crashes it is even ready, and the words stay the same. */
         const struct container_fact *by = slot->broken_by;
         bool crashes = *trouble && (!by || str_equal(by->reason, "CrashLoopBackOff"));

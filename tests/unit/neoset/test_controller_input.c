@@ -136,7 +136,7 @@ static const struct {
     {"{'updateStrategy':{'pause':'yes'}}", "spec.updateStrategy.pause must be true or false"},
     {"{'updateStrategy':{'inPlaceUpdateStrategy':[]}}", "inPlaceUpdateStrategy must be an object"},
     {"{'updateStrategy':{'inPlaceUpdateStrategy':{'readiness':'Maybe'}}}",
-     "readiness must be Probe or Ready"},
+     "readiness must be Probe, Ready or Containers"},
     {"{'updateStrategy':{'inPlaceUpdateStrategy':{'readinessTimeoutSeconds':0}}}",
      "readinessTimeoutSeconds must be an integer"},
     {"{'updateStrategy':{'inPlaceUpdateStrategy':{'readinessTimeoutSeconds':2147483647}}}", NULL},

@@ -318,6 +318,7 @@ static void a_missing_image_touches_nothing_and_fails_with_the_registrys_words(v
         assert_string_equal(fake_text(fake, "phase"), "Failed");
         assert_says(fake, "db-2 was not changed: db:none could not be pulled to node node-a within 300 s: "
                           "registry.example/db: not found.");
+        assert_null(strstr(fake_text(fake, "message"), "Never")); /* a patched pod stays on its node */
         assert_true(fake_condition_is(fake, "Stalled", "True"));
         assert_non_null(strstr(fake->events, "PrefetchFailed"));
         assert_untouched(fake);

@@ -110,6 +110,21 @@ static void the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected
     assert_null(json_get(spec, "tolerations"));
 }
 
+static void a_failed_prefetch_names_the_way_to_other_nodes(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running();
+    fake_set_image(fake, "db:none");
+    fake_run(fake, 20);
+    fake->wait_expired = "prefetch";
+    fake_run(fake, 2);
+    assert_non_null(strstr(fake_text(fake, "message"), "prefetch to Never"));
+    assert_int_equal(fake->counts.deletes, 0);
+    fake_edit(fake, "\"Never\"", "updateStrategy", "inPlaceUpdateStrategy", "prefetch", NULL);
+    fake_run(fake, 5);
+    assert_int_equal(fake->counts.deletes, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +132,7 @@ int main(void)
         cmocka_unit_test(a_rejection_after_the_canary_deletes_no_more_pods),
         cmocka_unit_test(a_crd_without_gated_ordinals_blocks_no_rollout),
         cmocka_unit_test(the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected),
+        cmocka_unit_test(a_failed_prefetch_names_the_way_to_other_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

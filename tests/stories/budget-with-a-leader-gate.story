@@ -1,0 +1,19 @@
+# A readiness gate that is True only on the leader stops a rollout, and the message names the setting that lets it finish.
+needs behaviours
+
+Given two pods, of which only the leader is Ready
+neoset db replicas=2 type=Recreate 'template.spec.readinessGates=[{"conditionType":"example.com/leader"}]'
+wait_until status_is db currentRevisionProven true
+must "the gate of db-1" PATCH "$(path_of pod db-1 status)" \
+    '{"status":{"conditions":[{"type":"example.com/leader","status":"True"}]}}' application/strategic-merge-patch+json
+wait_until status_is db readyReplicas 1
+When the leader is updated and does not lead again
+set_image db app:v2
+Then the message names the way out, also after an undo
+wait_until message_says db 'readiness to Containers'
+set_image db app:v1
+wait_until images_are db app:v1 app:v1
+wait_until message_says db 'readiness to Containers'
+And that setting completes the rollout
+edit db updateStrategy.inPlaceUpdateStrategy.readiness=Containers
+wait_until completed db
