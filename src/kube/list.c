@@ -28,11 +28,11 @@ static void list_free(struct kube_list *list)
     free(list);
 }
 
-static void take_items(cJSON *all, const cJSON *items)
+/* Moves them: a copy would double the memory that a large list needs. */
+static void take_items(cJSON *all, cJSON *items)
 {
-    const cJSON *item = NULL;
-    cJSON_ArrayForEach (item, items)
-        json_append_item(all, json_copy(item));
+    while (items->child)
+        json_append_item(all, cJSON_DetachItemViaPointer(items, items->child));
 }
 
 static void ask(struct kube_list *list, const char *next);
@@ -50,7 +50,7 @@ static void answered(void *context, const struct kube_answer *answer)
 {
     struct kube_list *list = context;
     list->call = NULL;
-    const cJSON *items = json_get(answer->body, "items");
+    cJSON *items = json_get(answer->body, "items");
     /* An empty metadata-only list has "items": null. */
     bool is_list = answer->outcome == KUBE_OK && (cJSON_IsArray(items) || cJSON_IsNull(items));
     if (is_list)

@@ -9,7 +9,7 @@
 struct kube_list;
 
 /* items: an array of all objects, the callee's; NULL: the last answer says why, or is no list at all
- * (KUBE_OK). */
+ * (KUBE_OK). The items are moved out of answer->body. */
 typedef void kube_list_done(void *context, cJSON *items, const struct kube_answer *answer);
 
 /* namespace NULL: of all; selector: of labels, or NULL. timeout_us bounds each chunk. done is called once

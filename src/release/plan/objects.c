@@ -38,7 +38,8 @@ static struct release_object *make_form(enum kube_resource resource, enum object
     object->ref = (struct kube_ref){resource, object->namespace, object->name};
     object->key = release_object_key(&object->ref);
     object->role = role;
-    object->json = json_print_sorted(tree);
+    CLEANUP_FREE char *text = json_print_sorted(tree);
+    object->json = xstrdup(text); /* without the spare room of the buffer */
     object->digest = digest_text(object->json);
     object->references = 1;
     return object;
