@@ -1,4 +1,4 @@
-# The seed's table: five replicas, a budget of two, no fence. One pod goes first and alone; when it has proven itself the
+# Five replicas, a budget of two, no fence. One pod goes first and alone; when it has proven itself the
 # stage opens by the budget, 4 -> 2 -> 0. No pod is replaced, each restarts once.
 
 Given five pods on app:v1

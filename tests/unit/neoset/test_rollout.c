@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The seed's table of a rollout, field by field, and the rules of fence, stage, budget, pause and targets. */
+ * The status during a rollout, field by field, and the rules of fence, stage, budget, pause and targets. */
 #include "fake_set.h"
 
 #include "base/time_text.h"
