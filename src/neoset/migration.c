@@ -205,7 +205,17 @@ static void carry_last_applied(const cJSON *statefulset, cJSON *neoset)
     json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED, converted);
 }
 
-static cJSON *strategy_of(const cJSON *spec);
+/* The partition and maxUnavailable of node, where they differ from the defaults. The caller owns the result.
+ */
+static cJSON *rollout_limits(const cJSON *node)
+{
+    cJSON *limits = json_new_object();
+    if (json_int64_or(node, "partition", 0) != 0)
+        json_add_item(limits, "partition", json_copy(json_get(node, "partition")));
+    if (json_get(node, "maxUnavailable") && json_int64_or(node, "maxUnavailable", 0) != 1)
+        json_add_item(limits, "maxUnavailable", json_copy(json_get(node, "maxUnavailable")));
+    return limits;
+}
 
 void migration_notes(const cJSON *statefulset, struct migration_list *ret)
 {
@@ -219,12 +229,14 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
         add(ret,
             "replace the StatefulSet with the NeoSet in your chart or repository before you deploy again");
     add(ret, "point any autoscaler of StatefulSet %s at NeoSet %s", name, name);
-    CLEANUP_JSON cJSON *strategy = strategy_of(json_get(statefulset, "spec"));
-    const cJSON *nested = NULL;
-    cJSON_ArrayForEach (nested, json_get(strategy, "rollingUpdate"))
+    CLEANUP_JSON cJSON *limits =
+        rollout_limits(json_path(statefulset, "spec", "updateStrategy", "rollingUpdate", NULL));
+    const cJSON *limit = NULL;
+    cJSON_ArrayForEach (limit, limits)
         add(ret,
-            "spec.updateStrategy.%s will be ignored: scripts must set spec.updateStrategy.rollingUpdate.%s",
-            nested->string, nested->string);
+            "spec.updateStrategy.%s keeps today's value: it applies whenever your manifest omits "
+            "rollingUpdate.%s",
+            limit->string, limit->string);
     if (is_helm_release(statefulset))
         add(ret, "with Helm 3, change only apiVersion and kind in that upgrade: it skips other changes");
     for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
@@ -260,16 +272,10 @@ static cJSON *claims_of(const cJSON *spec)
 
 static cJSON *strategy_of(const cJSON *spec)
 {
-    cJSON *strategy = json_new_object();
-    const cJSON *rolling = json_path(spec, "updateStrategy", "rollingUpdate", NULL);
+    /* The flat fields, so that a later change in either spelling takes effect. */
+    cJSON *strategy = rollout_limits(json_path(spec, "updateStrategy", "rollingUpdate", NULL));
     const char *type = json_path_str(spec, "updateStrategy", "type", NULL);
     json_add_str(strategy, "type", type ? type : "RollingUpdate");
-    /* The server's defaults stay behind: they would override a later updateStrategy.partition or
-     * .maxUnavailable. */
-    if (json_int64_or(rolling, "partition", 0) != 0)
-        copy_member(rolling, json_ensure_object(strategy, "rollingUpdate"), "partition");
-    if (json_get(rolling, "maxUnavailable") && json_int64_or(rolling, "maxUnavailable", 0) != 1)
-        copy_member(rolling, json_ensure_object(strategy, "rollingUpdate"), "maxUnavailable");
     /* A StatefulSet waits for every readiness gate. */
     json_add_str(json_add_object(strategy, "inPlaceUpdateStrategy"), "readiness", "Ready");
     /* Nothing moves before every pod is seen to be its own and on its revision. */
@@ -373,10 +379,10 @@ cJSON *migration_neoset_patch(const cJSON *neoset, const cJSON *statefulset)
             json_add_item(patch, member->string, json_copy(member));
         migration_list_done(&differs);
     }
-    cJSON_ArrayForEach (member, json_path(spec, "updateStrategy", "rollingUpdate", NULL))
-        if (!json_path(wanted, "updateStrategy", "rollingUpdate", member->string, NULL))
-            json_set_item(json_ensure_object(json_ensure_object(patch, "updateStrategy"), "rollingUpdate"),
-                          member->string, cJSON_CreateNull());
+    CLEANUP_JSON cJSON *limits = rollout_limits(json_get(spec, "updateStrategy"));
+    cJSON_ArrayForEach (member, limits)
+        if (!json_path(wanted, "updateStrategy", member->string, NULL))
+            json_set_item(json_ensure_object(patch, "updateStrategy"), member->string, cJSON_CreateNull());
     if (!patch->child)
         return NULL;
     cJSON *body = json_new_object();
