@@ -121,7 +121,7 @@ static void step_is_done(void *context, const struct step_outcome *outcome)
 
 static void fill(struct bench *bench)
 {
-    while (bench->submitted < bench->wanted && !gateway_is_busy(bench->gateway)) {
+    while (bench->submitted < bench->wanted && !gateway_is_busy(bench->gateway, KUBE_NEOSET)) {
         struct step_request *step = make_step(bench, bench->submitted);
         if (gateway_submit(bench->gateway, step, step_is_done, bench) < 0)
             fail("submit", "refused");
