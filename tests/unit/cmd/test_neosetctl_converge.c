@@ -565,8 +565,10 @@ static void killed_at_any_edge_a_canary_stays_one(void **state)
 
 #define SCENE(name, begin) cmocka_unit_test_setup_teardown(name, begin, teardown)
 
-int main(void)
+int main(int argc, char **argv)
 {
+    if (argc == 3 && strcmp(argv[1], "--but") == 0)
+        cmocka_set_skip_filter(argv[2]);
     const struct CMUnitTest tests[] = {
         SCENE(volumes_grow_and_the_next_apply_changes_nothing, setup),
         SCENE(what_others_changed_stays, setup),
