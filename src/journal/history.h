@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Names of the records that an incident review reads: who changed what, why a pod failed, and how long it was
+ * down. They are stored, so they never change. All live in `action` and `detail` of format 1 entries. Any
+ * member can be absent, which means unknown. Times are microseconds since the epoch. See schema/README.md. */
+#pragma once
+
+/* Members of a `begin` entry's detail, next to "from" and "to". */
+#define HISTORY_ACTOR "actor"           /* field managers joined by ", ", or the user who ran neosetctl */
+#define HISTORY_CHANGED_US "changed_us" /* when the API server stored the change; whole seconds */
+#define HISTORY_CAUSE "cause"           /* kubernetes.io/change-cause, with assigned values removed */
+#define HISTORY_CHANGES "changes"       /* array of {path, from?, to?}; all three are strings */
+#define HISTORY_PATH "path"
+#define HISTORY_FROM "from"
+#define HISTORY_TO "to"
+#define HISTORY_MORE_CHANGES "more_changes" /* number of changes beyond HISTORY_CHANGES_MAX */
+#define HISTORY_UNDO "undo"                 /* true: a rollout to an earlier revision */
+#define HISTORY_REPLICAS "replicas"         /* desired replicas; also in `down` and `up` notes */
+/* Equal in every journal that holds a part of the same operation, given equal kind and object. */
+#define HISTORY_IDENTITY "identity"
+
+enum { HISTORY_CHANGES_MAX = 32 };
+
+/* Kinds of operation that record a user's edit. They have no steps, and end as `completed` at once. */
+#define HISTORY_KIND_PAUSE "pause"
+#define HISTORY_KIND_RESUME "resume"
+#define HISTORY_KIND_PARTITION "partition"
+#define HISTORY_KIND_UNDO "undo"
+#define HISTORY_KIND_SETTINGS "settings"
+
+/* Member of an `end` entry's detail. true: another leader took over, so this entry's outcome and time say
+ * nothing about how or when the operation ended. */
+#define HISTORY_HANDED_OVER "handed_over"
+
+/* Actions of `note` entries about a Pod, Job or PVC. */
+#define HISTORY_NOTE_TROUBLE "trouble"
+#define HISTORY_NOTE_DOWN "down"
+#define HISTORY_NOTE_UP "up"
+
+/* Members of these notes' detail. */
+#define HISTORY_OWNER "owner" /* Kind/name */
+#define HISTORY_REASON "reason"
+#define HISTORY_CONTAINER "container"
+#define HISTORY_EXIT_CODE "exit_code"
+#define HISTORY_DOWN_US "down_us"
+#define HISTORY_UP_US "up_us"
+#define HISTORY_READY "ready" /* the owner's Ready pods after the transition */
+#define HISTORY_BOUND "bound" /* absent when both ends of the outage were observed */
+#define HISTORY_BOUND_AT_LEAST "at_least"
+#define HISTORY_BOUND_AT_MOST "at_most"
