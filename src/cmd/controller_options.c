@@ -19,7 +19,8 @@ static const struct option_spec specs[] = {
     {.name = "all-namespaces", .letter = 'A', .help = "reconcile all namespaces (the default)"},
     {.name = "listen",
      .value = "ADDR:PORT",
-     .help = "address for /healthz, /readyz and /metrics, or none",
+     .help =
+         "address for /healthz, /readyz and /metrics, or none; :PORT listens on all IPv4 and IPv6 addresses",
      .fallback = "127.0.0.1:9780"},
     {.name = "lease",
      .value = "NAMESPACE/NAME",

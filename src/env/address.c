@@ -30,5 +30,7 @@ bool env_address_parse(const char *text, struct sockaddr_storage *ret)
     struct sockaddr_in *four = (struct sockaddr_in *)ret;
     four->sin_family = AF_INET;
     four->sin_port = htons((uint16_t)port);
+    if (length == 0)
+        return true;
     return inet_pton(AF_INET, strcmp(host, "localhost") == 0 ? "127.0.0.1" : host, &four->sin_addr) == 1;
 }

@@ -6,5 +6,5 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-/* "ADDRESS:PORT" with a literal IPv4, [IPv6] or localhost; false: it is none. */
+/* "ADDRESS:PORT" with a literal IPv4, [IPv6] or localhost. ":PORT" gives the IPv4 wildcard. */
 bool env_address_parse(const char *text, struct sockaddr_storage *ret);

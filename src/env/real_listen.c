@@ -196,14 +196,22 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     serve(poll->data);
 }
 
-static struct MHD_Daemon *start_daemon(struct real_listener *listener, const struct sockaddr *address)
+static struct MHD_Daemon *start_daemon(struct real_listener *listener, const void *address, unsigned flags)
 {
-    return MHD_start_daemon(MHD_USE_EPOLL | (address->sa_family == AF_INET6 ? MHD_USE_IPv6 : 0), 0, NULL,
-                            NULL, on_request, listener, MHD_OPTION_SOCK_ADDR, address,
-                            MHD_OPTION_CONNECTION_LIMIT, (unsigned)(CONNECTIONS_MAX + CONNECTIONS_SPARE),
-                            MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)AGE_MAX_S,
-                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_MEMORY,
-                            MHD_OPTION_NOTIFY_CONNECTION, on_connection, listener, MHD_OPTION_END);
+    errno = 0;
+    return MHD_start_daemon(
+        MHD_USE_EPOLL | flags, 0, NULL, NULL, on_request, listener, MHD_OPTION_SOCK_ADDR, address,
+        MHD_OPTION_CONNECTION_LIMIT, (unsigned)(CONNECTIONS_MAX + CONNECTIONS_SPARE),
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)AGE_MAX_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)CONNECTION_MEMORY, MHD_OPTION_NOTIFY_CONNECTION, on_connection, listener, MHD_OPTION_END);
+}
+
+/* One socket for IPv4 and IPv6, or for IPv4 alone if the kernel has no IPv6. */
+static struct MHD_Daemon *start_dual_stack(struct real_listener *listener, const struct sockaddr_in *four)
+{
+    const struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = four->sin_port};
+    struct MHD_Daemon *daemon = start_daemon(listener, &six, MHD_USE_DUAL_STACK);
+    return daemon || errno == EADDRINUSE ? daemon : start_daemon(listener, four, 0);
 }
 
 int real_listen(struct env *env, const struct listen_spec *spec, env_listen_handler *handler, void *context,
@@ -219,8 +227,10 @@ int real_listen(struct env *env, const struct listen_spec *spec, env_listen_hand
     struct real_listener *listener = xcalloc(1, sizeof(*listener));
     *listener = (struct real_listener){
         .real = real, .allows_post = spec->allows_post, .handler = handler, .context = context};
-    errno = 0;
-    listener->daemon = start_daemon(listener, (struct sockaddr *)&parsed);
+    if (address[0] == ':')
+        listener->daemon = start_dual_stack(listener, (struct sockaddr_in *)&parsed);
+    else
+        listener->daemon = start_daemon(listener, &parsed, parsed.ss_family == AF_INET6 ? MHD_USE_IPv6 : 0);
     if (!listener->daemon) {
         int saved = errno;
         free(listener);
