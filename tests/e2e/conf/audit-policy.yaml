@@ -15,7 +15,12 @@ rules:
 - level: Request
   users: [neoset-controller, person, "system:serviceaccount:neoset-system:neoset-controller"]
   verbs: [create, update, patch, delete, deletecollection]
-  resources: [{group: "*", resources: ["*/status"]}]
+  resources: # older API servers refuse `group: "*"`
+  - {group: "", resources: ["*/status"]}
+  - {group: apps, resources: ["*/status"]}
+  - {group: batch, resources: ["*/status"]}
+  - {group: apps.neo.io, resources: ["*/status"]}
+  - {group: apps.gitlab.com, resources: ["*/status"]}
 - level: Metadata
   users: [neoset-controller, person]
   verbs: [create, update, patch, delete, deletecollection]
