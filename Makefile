@@ -12,6 +12,7 @@ SHELL := /bin/bash
 # VARIANT=crash          with crash points and injected bugs (tests)
 # VARIANT=planted        with injected bugs only      VARIANT=nojournal  with a journal that does nothing (benchmarks)
 # BRIDGE=0               without GitLabCore, GitLabSecrets and the web page
+# WERROR=1               treat warnings as errors, as CI does
 BRIDGE ?= 1
 ifeq ($(filter 0 1,$(BRIDGE)),)
 $(error BRIDGE must be 0 or 1)
@@ -25,11 +26,11 @@ BUILD := build/$(FLAVOUR)
 # The same build without VARIANT. A variant reuses its objects and generated headers.
 BASE := $(BUILD:%-$(VARIANT)=%)
 PREFIX ?= /usr/local
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+VERSION := $(shell tools/version)
 
 PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prototypes -Wmissing-prototypes \
-            -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference -Werror
+            -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference $(if $(filter 1,$(WERROR)),-Werror)
 CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen
 CFLAGS ?= -O2 -g
 ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
@@ -333,12 +334,14 @@ $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): $(BUILD)/%: $(BUILD)/obj/%.o $(LIBRA
 
 # --- installing ------------------------------------------------------------------------------------------------
 .PHONY: install uninstall
-install: all ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
+install: $(PROGRAMS:%=$(BUILD)/%) ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
 	@install -d '$(DESTDIR)$(PREFIX)/bin' '$(DESTDIR)$(PREFIX)/share/neoset' '$(DESTDIR)$(PREFIX)/share/man/man1'
 	@install -m 0755 $(PROGRAMS:%=$(BUILD)/%) '$(DESTDIR)$(PREFIX)/bin/'
 	@ln -sf neosetctl '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset'
 	@install -m 0644 deploy/*.yaml '$(DESTDIR)$(PREFIX)/share/neoset/'
 	@install -D -m 0644 -t '$(DESTDIR)$(PREFIX)/share/neoset/gitlabcore' deploy/gitlabcore/*.yaml
+	@rm -rf '$(DESTDIR)$(PREFIX)/share/neoset/chart'
+	@umask 022; cp -RL --no-preserve=mode deploy/chart '$(DESTDIR)$(PREFIX)/share/neoset/'
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man > "$(BUILD)/$$program.1"; \
 	    install -m 0644 "$(BUILD)/$$program.1" '$(DESTDIR)$(PREFIX)/share/man/man1/'; done
 	@echo "installed below $(DESTDIR)$(PREFIX)"
@@ -346,6 +349,19 @@ uninstall: ## (install) remove the installed files
 	@rm -f $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/bin/%') '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset' \
 	    $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/share/man/man1/%.1')
 	@rm -rf '$(DESTDIR)$(PREFIX)/share/neoset'
+
+OUT := build
+.PHONY: image image-now deb dist
+image: ## (install) write the controller's image to build/neoset-image.tar (CHARTS=DIR: bundle GitLab charts)
+	$(call with_deps,image,image-now)
+image-now: $(PROGRAMS:%=$(BUILD)/%)
+	@tools/package/image '$(OUT)/neoset-image.tar' '$(VERSION)' $^
+deb: ## (install) write a Debian package to build/
+	@rm -rf $(BUILD)/deb
+	$(call with_deps,deb,install DESTDIR=$(BUILD)/deb PREFIX=/usr)
+	@tools/package/deb $(BUILD)/deb '$(VERSION)' '$(OUT)'
+dist: ## (install) write a source archive of the last commit to build/
+	@tools/package/dist '$(OUT)'
 
 .PHONY: clean
 clean: ## (develop) remove everything that was built

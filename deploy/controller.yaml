@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # One controller with its journal on a dedicated PVC. Apply crd.yaml and rbac.yaml first.
+# It does not survive the loss of its node; the Helm chart does (docs/install.md).
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -8,6 +9,7 @@ metadata:
   namespace: neoset-system
 spec:
   # The journal has one writer. The controller rejects network file systems.
+  # Before Kubernetes 1.32, change this to ReadWriteOnce for a new installation: the kubelet may skip fsGroup otherwise.
   accessModes: [ReadWriteOncePod]
   resources:
     requests:
@@ -57,7 +59,7 @@ spec:
           ports:
             - name: http
               containerPort: 9780
-          # Live: the event loop runs. Ready: caches are synced, the journal is writable and this pod holds the Lease.
+          # Live: the event loop runs. Ready: caches are synced and the journal is writable.
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 10
@@ -85,3 +87,20 @@ spec:
         - name: journal
           persistentVolumeClaim:
             claimName: neoset-journal
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: neoset-metrics
+  namespace: neoset-system
+  labels:
+    app.kubernetes.io/name: neoset-controller
+spec:
+  # Each pod is scraped, also while it is not Ready.
+  clusterIP: None
+  publishNotReadyAddresses: true
+  ipFamilyPolicy: PreferDualStack
+  selector:
+    app.kubernetes.io/name: neoset-controller
+  ports:
+    - {name: http, port: 9780, targetPort: http}

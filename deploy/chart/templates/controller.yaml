@@ -1,0 +1,135 @@
+{{- $labels := include "neoset.labels" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: neoset-controller
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ $labels }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: neoset-metrics
+  # A pod on a lost node must not keep the other from being created.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ include "neoset.labelsWith" .Values.podLabels }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      serviceAccountName: neoset-controller
+      enableServiceLinks: false
+      securityContext: {{ toJson .Values.podSecurityContext }}
+      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- if $value }}
+      {{ $field }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.podAntiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{ $labels }}
+          {{- end }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector:
+                  matchLabels: {{ $labels }}
+            {{- end }}
+      containers:
+        - name: controller
+          image: {{ include "neoset.image" .Values.image | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [neoset-controller]
+          args:
+            - --journal=/var/lib/neoset/journal.db
+            - {{ print "--journal-retention=" (include "neoset.retention" .) | quote }}
+            - --listen=:9780
+            - --lease={{ .Release.Namespace }}/neoset
+            - --log-format=json
+            - --log-level={{ .Values.logLevel }}
+            {{- range .Values.extraArgs }}
+            {{- if regexMatch "^--(no-lease|lease|once|journal|listen)(=|$)" . }}
+            {{- fail (printf "extraArgs must not contain %s: the chart sets up the Lease, the journal and the probes" .) }}
+            {{- end }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - {name: ENABLE_BRIDGE, value: {{ .Values.gitlabcore.enabled | default false | quote }}}
+            {{- if .Values.gitlabcore.enabled }}
+            - {name: HELM_CHARTS, value: /charts}
+            - {name: ENABLE_DYNAMIC_CHART_PULL, value: {{ quote .Values.gitlabcore.pullCharts }}}
+            - {name: DYNAMIC_CHART_CACHE_DIRECTORY, value: /var/lib/neoset/pulled-charts}
+            - {name: DYNAMIC_CHART_KEYRING, value: /etc/neoset/keyring/keyring.asc}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - {name: http, containerPort: 9780}
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{ include "neoset.resources" . }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: journal, mountPath: /var/lib/neoset}
+            - {name: tmp, mountPath: /tmp}
+            {{- if .Values.gitlabcore.enabled }}
+            - {name: keyring, mountPath: /etc/neoset/keyring, readOnly: true}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - {name: tmp, emptyDir: {}}
+        {{- if .Values.gitlabcore.enabled }}
+        - name: keyring
+          configMap: {name: {{ quote .Values.gitlabcore.keyringConfigMap }}, optional: true}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: journal
+      spec:
+        # Kubelets before 1.32 skip fsGroup on ReadWriteOncePod. The journal's lock keeps a second writer out.
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.journal.storageClassName }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.journal.size }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: neoset-controller
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ $labels }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{ $labels }}

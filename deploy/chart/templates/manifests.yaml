@@ -1,0 +1,14 @@
+{{- /* The CRDs are templates, because Helm never upgrades those in a crds/ directory. */}}
+{{- $files := list "crd.yaml" "rbac.yaml" }}
+{{- if .Values.gitlabcore.enabled }}
+  {{- $files = concat $files (list "gitlabcore/crd.yaml" "gitlabcore/rbac.yaml" "gitlabcore/admission-policy.yaml") }}
+  {{- range .Values.gitlabcore.namespaces }}
+    {{- if eq . $.Release.Namespace }}
+      {{- fail "gitlabcore.namespaces names the controller's namespace; install GitLab in another one" }}
+    {{- end }}
+    {{- include "neoset.manifest" (list $ "gitlabcore/namespace-rbac.yaml" .) }}
+  {{- end }}
+{{- end }}
+{{- range $files }}
+  {{- include "neoset.manifest" (list $ . $.Release.Namespace) }}
+{{- end }}
