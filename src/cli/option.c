@@ -229,11 +229,6 @@ static int add_use(struct reader *reader, const struct option_spec *spec, const 
     struct options *options = reader->options;
     if (options->use_count == OPTION_USES_MAX)
         return error_set(err, ERROR_USAGE, "too many options: more than %d", OPTION_USES_MAX);
-    if (spec->value) {
-        int r = check_choice(spec, value, NULL, err);
-        if (r < 0)
-            return r;
-    }
     options->uses[options->use_count++] = (struct option_use){.spec = spec, .value = value};
     return 0;
 }
@@ -394,8 +389,7 @@ static void find_again(struct options *options)
 {
     for (int i = 0; i < options->use_count; i++) {
         const struct option_spec *spec = find_for(options, options->uses[i].spec->name);
-        ENSURE(!spec->value == !options->uses[i].spec->value &&
-               str_equal(spec->choices, options->uses[i].spec->choices));
+        ENSURE(!spec->value == !options->uses[i].spec->value);
         options->uses[i].spec = spec;
     }
 }
@@ -407,6 +401,9 @@ static int check_applies(const struct options *options, struct error **err)
         if (!applies(spec, options->command))
             return error_set(err, ERROR_USAGE, "--%s is not an option of %s: see `%s %s --help`", spec->name,
                              command_of(options)->name, options->program->name, command_of(options)->name);
+        int r = spec->value ? check_choice(spec, options->uses[i].value, NULL, err) : 0;
+        if (r < 0)
+            return r;
     }
     for (const struct option_spec *spec = options->program->options; spec && spec->name; spec++) {
         const char *value = spec->variable && spec->choices && applies(spec, options->command)

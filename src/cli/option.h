@@ -26,7 +26,7 @@ struct option_spec {
     const char *true_word;     /* a flag also takes these for =true and =false; both or neither */
     const char *false_word;
     uint64_t commands; /* mask of the commands that take it (1 << index); 0: all. Two that no command
-                          takes both may have one name, and then the same choices */
+                          takes both may have one name */
     bool repeats;      /* each use adds a value; else the last one counts */
     bool is_file;      /* completions offer files */
     bool is_hidden;    /* not in --help, man page and completions */

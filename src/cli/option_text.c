@@ -427,6 +427,31 @@ static void bash_add_label(struct buf *out, const struct option_spec *spec)
     buf_add_text(out, ") ");
 }
 
+static void bash_add_choices(struct buf *out, const struct option_spec *spec)
+{
+    buf_add_text(out, "COMPREPLY=($(compgen -W \"");
+    for (const char *at = spec->choices; *at; at++)
+        buf_add_char(out, *at == '|' ? ' ' : *at);
+    buf_add_text(out, "\" -- \"$word\")); return");
+}
+
+/* For the commands in which an option of the same name has its own choices. */
+static void bash_add_other_choices(struct buf *out, const struct option_program *program,
+                                   const struct option_spec *spec)
+{
+    for (const struct option_spec *other = spec + 1; other->name; other++) {
+        if (!other->choices || !str_equal(other->name, spec->name))
+            continue;
+        for (const struct option_command *command = program->commands; command->name; command++) {
+            if (!applies(program, other, command))
+                continue;
+            buf_addf(out, "if [[ $command == '%s' ]]; then ", command->name);
+            bash_add_choices(out, other);
+            buf_add_text(out, "; fi; ");
+        }
+    }
+}
+
 static void bash_add_values(struct buf *out, const struct option_program *program)
 {
     buf_add_text(out, "    case \"$previous\" in\n");
@@ -435,11 +460,9 @@ static void bash_add_values(struct buf *out, const struct option_program *progra
             continue;
         bash_add_label(out, spec);
         if (spec->choices) {
-            CLEANUP_FREE char *words = xstrdup(spec->choices);
-            for (char *at = words; *at; at++)
-                if (*at == '|')
-                    *at = ' ';
-            buf_addf(out, "COMPREPLY=($(compgen -W \"%s\" -- \"$word\")); return ;;\n", words);
+            bash_add_other_choices(out, program, spec);
+            bash_add_choices(out, spec);
+            buf_add_text(out, " ;;\n");
         } else if (spec->is_file) {
             buf_add_text(out, "COMPREPLY=($(compgen -f -- \"$word\")); return ;;\n");
         } else {
@@ -534,9 +557,9 @@ static char *bash_text(const struct option_program *program)
              "    if [[ $word == = ]]; then word=''; elif [[ $previous == = ]]; then "
              "previous=${COMP_WORDS[COMP_CWORD-2]}; fi\n",
              program->name, program->name, function);
-    bash_add_values(&out, program);
     if (program->commands)
         bash_add_search(&out, program);
+    bash_add_values(&out, program);
     buf_add_text(&out, "    options=\"");
     add_long_names(&out, program, NULL);
     buf_add_text(&out, "\"\n");
