@@ -60,7 +60,8 @@ VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANT\b|
 VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
-GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
+GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(BASE)/gen/postmortem_style.h \
+             $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
 TEST_LIBRARY := $(BUILD)/libtest.a
@@ -149,6 +150,8 @@ $(BASE)/gen/resize_script.h: tools/embed-script src/volume/resize.sh src/volume/
 	@tools/embed-script --header resize_script src/volume/resize.sh > $@.new && mv $@.new $@
 
 $(BASE)/gen/bridge_page.h: tools/embed-page $(wildcard $(addprefix src/bridge/page/*.,html css js svg))
+$(BASE)/gen/postmortem_style.h: tools/embed-page src/audit/postmortem/style.css
+$(BASE)/gen/bridge_page.h $(BASE)/gen/postmortem_style.h:
 	@mkdir -p $(@D)
 	@$^ > $@.new && mv $@.new $@
 

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A report on one operation, or on one object over a time range (deploy/docs/postmortem.md). */
+#pragma once
+
+#include "audit/audit.h"
+
+/* All that the HTML report needs: no scripts and no requests. */
+#define POSTMORTEM_CONTENT_POLICY                                                                            \
+    "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
+
+struct postmortem_request {
+    const char *operation;      /* as for audit_find_operation; NULL to use the filter */
+    struct audit_filter filter; /* object, name, namespace, since_us and until_us */
+    bool is_markdown;
+    const char *csv_directory; /* optional; created if it is missing */
+};
+
+/* Appends the report to out; audit->out is not used. -ERROR_USAGE unless the request names exactly one
+ * subject, -ERROR_NOT_FOUND if no journal knows it. */
+int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
+                     struct error **err);
