@@ -529,6 +529,9 @@ spec:
                   description: The size of new PVCs, by claim template. It differs from the spec while a shrink is refused.
                   type: object
                   additionalProperties: {type: string}
+                observedSpec:
+                  description: The controller's record of the settings at observedGeneration, from which it writes the history of edits. Its format is internal.
+                  type: string
                 collisionCount: {type: integer, format: int32}
                 labelSelector: {type: string}
                 conditions:

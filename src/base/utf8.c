@@ -34,3 +34,15 @@ char *utf8_put(char *to, unsigned code)
         *to++ = (char)(0x80 | ((code >> (6 * more)) & 0x3F));
     return to;
 }
+
+char *utf8_cut(const char *text, size_t max)
+{
+    size_t length = strlen(text), kept = 0;
+    while (kept < length) {
+        size_t step = utf8_sequence_length((const uint8_t *)text + kept, length - kept);
+        if (kept + MAX(step, 1) > max)
+            break;
+        kept += MAX(step, 1);
+    }
+    return xstrndup(text, kept);
+}

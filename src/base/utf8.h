@@ -9,3 +9,5 @@
 size_t utf8_sequence_length(const void *text, size_t available);
 /* Writes a code point, in at most four bytes, and returns their end. */
 char *utf8_put(char *to, unsigned code);
+/* At most max bytes of text, never half a character. The caller frees it. */
+char *utf8_cut(const char *text, size_t max);

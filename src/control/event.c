@@ -32,6 +32,7 @@ struct event {
     int64_t sent_boot_us; /* of the last write */
     int count;
     int count_sent; /* 0: the Event is not made yet */
+    bool has_fixed_name;
     bool under_way;
     bool creating; /* what is under way makes it */
 };
@@ -143,7 +144,7 @@ static void sent(void *context, const struct kube_answer *answer)
 static void send_event(struct event_recorder *recorder, struct event *event)
 {
     bool is_new = event->count_sent == 0;
-    if (is_new) {
+    if (is_new && !event->has_fixed_name) {
         uint8_t noise[8];
         env_random(recorder->env, noise, sizeof(noise));
         CLEANUP_FREE char *suffix = hex_encode(noise, sizeof(noise));
@@ -204,26 +205,13 @@ static void drop_oldest(struct event_recorder *recorder)
     }
 }
 
-/* At most max bytes of text, never half a character; the caller's. */
-static char *cut_text(const char *text, size_t max)
-{
-    size_t length = strlen(text), kept = 0;
-    while (kept < length) {
-        size_t step = utf8_sequence_length((const uint8_t *)text + kept, length - kept);
-        if (kept + MAX(step, 1) > max)
-            break;
-        kept += MAX(step, 1);
-    }
-    return xstrndup(text, kept);
-}
-
 static struct event *event_of(struct event_recorder *recorder, const struct event_subject *subject,
-                              bool warning, const char *reason, const char *note)
+                              bool warning, const char *reason, const char *note, const char *key)
 {
-    CLEANUP_FREE char *short_note = cut_text(note, NOTE_MAX);
+    CLEANUP_FREE char *short_note = utf8_cut(note, NOTE_MAX);
     CLEANUP_FREE char *identity = xasprintf("%s/%s/%s/%s/%s/%s", kube_resource_id(subject->resource),
                                             subject->namespace ? subject->namespace : "", subject->name,
-                                            subject->uid ? subject->uid : "", reason, short_note);
+                                            subject->uid ? subject->uid : "", reason, key ? key : short_note);
     struct event *event = NULL;
     HASH_FIND_STR(recorder->events, identity, event);
     if (event)
@@ -248,7 +236,7 @@ void event_record(struct event_recorder *recorder, const struct event_subject *s
                   const char *reason, const char *note)
 {
     PRE(reason && note && subject->name);
-    struct event *event = event_of(recorder, subject, warning, reason, note);
+    struct event *event = event_of(recorder, subject, warning, reason, note, NULL);
     int64_t wall_us = env_wall_us(recorder->env);
     if (!event->under_way && event->count_sent > 0 && wall_us - event->last_wall_us > FRESH_US)
         event->count = event->count_sent = 0;
@@ -259,4 +247,21 @@ void event_record(struct event_recorder *recorder, const struct event_subject *s
     /* The timer may be set for when a count is due: what nobody has seen yet does not wait for that. */
     if (!recorder->timer || event->count_sent == 0)
         wake(recorder, 0);
+}
+
+void event_record_once(struct event_recorder *recorder, const struct event_subject *subject,
+                       int64_t generation, const char *reason, const char *note)
+{
+    CLEANUP_FREE char *key = xasprintf("%lld", (long long)generation);
+    struct event *event = event_of(recorder, subject, false, reason, note, key);
+    if (event->count > 0)
+        return;
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(event->identity, strlen(event->identity), digest);
+    CLEANUP_FREE char *suffix = hex_encode(digest, 8);
+    event->event_name = xasprintf("%.200s.%s", event->name, suffix);
+    event->has_fixed_name = true;
+    event->first_wall_us = event->last_wall_us = env_wall_us(recorder->env);
+    event->count = 1;
+    wake(recorder, 0);
 }

@@ -23,3 +23,7 @@ struct event_subject {
 /* Everything is borrowed. reason is one CamelCase word; note a sentence, cut at 1,000 bytes. */
 void event_record(struct event_recorder *recorder, const struct event_subject *subject, bool warning,
                   const char *reason, const char *note);
+/* A Normal Event about one generation of the object. Its name is derived from both, so the API server rejects
+ * a second copy, also after a restart or from another replica. */
+void event_record_once(struct event_recorder *recorder, const struct event_subject *subject,
+                       int64_t generation, const char *reason, const char *note);

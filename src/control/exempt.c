@@ -127,7 +127,7 @@ static bool is_allowed(const struct exempt_request *request)
         return on_object && request->name &&
                preconditions_check_orphan_delete(request->body, true, NULL) == 0;
     case EXEMPT_REVIEW:
-        return request->resource == KUBE_SELF_REVIEW && on_object;
+        return (request->resource == KUBE_SELF_REVIEW || request->resource == KUBE_USER_REVIEW) && on_object;
     case EXEMPT_KIND_COUNT:
         break;
     }

@@ -24,6 +24,7 @@ struct gateway_options {
     struct kube_client *client;
     struct journal *journal;
     const char *field_manager; /* "neoset" */
+    const char *actor;         /* the user behind every operation, or NULL; borrowed */
     /* Asked at the last moment before the bytes leave: do we still lead? NULL: always. */
     bool (*may_write)(void *context);
     /* How long the lease is still surely ours; bounds the write's timeout. NULL: unbounded. */
@@ -87,9 +88,19 @@ void gateway_hold_horizon(struct gateway *gateway);
  * anything but applied, by this run or one before, gets its `late` entry, once. */
 void gateway_observe_key(struct gateway *gateway, const char *key);
 /* Ends an operation with an outcome ("completed", "failed", "superseded", "cancelled"); nothing when none is
- * open. Put off while a step of it is open. */
+ * open. Put off while a step of it is open. Ignored while this process is not the leader. */
 void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_resource resource,
                            const char *namespace, const char *name, const char *outcome, const char *reason);
+/* Records an operation without steps. detail holds "from", "to" and members of journal/history.h. Does
+ * nothing if one of this kind is open on the object, the journal is full, or this process is not the leader.
+ */
+void gateway_record_operation(struct gateway *gateway, const char *kind, const struct kube_ref *object,
+                              const cJSON *detail);
+/* Another journal has led: ends every open operation without a verdict. One with a step that an earlier run
+ * left open stays open, so call this again after gateway_recover(). */
+void gateway_hand_over_operations(struct gateway *gateway);
+/* gateway_hand_over_operations() was called in this run. */
+bool gateway_has_seen_other_leader(const struct gateway *gateway);
 /* The journal's health changed: who was refused may try again. Its owner calls this from journal_on_health().
  */
 void gateway_health_changed(struct gateway *gateway);

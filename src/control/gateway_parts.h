@@ -135,7 +135,7 @@ struct late {
 
 struct pending_end {
     int64_t operation;
-    char *outcome;
+    char *outcome; /* NULL: handed over */
     char *reason;
     struct pending_end *prev, *next;
 };
@@ -158,6 +158,7 @@ struct gateway {
     env_callback *recovered;
     void *recovered_context;
     struct env_timer *recover_timer;
+    bool has_seen_other_leader;
     bool stopping;
     struct env_timer *stop_timer;
     env_callback *stopped;

@@ -4,7 +4,14 @@
  * more. */
 #include "control/gateway_parts.h"
 
+#include "journal/history.h"
+
 #include <utlist.h>
+
+static bool is_leader(const struct gateway *gateway)
+{
+    return !gateway->options.may_write || gateway->options.may_write(gateway->options.context);
+}
 
 static bool has_flights(const struct workload *workload, int64_t operation)
 {
@@ -15,12 +22,31 @@ static bool has_flights(const struct workload *workload, int64_t operation)
     return false;
 }
 
+static int64_t append_begin(struct gateway *gateway, const char *kind, const struct kube_ref *object,
+                            const cJSON *detail)
+{
+    CLEANUP_FREE char *text = json_print(detail);
+    return journal_append(gateway->options.journal,
+                          &(struct journal_entry){.kind = JOURNAL_BEGIN,
+                                                  .action = kind,
+                                                  .object = kube_resource_id(object->resource),
+                                                  .namespace = object->namespace,
+                                                  .name = object->name,
+                                                  .detail = text});
+}
+
+/* outcome NULL: handed over. */
 static void append_end(struct gateway *gateway, int64_t operation, const char *outcome, const char *reason)
 {
-    PRE(step_is_operation_outcome(outcome));
-    journal_append(gateway->options.journal,
-                   &(struct journal_entry){
-                       .kind = JOURNAL_END, .operation = operation, .action = outcome, .reason = reason});
+    struct journal_entry end = {
+        .kind = JOURNAL_END, .operation = operation, .action = outcome, .reason = reason};
+    if (!outcome) {
+        end.action = "superseded";
+        end.reason = "another controller became the leader; its journal has the outcome";
+        end.detail = "{\"" HISTORY_HANDED_OVER "\":true}";
+    }
+    PRE(step_is_operation_outcome(end.action));
+    journal_append(gateway->options.journal, &end);
     journal_commit_soon(gateway->options.journal);
 }
 
@@ -50,6 +76,8 @@ static void end_operation(struct gateway *gateway, const struct workload *worklo
         return;
     }
     struct pending_end *end = find_pending_end(gateway, operation);
+    if (end && !end->outcome)
+        return; /* a verdict would be about the other leader's work */
     if (!end) {
         end = xcalloc(1, sizeof(*end));
         end->operation = operation;
@@ -90,6 +118,10 @@ static const struct journal_open_operation *find_without_group(const struct gate
 void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_resource resource,
                            const char *namespace, const char *name, const char *outcome, const char *reason)
 {
+    PRE(outcome);
+    /* A process that was frozen past its Lease judges by a stale cache and expired timers. */
+    if (!is_leader(gateway))
+        return;
     const struct workload *workload = gateway_find_workload(gateway, resource, namespace, name);
     /* Look both up first: the arguments may be borrowed from an operation that ends here. */
     const struct journal_open_operation *operation = journal_open_operation_find(
@@ -132,11 +164,61 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
     CLEANUP_JSON cJSON *detail = json_new_object();
     json_add_str(detail, JOURNAL_DETAIL_FROM, request->come_from ? request->come_from : "");
     json_add_str(detail, JOURNAL_DETAIL_TO, request->go_to ? request->go_to : "");
-    CLEANUP_FREE char *detail_text = json_print(detail);
-    return journal_append(journal, &(struct journal_entry){.kind = JOURNAL_BEGIN,
-                                                           .action = request->operation_kind,
-                                                           .object = object,
-                                                           .namespace = request->operation_namespace,
-                                                           .name = request->operation_name,
-                                                           .detail = detail_text});
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, request->operation_detail)
+        if (!json_get(detail, member->string))
+            json_add_item(detail, member->string, json_copy(member));
+    if (gateway->options.actor)
+        json_set_str(detail, HISTORY_ACTOR, gateway->options.actor);
+    struct kube_ref ref = {request->operation_resource, request->operation_namespace,
+                           request->operation_name};
+    return append_begin(gateway, request->operation_kind, &ref, detail);
+}
+
+void gateway_record_operation(struct gateway *gateway, const char *kind, const struct kube_ref *object,
+                              const cJSON *detail)
+{
+    PRE(step_is_operation_kind(kind));
+    struct journal *journal = gateway->options.journal;
+    enum journal_health health = journal_health(journal);
+    if (!is_leader(gateway) || health == JOURNAL_FULL || health == JOURNAL_DEAD ||
+        journal_open_operation_find(journal, kind, kube_resource_id(object->resource), object->namespace,
+                                    object->name))
+        return;
+    append_end(gateway, append_begin(gateway, kind, object, detail), "completed", NULL);
+}
+
+struct step_search {
+    int64_t operation;
+    bool is_found;
+};
+
+static void match_step(void *context, const struct journal_open_step *step)
+{
+    struct step_search *search = context;
+    search->is_found |= step->operation == search->operation;
+}
+
+static void hand_over(void *context, const struct journal_open_operation *operation)
+{
+    struct gateway *gateway = context;
+    const struct flight *flight = gateway->flights;
+    while (flight && flight->operation != operation->seq)
+        flight = flight->next;
+    const struct workload *workload = flight ? flight->workload : NULL;
+    struct step_search search = {.operation = operation->seq};
+    journal_open_steps_each(gateway->options.journal, match_step, &search);
+    if (workload || !search.is_found)
+        end_operation(gateway, workload, operation->seq, NULL, NULL);
+}
+
+void gateway_hand_over_operations(struct gateway *gateway)
+{
+    gateway->has_seen_other_leader = true;
+    journal_open_operations_each(gateway->options.journal, hand_over, gateway);
+}
+
+bool gateway_has_seen_other_leader(const struct gateway *gateway)
+{
+    return gateway->has_seen_other_leader;
 }

@@ -107,7 +107,11 @@ step_resolve step_resolve_metadata;
     X("upgrade")                                                                                             \
     X("hooks")                                                                                               \
     X("secrets")                                                                                             \
-    X("uninstall")
+    X("uninstall")                                                                                           \
+    X("pause")                                                                                               \
+    X("resume")                                                                                              \
+    X("partition")                                                                                           \
+    X("edit")
 #define OPERATION_OUTCOMES(X)                                                                                \
     X("completed")                                                                                           \
     X("failed")                                                                                              \
@@ -177,6 +181,7 @@ struct step_request {
     char *operation_name;
     char *come_from;
     char *go_to;
+    cJSON *operation_detail; /* members of journal/history.h, stored if this step begins the operation */
     bool lowers_availability;
     /* It only lets a pod serve, or brings one back that we took down. When its disk is full the journal's
      * reserve is spent on these, and on blocking a step that is in their way. */

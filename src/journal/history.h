@@ -26,7 +26,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_KIND_RESUME "resume"
 #define HISTORY_KIND_PARTITION "partition"
 #define HISTORY_KIND_UNDO "undo"
-#define HISTORY_KIND_SETTINGS "settings"
+#define HISTORY_KIND_SETTINGS "edit" /* any other edit that starts no operation of its own */
 
 /* Member of an `end` entry's detail. true: another leader took over, so this entry's outcome and time say
  * nothing about how or when the operation ended. */

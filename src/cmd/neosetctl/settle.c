@@ -17,7 +17,8 @@ int ctl_object_parse(const char *text, enum kube_resource *ret_resource, const c
         return error_set(err, ERROR_USAGE, "%s is not KIND/NAME: for example, pod/mysql-2 or neoset/mysql",
                          text);
     CLEANUP_FREE char *kind = xstrndup(text, (size_t)(slash - text));
-    if (kube_resource_by_name(kind, ret_resource) < 0 || *ret_resource == KUBE_SELF_REVIEW)
+    if (kube_resource_by_name(kind, ret_resource) < 0 || *ret_resource == KUBE_SELF_REVIEW ||
+        *ret_resource == KUBE_USER_REVIEW)
         return error_set(err, ERROR_USAGE,
                          "unsupported kind %s: use one of pod, neoset, statefulset, persistentvolumeclaim, "
                          "controllerrevision, lease",
