@@ -59,6 +59,11 @@ struct audit_filter {
     int64_t since_us;
     int64_t until_us;
     int64_t limit;
+    /* For operations only. */
+    bool overlaps;      /* match those under way in the time range, not only those begun in it */
+    bool is_troubled;   /* see model_is_troubled() */
+    const char *reason; /* these two match any part of the text, ignoring case */
+    const char *actor;
 };
 /* "neo/mysql", "Pod/mysql-3" into object and name (both in *ret_memory, the caller's). -ERROR_USAGE. */
 int audit_parse_for(const char *text, struct audit_filter *filter, char **ret_memory, struct error **err);
@@ -92,7 +97,7 @@ struct audit_verify_options {
 /* *ret_is_intact: nothing was found. */
 int audit_verify(struct audit *audit, const struct audit_verify_options *options, bool *ret_is_intact,
                  struct error **err);
-/* Of the one journal given. */
+/* Of the one journal given. target "-" is the output. */
 int audit_backup(struct audit *audit, const char *target, struct error **err);
 
 struct audit_tail_options {

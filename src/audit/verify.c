@@ -4,6 +4,7 @@
 #include "audit/parts.h"
 #include "cli/escape.h"
 
+#include <errno.h>
 #include <inttypes.h>
 
 enum { FOUND_PATH, FOUND_JOURNAL, FOUND_WHAT, FOUND_SEQ, FOUND_TEXT, FOUND_COLUMNS };
@@ -146,9 +147,34 @@ int audit_verify(struct audit *audit, const struct audit_verify_options *options
     return r < 0 ? r : out_flush(audit->out, err);
 }
 
+static bool write_backup(void *context, const void *bytes, size_t length)
+{
+    struct out *out = context;
+    return buf_add(&out->text, bytes, length) == 0 && out_row(out);
+}
+
+/* For other commands a closed pipe is a normal end. Here it means an unusable copy. */
+static int stream_backup(struct audit *audit, struct error **err)
+{
+    struct out *out = audit->out;
+    if (audit->look.is_terminal)
+        return error_set(err, ERROR_USAGE,
+                         "refusing to write a backup to a terminal: redirect stdout to a file, and run "
+                         "kubectl exec without -t");
+    CLEANUP_ERROR struct error *own = NULL;
+    int r = journal_backup_stream(audit->journals[0].reader, write_backup, out, &own);
+    (void)out_flush(out, NULL);
+    if (out->closed || out->problem != 0)
+        return error_set_errno(err, out->closed ? EPIPE : out->problem,
+                               "the backup is incomplete, discard it: cannot write to stdout");
+    return r < 0 ? error_set(err, own->code, "the backup is incomplete, discard it: %s", error_text(own)) : 0;
+}
+
 int audit_backup(struct audit *audit, const char *target, struct error **err)
 {
     if (audit->count != 1)
         return error_set(err, ERROR_USAGE, "backup copies one journal at a time: give one --journal");
+    if (str_equal(target, "-"))
+        return stream_backup(audit, err);
     return journal_backup(audit->journals[0].reader, target, NULL, NULL, err);
 }

@@ -58,14 +58,14 @@ static const struct option_command commands[] = {
                       .more = "Checks the hash chain, the derived tables and SQLite's integrity. Truncation "
                               "cannot be detected from the file alone: pass --head with the Lease annotation "
                               "apps.neo.io/journal-head, or with the head that an earlier verify printed."},
-    [INDEX_BACKUP] =
-        {.name = "backup",
-         .arguments = "FILE",
-         .help = "copy the journal safely while it is in use",
-         .more = "Use this instead of cp: a plain copy of a journal in use lacks the newest entries.",
-         .arguments_min = 1,
-         .arguments_max = 1,
-         .is_file = true},
+    [INDEX_BACKUP] = {.name = "backup",
+                      .arguments = "FILE",
+                      .help = "copy the journal safely while it is in use",
+                      .more = "Use this instead of cp: a plain copy of a journal in use lacks the newest "
+                              "entries. With - as FILE, writes to stdout and creates no temporary file.",
+                      .arguments_min = 1,
+                      .arguments_max = 1,
+                      .is_file = true},
     [INDEX_TAIL] = {.name = "tail",
                     .help = "print or follow the newest entries",
                     .more = "With --cursor-file, the first call starts at the oldest entry and each later "

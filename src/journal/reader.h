@@ -190,3 +190,9 @@ int journal_read_runs(struct journal_reader *reader, int64_t limit, journal_run_
  * can be started on it. progress may be NULL; pages of the database. */
 int journal_backup(struct journal_reader *reader, const char *target,
                    void (*progress)(void *context, int done, int total), void *context, struct error **err);
+/* The same copy as a stream, in constant memory and without creating a file. Unlike other reads, this holds a
+ * read transaction while `write` runs, so the writer's WAL grows until it ends. `write` returns false on
+ * failure. */
+typedef bool journal_backup_write(void *context, const void *bytes, size_t length);
+int journal_backup_stream(struct journal_reader *reader, journal_backup_write *write, void *context,
+                          struct error **err);

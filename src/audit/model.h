@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What the journals say about operations and incidents, joined across journals. list, show, timeline, export,
+ * stats and postmortem all read this, so their figures agree. Strings are cluster text and are not escaped.
+ * NULL, a time of 0 and a number of MODEL_UNKNOWN mean that the journals do not say. */
+#pragma once
+
+#include "audit/audit.h"
+#include "base/json.h"
+#include "journal/arena.h"
+
+enum { MODEL_UNKNOWN = -1, MODEL_OUTAGE_TEXT_SIZE = 48 };
+
+/* The outcome of an operation that another leader took over, when that leader's part was not read. */
+#define MODEL_HANDED_OVER "handed-over"
+
+/* The bound of a sum is the bitwise OR of its terms' bounds. */
+enum model_bound { BOUND_EXACT = 0, BOUND_AT_LEAST = 1, BOUND_AT_MOST = 2, BOUND_MIXED = 3 };
+/* "exact", "at_least", "at_most" or "mixed" */
+const char *model_bound_name(enum model_bound bound);
+/* "4.4s", "at least 4.4s", "at most 4.4s" or "about 4.4s". Returns text. */
+const char *model_outage_text(int64_t duration_us, enum model_bound bound,
+                              char text[static MODEL_OUTAGE_TEXT_SIZE]);
+
+/* An operation as one journal holds it. id 0: none. */
+struct model_part {
+    const struct audit_journal *journal;
+    int64_t id;
+};
+
+/* A time during which one pod was not Ready. */
+struct model_outage {
+    const char *namespace;
+    const char *pod;
+    const char *owner; /* Kind/name */
+    int64_t down_us;
+    int64_t up_us; /* if is_open: the last time at which the pod is known to have been down */
+    enum model_bound bound;
+    bool is_open;    /* no end was recorded */
+    bool is_removed; /* it ended because the pod was no longer wanted */
+    int ready_down;  /* the owner's Ready pods just after each transition */
+    int ready_up;
+    int replicas;
+    struct model_part operation; /* first part of the operation that it counts towards */
+    /* Its first note. */
+    const struct audit_journal *journal;
+    int64_t seq;
+    int64_t run;
+    int64_t noted_us;
+    bool has_down_note;
+};
+
+/* A problem of a Pod, Job or PVC, when first seen. */
+struct model_trouble {
+    int64_t at_us;
+    const char *object;
+    const char *namespace;
+    const char *name;
+    const char *reason;
+    const char *container;
+    int exit_code;
+    struct model_part operation; /* the part in which it was noted */
+};
+
+/* Both lists are oldest first. */
+struct model_notes {
+    struct model_outage *outages;
+    size_t outage_count;
+    struct model_trouble *troubles;
+    size_t trouble_count;
+    struct arena arena;
+};
+/* The outages that overlap the filter's time range and the troubles within it, with or without an operation.
+ * The filter's object is a pod or its owner. Call model_notes_done() in any case. */
+int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
+                     struct error **err);
+void model_notes_done(struct model_notes *notes);
+
+struct model_operation {
+    /* The id and start of the first part, the end and outcome of the last, and the steps of all. */
+    struct journal_operation_record record;
+    const struct audit_journal *journal; /* of the first part */
+    struct model_part *parts;            /* oldest first */
+    size_t part_count;
+    bool is_edit;     /* pause, resume, partition, undo or settings */
+    bool is_recorded; /* written by a version that records actors, troubles and outages */
+    bool is_undo;     /* a rollout to an earlier revision */
+    const char *actor;
+    int64_t changed_us;
+    const char *cause;
+    const char *changes; /* "path: from -> to; path" */
+    cJSON *detail;       /* of the first part's begin entry; see journal/history.h */
+    int replicas;
+    const char *reason;  /* the distinct troubles, or else `failure` */
+    const char *failure; /* the controller's message about the last failure */
+    int failures;
+    int recreations;
+    int64_t outage_us; /* sum over notes.outages */
+    enum model_bound outage_bound;
+    struct model_notes notes;
+};
+
+/* The operation that has this part. -ERROR_NOT_FOUND. Call model_operation_done() in any case. */
+int model_read_operation(struct audit *audit, struct model_part part, struct model_operation *ret,
+                         struct error **err);
+void model_operation_done(struct model_operation *operation);
+/* It had a trouble, a failure or a recreation, whatever its outcome. */
+bool model_is_troubled(const struct model_operation *operation);
+
+/* Return true to continue. To keep the operation, copy the struct and zero the original. */
+typedef bool model_operation_each(void *context, struct model_operation *operation);
+/* Each operation that matches, once. Times select by start, unless filter->overlaps is set. */
+int model_each_operation(struct audit *audit, const struct audit_filter *filter, bool newest_first,
+                         model_operation_each *each, void *context, struct error **err);
+
+/* A time range whose history is not in the journals that were read. */
+struct model_gap {
+    bool is_pruned;   /* else a leader wrote to another journal */
+    int64_t since_us; /* 0: from the beginning */
+    int64_t until_us;
+    const char *text; /* a sentence, without a full stop */
+};
+typedef void model_gap_each(void *context, const struct model_gap *gap);
+/* The gaps that overlap the range; 0 leaves an end open. */
+int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, model_gap_each *each,
+                   void *context, struct error **err);
