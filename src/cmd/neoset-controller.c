@@ -117,7 +117,12 @@ static int answer_get(void *context, const struct listen_request *request, struc
     if (strcmp(path, "/metrics") == 0) {
         response->content_type = "text/plain; version=0.0.4; charset=utf-8";
         manager_write_metrics(program->manager, body);
-        return 200;
+        if (!body->overflowed)
+            return 200;
+        buf_clear(body);
+        buf_addf(body, "the metrics exceed %zu bytes; run one controller per namespace with --namespace\n",
+                 body->max);
+        return 500;
     }
     buf_add_text(body, "not found; try /healthz, /readyz or /metrics\n");
     return 404;

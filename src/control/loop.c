@@ -14,6 +14,7 @@ struct loop {
     struct env_timer *timer;
     int64_t timer_due_us;
     bool in_turn;
+    struct histogram durations;
 };
 
 static void run_turn(void *context);
@@ -55,6 +56,13 @@ static void set_timer(struct loop *loop)
     loop->timer = env_timer_start(loop->env, MAX(0, next_us - env_boot_us(loop->env)), run_turn, loop);
 }
 
+static void handle_timed(struct loop *loop, const char *key)
+{
+    int64_t started_us = env_boot_us(loop->env);
+    loop->handle(loop->context, key);
+    histogram_observe(&loop->durations, env_boot_us(loop->env) - started_us);
+}
+
 static void run_turn(void *context)
 {
     struct loop *loop = context;
@@ -68,7 +76,7 @@ static void run_turn(void *context)
         count++;
     for (size_t i = 0; i < count; i++) {
         if (has_room(loop))
-            loop->handle(loop->context, due[i]);
+            handle_timed(loop, due[i]);
         else
             queue_add(loop->queue, due[i], now_us);
         free(due[i]);
@@ -107,4 +115,9 @@ void loop_set_room(struct loop *loop, bool (*room)(void *context))
 void loop_go_on(struct loop *loop)
 {
     set_timer(loop);
+}
+
+const struct histogram *loop_durations(const struct loop *loop)
+{
+    return &loop->durations;
 }

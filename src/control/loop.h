@@ -25,3 +25,5 @@ void loop_set_room(struct loop *loop, bool (*has_room)(void *context));
 /* There may be room again. */
 void loop_go_on(struct loop *loop);
 size_t loop_waiting(const struct loop *loop);
+/* How long each key took to handle. */
+const struct histogram *loop_durations(const struct loop *loop);

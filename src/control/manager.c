@@ -206,6 +206,7 @@ bool manager_is_ready(const struct manager *manager, const char **ret_why)
 void manager_write_metrics(const struct manager *manager, struct buf *text)
 {
     const struct manager_services *services = &manager->services;
+    metrics_write_client(text, services->client);
     metrics_write_gateway(text, services->gateway);
     metrics_write_journal(text, services->journal);
     metrics_write(text, "neoset_journal_went_back", "gauge", "1 if the journal is an older or forked copy.",

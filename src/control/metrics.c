@@ -1,9 +1,47 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/metrics.h"
 
+#include "kube/counters.h"
+
+void metrics_describe(struct buf *text, const char *name, const char *type, const char *help)
+{
+    buf_addf(text, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
 void metrics_write(struct buf *text, const char *name, const char *type, const char *help, int64_t value)
 {
-    buf_addf(text, "# HELP %s %s\n# TYPE %s %s\n%s %lld\n", name, help, name, type, name, (long long)value);
+    metrics_describe(text, name, type, help);
+    buf_addf(text, "%s %lld\n", name, (long long)value);
+}
+
+void metrics_write_histogram(struct buf *text, const char *name, const char *help,
+                             const struct histogram *histogram)
+{
+    metrics_describe(text, name, "histogram", help);
+    for (int i = 0; i < HISTOGRAM_BUCKETS; i++)
+        buf_addf(text, "%s_bucket{le=\"%g\"} %lld\n", name, (double)histogram_bounds_us[i] / 1e6,
+                 (long long)histogram->at_most[i]);
+    buf_addf(text, "%s_bucket{le=\"+Inf\"} %lld\n", name, (long long)histogram->count);
+    buf_addf(text, "%s_sum %.6f\n", name, (double)histogram->sum_us / 1e6);
+    buf_addf(text, "%s_count %lld\n", name, (long long)histogram->count);
+}
+
+void metrics_write_client(struct buf *text, struct kube_client *client)
+{
+    static const char *const reasons[KUBE_ERROR_CLASS_COUNT] = {[KUBE_ERROR_NO_RESPONSE] = "no_response",
+                                                                [KUBE_ERROR_DENIED] = "denied",
+                                                                [KUBE_ERROR_THROTTLED] = "throttled",
+                                                                [KUBE_ERROR_REJECTED] = "rejected",
+                                                                [KUBE_ERROR_SERVER] = "server"};
+    const struct kube_counters *counters = kube_client_counters(client);
+    metrics_write_histogram(text, "neoset_api_request_duration_seconds",
+                            "Duration of API requests, except watches.", &counters->requests);
+    metrics_describe(text, "neoset_api_errors_total", "counter", "API requests that failed, except watches.");
+    for (int i = 0; i < KUBE_ERROR_CLASS_COUNT; i++)
+        buf_addf(text, "neoset_api_errors_total{reason=\"%s\"} %lld\n", reasons[i],
+                 (long long)counters->errors[i]);
+    metrics_write(text, "neoset_watch_errors_total", "counter",
+                  "Failed lists and watches that left a cache out of date.", counters->watch_errors);
 }
 
 void metrics_write_gateway(struct buf *text, const struct gateway *gateway)
@@ -41,6 +79,8 @@ void metrics_write_journal(struct buf *text, const struct journal *journal)
                   metrics.commit_us_total);
     metrics_write(text, "neoset_journal_commit_microseconds_max", "gauge", "The slowest commit.",
                   metrics.commit_us_max);
+    metrics_write_histogram(text, "neoset_journal_commit_duration_seconds", "Duration of commits.",
+                            &metrics.commit_durations);
     metrics_write(text, "neoset_journal_wal_bytes", "gauge", "Size of the write-ahead log.",
                   metrics.wal_bytes);
     metrics_write(text, "neoset_journal_file_bytes", "gauge", "Size of the file.", metrics.file_bytes);
@@ -55,8 +95,7 @@ void metrics_write_journal(struct buf *text, const struct journal *journal)
 
 void metrics_write_exempt(struct buf *text, const struct exempt *exempt)
 {
-    buf_addf(text, "# HELP neoset_exempt_writes_total Writes that are not journaled.\n"
-                   "# TYPE neoset_exempt_writes_total counter\n");
+    metrics_describe(text, "neoset_exempt_writes_total", "counter", "Writes that are not journaled.");
     for (int kind = 0; kind < EXEMPT_KIND_COUNT; kind++)
         buf_addf(text, "neoset_exempt_writes_total{kind=\"%s\"} %lld\n",
                  exempt_kind_text((enum exempt_kind)kind),

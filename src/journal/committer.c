@@ -167,8 +167,7 @@ static void note_durable(struct journal *journal)
     if (batch_bytes(journal->spare) > SPARE_BYTES_MAX)
         batch_free(STEAL(journal->spare));
     int64_t took_us = env_boot_us(journal->env) - journal->given_us;
-    journal->commits++;
-    journal->commit_us_total += took_us;
+    histogram_observe(&journal->commits, took_us);
     journal->commit_us_max = MAX(journal->commit_us_max, took_us);
     journal->retries = 0;
     health_note_unlocked(journal);

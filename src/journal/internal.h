@@ -130,8 +130,7 @@ struct journal {
     env_callback *on_health;
     void *on_health_context;
 
-    int64_t commits;
-    int64_t commit_us_total;
+    struct histogram commits;
     int64_t commit_us_max;
 };
 

@@ -7,6 +7,7 @@
  * that. Knows nothing of Kubernetes: objects are names. */
 #pragma once
 
+#include "base/histogram.h"
 #include "base/json.h"
 #include "env/env.h"
 #include "journal/entry.h"
@@ -217,6 +218,7 @@ enum journal_head_verdict journal_check_head(struct journal *journal, const char
 struct journal_metrics {
     int64_t entries, commits, commit_us_total, commit_us_max, wal_bytes, file_bytes, pruned_seq;
     int open_steps, open_operations, open_waits;
+    struct histogram commit_durations;
 };
 void journal_metrics_get(const struct journal *journal, struct journal_metrics *ret);
 

@@ -3,6 +3,7 @@
 
 #include "kube/answer.h"
 #include "kube/call.h"
+#include "kube/counters.h"
 #include "kube/credential.h"
 #include "kube/wire.h"
 #include "version.h"
@@ -22,6 +23,7 @@ struct kube_client {
     kube_warn *warn;
     void *warn_context;
     struct kube_call *calls;
+    struct kube_counters counters;
 };
 
 /* waiting for credentials --> under way --> done
@@ -43,6 +45,7 @@ struct kube_call {
     unsigned throttles;  /* retries after a 429 */
     unsigned reconnects; /* retries after a broken connection */
     int64_t waiting_since_us;
+    int64_t started_us;
     struct kube_call *prev, *next;
 };
 
@@ -72,6 +75,9 @@ static void finish(struct kube_call *call, struct kube_decoded *decoded)
 {
     kube_done *done = call->done;
     void *context = call->context;
+    if (call->request.pool != HTTP_POOL_WATCH)
+        kube_count_request(&call->client->counters, &decoded->answer,
+                           env_boot_us(call->client->env) - call->started_us);
     call_free(call);
     done(context, &decoded->answer);
     kube_decoded_done(decoded);
@@ -328,7 +334,8 @@ struct kube_call *kube_call_start(struct kube_client *client, const struct kube_
     }
     call->done = done;
     call->context = context;
-    call->deadline_us = request->timeout_us ? env_boot_us(client->env) + request->timeout_us : INT64_MAX;
+    call->started_us = env_boot_us(client->env);
+    call->deadline_us = request->timeout_us ? call->started_us + request->timeout_us : INT64_MAX;
     DL_APPEND(client->calls, call);
     begin(call);
     return call;
@@ -377,6 +384,11 @@ const struct kube_config *kube_client_config(const struct kube_client *client)
 struct env *kube_client_env(const struct kube_client *client)
 {
     return client->env;
+}
+
+struct kube_counters *kube_client_counters(struct kube_client *client)
+{
+    return &client->counters;
 }
 
 void kube_client_on_warning(struct kube_client *client, kube_warn *warn, void *context)

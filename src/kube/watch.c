@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/watch_parts.h"
 
+#include "kube/counters.h"
+
 enum { LINE_MAX_BYTES = LIST_ITEM_MAX, PAGE_LIMIT = 500 };
 
 static void next_try(void *context);
@@ -39,6 +41,8 @@ void watch_leave(struct kube_watch *watch)
 
 void watch_set_state(struct kube_watch *watch, enum kube_watch_state state, const char *reason)
 {
+    if (state == KUBE_WATCH_STALE)
+        kube_client_counters(watch->client)->watch_errors++;
     if (watch->stopped || (watch->reported && watch->state == state && str_equal(watch->reason, reason)))
         return;
     watch->reported = true;

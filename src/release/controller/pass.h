@@ -116,8 +116,9 @@ struct pass {
     bool is_hop;
     bool is_rejected; /* an unattended upgrade did not pass its checks */
     enum upgrade_stage stage;
-    bool was_applied; /* by an earlier pass, so a missing object was deleted */
-    bool is_applied;  /* every object of the plan is as rendered */
+    bool was_applied;               /* by an earlier pass, so a missing object was deleted */
+    bool is_applied;                /* every object of the plan is as rendered */
+    struct replica_counts replicas; /* of the workloads whose readiness was checked */
 
     cJSON *failures;   /* sentences, of the current task */
     cJSON *waits;      /* the same */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Watches GitLabCores, schedules their passes and answers the manager. */
-#include "control/metrics.h"
 #include "release/controller/pass.h"
 
 #include <inttypes.h>
@@ -58,7 +57,7 @@ void release_pass_ended(struct release *release, int64_t started_us, bool is_gon
 {
     struct release_reconciler *reconciler = release->reconciler;
     reconciler->running_passes--;
-    reconciler->passes++;
+    histogram_observe(&reconciler->passes, env_boot_us(release->services->env) - started_us);
     if (is_gone && !release->is_due) {
         charts_forget(reconciler->charts, release->namespace, release->name);
         HASH_DEL(reconciler->releases, release);
@@ -185,20 +184,6 @@ static const char *trouble(void *context)
     return reconciler->watch_problem;
 }
 
-static void write_metrics(void *context, struct buf *text)
-{
-    const struct release_reconciler *reconciler = context;
-    int64_t failed = 0;
-    for (const struct release *release = reconciler->releases; release; release = release->hh.next)
-        failed += release->failure != NULL;
-    metrics_write(text, "neoset_releases", "gauge", "GitLabCore objects.", HASH_COUNT(reconciler->releases));
-    metrics_write(text, "neoset_releases_failed", "gauge", "GitLabCore objects in phase Failed.", failed);
-    metrics_write(text, "neoset_release_passes_total", "counter", "Finished GitLabCore passes.",
-                  reconciler->passes);
-    metrics_write(text, "neoset_release_repairs_total", "counter",
-                  "Objects restored after an edit or deletion.", reconciler->repairs);
-}
-
 static void reconciler_free(void *context)
 {
     struct release_reconciler *reconciler = context;
@@ -228,7 +213,7 @@ void release_reconciler_add(struct manager *manager, struct chart_settings *sett
                                               .is_quiet = is_quiet,
                                               .failure = failure,
                                               .trouble = trouble,
-                                              .write_metrics = write_metrics,
+                                              .write_metrics = release_write_metrics,
                                               .free = reconciler_free};
     static const struct kube_watch_callbacks callbacks = {.list_begin = list_begun,
                                                           .list_end = list_ended,

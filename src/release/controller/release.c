@@ -24,6 +24,7 @@ void release_forget_state(struct release *release)
     release_expire_attempts(release, INT64_MAX);
     free(STEAL(release->preflight.render_key));
     free(STEAL(release->preflight.refusal));
+    release->observed = (struct observed){0};
 }
 
 void release_free(struct release *release)

@@ -10,6 +10,7 @@
 #include "release/chart/charts.h"
 #include "release/controller/reconciler.h"
 #include "release/plan/objects.h"
+#include "release/plan/workload.h"
 
 #include <uthash.h>
 
@@ -29,7 +30,8 @@ struct release_reconciler {
     unsigned list_number;
     struct release *releases;
     int running_passes;
-    int64_t passes, repairs;
+    struct histogram passes;
+    int64_t repairs;
 };
 
 /* What our last apply of one object returned. */
@@ -61,6 +63,14 @@ struct preflight {
     int64_t expires_us;
 };
 
+/* What the last pass saw, for the metrics. */
+struct observed {
+    const char *phase;            /* static; NULL before the first pass */
+    int64_t progressing_since_us; /* wall clock; 0: Progressing is not True */
+    bool has_replicas;
+    struct replica_counts replicas;
+};
+
 struct release {
     struct release_reconciler *reconciler;
     const struct manager_services *services;
@@ -88,6 +98,7 @@ struct release {
     struct attempt *attempts;
     struct resize *resizes;
     struct preflight preflight;
+    struct observed observed;
     UT_hash_handle hh;
 };
 
@@ -118,6 +129,11 @@ void pass_free(struct pass *pass);
 /* write.c: the gateway asks for a step of this release to be submitted again. */
 void pass_wake(struct pass *pass);
 
+/* metrics.c */
+void release_write_metrics(void *context, struct buf *text);
+
 /* resize.c */
+/* "Idle", "Resizing" or "Failed". */
+const char *resize_state(const struct release *release);
 void resize_wake(struct release *release, const struct kube_ref *statefulset);
 void resize_free_all(struct release *release);

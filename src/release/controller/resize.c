@@ -52,6 +52,28 @@ void resize_free_all(struct release *release)
     }
 }
 
+/* A failure no longer counts once the chart renders the StatefulSet differently. */
+static bool has_failed(const struct resize *resize)
+{
+    const struct object_set *plan = resize->release->plan;
+    for (size_t i = 0; resize->failure && plan && i < plan->count; i++)
+        if (str_equal(plan->items[i]->digest, resize->digest))
+            return true;
+    return false;
+}
+
+const char *resize_state(const struct release *release)
+{
+    const char *state = "Idle";
+    for (const struct resize *resize = release->resizes; resize; resize = resize->next) {
+        if (has_failed(resize))
+            return "Failed";
+        if (resize->drive)
+            state = "Resizing";
+    }
+    return state;
+}
+
 void resize_wake(struct release *release, const struct kube_ref *statefulset)
 {
     struct resize *resize = find(release, statefulset);

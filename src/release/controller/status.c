@@ -5,14 +5,20 @@
 #include "release/controller/pass.h"
 #include "release/plan/workload.h"
 
+static enum progress get_workload(struct pass *pass, const struct release_object *object,
+                                  const cJSON **ret_live)
+{
+    AWAIT(pass_list_own(pass, object->ref.resource, object->namespace, NULL));
+    return pass_get(pass, &object->ref, ret_live);
+}
+
 enum progress status_check_workload(struct pass *pass, const struct release_object *object,
                                     char *(*why_not)(const struct kube_ref *ref, const cJSON *live))
 {
     const cJSON *live = NULL;
     if (!workload_is_kind(object->ref.resource))
         return DONE;
-    AWAIT(pass_list_own(pass, object->ref.resource, object->namespace, NULL));
-    AWAIT(pass_get(pass, &object->ref, &live));
+    AWAIT(get_workload(pass, object, &live));
     CLEANUP_FREE char *why = why_not(&object->ref, live);
     return why ? pass_because(pass, WAITING, "%s", why) : DONE;
 }
@@ -52,6 +58,16 @@ static bool check_progress(struct pass *pass, const struct object_set *plan)
     return true;
 }
 
+static enum progress count_and_check(struct pass *pass, const struct release_object *object)
+{
+    const cJSON *live = NULL;
+    if (!workload_is_kind(object->ref.resource))
+        return DONE;
+    AWAIT(get_workload(pass, object, &live));
+    workload_add_replicas(&pass->replicas, &object->ref, live);
+    return status_check_workload(pass, object, workload_why_not_ready);
+}
+
 bool task_check_readiness(struct pass *pass)
 {
     const struct object_set *plan = pass->release->plan;
@@ -63,9 +79,10 @@ bool task_check_readiness(struct pass *pass)
         pass->release->progress_us > pass->started_us && kube_object_condition_is_true(pass->core, AVAILABLE))
         return true;
     for (; pass->cursor < plan->count; pass->cursor++)
-        if (!pass_collect(pass,
-                          status_check_workload(pass, plan->items[pass->cursor], workload_why_not_ready)))
+        if (!pass_collect(pass, count_and_check(pass, plan->items[pass->cursor])))
             return false;
+    pass->release->observed.has_replicas = true;
+    pass->release->observed.replicas = pass->replicas;
     bool is_ready = pass_collected(pass) == DONE;
     /* `kubectl wait` must not take the previous spec's workloads for those of the current one. */
     int64_t generation =
@@ -150,6 +167,20 @@ static void status_written(void *context, const struct kube_answer *answer)
     pass_response_arrived(pass);
 }
 
+static int64_t progressing_since_us(const cJSON *conditions)
+{
+    const cJSON *condition = NULL;
+    cJSON_ArrayForEach (condition, conditions) {
+        const char *since = json_str(condition, "lastTransitionTime");
+        int64_t since_us = 0;
+        if (str_equal(json_str(condition, "type"), PROGRESSING) &&
+            str_equal(json_str(condition, "status"), "True") && since &&
+            time_parse_rfc3339(since, &since_us, NULL) == 0)
+            return since_us;
+    }
+    return 0;
+}
+
 static void compose(struct pass *pass)
 {
     add_upgrade_versions(pass);
@@ -157,7 +188,10 @@ static void compose(struct pass *pass)
     cJSON *conditions =
         release_conditions_merge(pass->core, pass->conditions, env_wall_us(pass->services->env));
     json_add_item(pass->status, "conditions", conditions);
-    json_add_str(pass->status, "phase", release_phase(conditions, pass->is_hop || pass->target.is_held));
+    struct observed *observed = &pass->release->observed;
+    observed->phase = release_phase(conditions, pass->is_hop || pass->target.is_held);
+    observed->progressing_since_us = progressing_since_us(conditions);
+    json_add_str(pass->status, "phase", observed->phase);
     json_add_int64(pass->status, "observedGeneration", kube_object_generation(pass->core));
     free(STEAL(pass->release->failure));
     const cJSON *condition = NULL;

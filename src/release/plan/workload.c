@@ -5,10 +5,6 @@
 
 #include <inttypes.h>
 
-struct replica_counts {
-    int64_t desired, ready, available, updated, total;
-};
-
 bool workload_is_kind(enum kube_resource resource)
 {
     const struct kube_resource_info *info = kube_resource_info(resource);
@@ -31,6 +27,15 @@ static struct replica_counts count_replicas(const char *kind, const cJSON *live)
                                    .available = json_int64_or(status, "availableReplicas", 0),
                                    .updated = json_int64_or(status, "updatedReplicas", 0),
                                    .total = json_int64_or(status, "replicas", 0)};
+}
+
+void workload_add_replicas(struct replica_counts *sum, const struct kube_ref *ref, const cJSON *live)
+{
+    struct replica_counts counts = count_replicas(kube_resource_info(ref->resource)->kind, live);
+    sum->desired += counts.desired;
+    /* One workload's surge pods must not hide another's missing ones. */
+    sum->ready += MIN(counts.ready, counts.desired);
+    sum->updated += MIN(counts.updated, counts.desired);
 }
 
 char *workload_why_not_ready(const struct kube_ref *ref, const cJSON *live)

@@ -17,3 +17,10 @@ cJSON *workload_template_map(cJSON *object, const char *name);
 bool workload_is_running_migration(const cJSON *job);
 /* Says that a Job or Pod failed, and how to read its log. The caller frees it. */
 char *workload_failure(const struct kube_ref *ref, const cJSON *live);
+
+struct replica_counts {
+    int64_t desired, ready, available, updated, total;
+};
+
+/* Adds to desired, ready and updated. */
+void workload_add_replicas(struct replica_counts *sum, const struct kube_ref *ref, const cJSON *live);

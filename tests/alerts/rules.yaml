@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Each series is harmless for 30 minutes, then shows the fault. Harmless includes a set scaled to zero, a pod that is
+# down while its rollout advances, and an old rollout that is paused or at its partition.
+rule_files: [../../deploy/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_leading{instance="a"}', values: 1x29 0x40}
+    alert_rule_test:
+      - {alertname: NeoSetNoLeader, eval_time: 32m, exp_alerts: []}
+      - alertname: NeoSetNoLeader
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No neoset controller leads, so new pods of NeoSets do not become Ready.
+              runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller` and read their logs.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_other_leaders{instance="a"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetTwoLeaders, eval_time: 31m, exp_alerts: []}
+      - alertname: NeoSetTwoLeaders
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: Controller a and another one manage the same objects under different Leases.
+              runbook: Stop the other controller; the log names its Lease and holder.
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="a",job="neoset-metrics"}', values: 1x29 0x40}
+    alert_rule_test:
+      - {alertname: NeoSetReplicaDown, eval_time: 39m, exp_alerts: []}
+      - alertname: NeoSetReplicaDown
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, job: neoset-metrics}
+            exp_annotations:
+              summary: Controller a cannot be scraped, so there may be no standby.
+              runbook: Describe its pod, and check its node and journal PVC.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_journal_well{instance="a"}', values: 1x29 0x40}
+    alert_rule_test:
+      - {alertname: NeoSetJournalUnwritable, eval_time: 31m, exp_alerts: []}
+      - alertname: NeoSetJournalUnwritable
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: The journal of controller a is full or its disk does not respond.
+              runbook: Read the controller's log, then expand the journal PVC. Never delete the -wal file.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_steps_parked{instance="a"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetStepInDoubt, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetStepInDoubt
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Controller a cannot tell whether a write was applied.
+              runbook: Run `neoset-audit in-doubt` in its pod, inspect the object, then run `neosetctl settle`.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_api_errors_total{instance="a",reason="server"}', values: 0+5x29 1000+50x40}
+      - {series: 'neoset_api_request_duration_seconds_count{instance="a"}', values: 0+100x29 3000+100x40}
+    alert_rule_test:
+      - {alertname: NeoSetAPIErrors, eval_time: 39m, exp_alerts: []}
+      - alertname: NeoSetAPIErrors
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Over 20% of the API requests of controller a fail.
+              runbook: Graph neoset_api_errors_total by reason. For denied, check RBAC and quotas; otherwise the API server and its webhooks.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_watch_errors_total{instance="a"}', values: 7x29 10+4x40}
+    alert_rule_test:
+      - {alertname: NeoSetWatchFailing, eval_time: 39m, exp_alerts: []}
+      - alertname: NeoSetWatchFailing
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: Controller a keeps failing to list or watch.
+              runbook: Its log names the resource. Apply the missing CRD or RBAC rule, or check the API server.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_set_replicas_ready{namespace="shop",name="db"}', values: 0x29 0x40}
+      - {series: 'neoset_set_replicas_desired{namespace="shop",name="db"}', values: 0x29 3x40}
+    alert_rule_test:
+      - {alertname: NeoSetDown, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetDown
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, name: db}
+            exp_annotations:
+              summary: NeoSet shop/db has no Ready pod.
+              runbook: Run `neosetctl -n shop why db`, then describe the pods.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_set_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetStalled, eval_time: 34m, exp_alerts: []}
+      - alertname: NeoSetStalled
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: NeoSet shop/db cannot make progress.
+              runbook: Run `neosetctl -n shop why db`; `neosetctl undo` rolls back.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_set_replicas_desired{namespace="shop",name="db"}', values: 50x29 50x40}
+      - {series: 'neoset_set_replicas_ready{namespace="shop",name="db"}', values: 49x29 49x40}
+      - {series: 'neoset_set_replicas_updated{namespace="shop",name="db"}', values: 0+1x29 30x40}
+    alert_rule_test:
+      - {alertname: NeoSetReplicasNotReady, eval_time: 44m, exp_alerts: []}
+      - alertname: NeoSetReplicasNotReady
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: NeoSet shop/db has pods that are not Ready.
+              runbook: Run `neosetctl -n shop why db`, then describe the pods.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_set_rollout_age_seconds{namespace="shop",name="db"}', values: 20000x29 20000x40}
+      - {series: 'neoset_set_progressing{namespace="shop",name="db"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetRolloutSlow, eval_time: 44m, exp_alerts: []}
+      - alertname: NeoSetRolloutSlow
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: A rollout of NeoSet shop/db has lasted over an hour.
+              runbook: Run `neosetctl -n shop why db` to see what it waits for.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_set_volume_state{namespace="shop",name="db",state="AsLargeAsDeclared"}', values: 1x29 _x40}
+      - {series: 'neoset_set_volume_state{namespace="shop",name="db",state="Resizing"}', values: _x30 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetVolumesNotExpanded, eval_time: 59m, exp_alerts: []}
+      - alertname: NeoSetVolumesNotExpanded
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: The volumes of NeoSet shop/db do not have their requested size.
+              runbook: Run `kubectl -n shop describe neoset db`, then describe the PVC that it names.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_release_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: GitLabCoreStalled, eval_time: 34m, exp_alerts: []}
+      - alertname: GitLabCoreStalled
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: GitLabCore shop/db cannot make progress.
+              runbook: Run `neosetctl -n shop why gitlabcore/db` and follow its advice.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_release_replicas_desired{namespace="shop",name="db"}', values: 50x29 50x40}
+      - {series: 'neoset_release_replicas_ready{namespace="shop",name="db"}', values: 49x29 49x40}
+      - {series: 'neoset_release_replicas_updated{namespace="shop",name="db"}', values: 0+1x29 30x40}
+    alert_rule_test:
+      - {alertname: GitLabCoreReplicasNotReady, eval_time: 44m, exp_alerts: []}
+      - alertname: GitLabCoreReplicasNotReady
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: GitLabCore shop/db has pods that are not Ready.
+              runbook: Run `neosetctl -n shop why gitlabcore/db`, then describe the pods.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_release_rollout_age_seconds{namespace="shop",name="db"}', values: 20000x29 20000x40}
+      - {series: 'neoset_release_progressing{namespace="shop",name="db"}', values: 0x29 1x40}
+    alert_rule_test:
+      - {alertname: GitLabCoreRolloutSlow, eval_time: 44m, exp_alerts: []}
+      - alertname: GitLabCoreRolloutSlow
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: A rollout of GitLabCore shop/db has lasted over four hours.
+              runbook: Run `neosetctl -n shop why gitlabcore/db` to see what it waits for.
+  - interval: 1m
+    input_series:
+      - {series: 'neoset_release_volume_state{namespace="shop",name="db",state="Idle"}', values: 1x29 _x40}
+      - {series: 'neoset_release_volume_state{namespace="shop",name="db",state="Resizing"}', values: _x30 1x40}
+    alert_rule_test:
+      - {alertname: GitLabCoreVolumesNotExpanded, eval_time: 59m, exp_alerts: []}
+      - alertname: GitLabCoreVolumesNotExpanded
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: The volumes of GitLabCore shop/db do not have their requested size.
+              runbook: Run `kubectl -n shop describe gitlabcore db`, then describe the PVC that it names.

@@ -1,0 +1,29 @@
+#!/bin/bash
+# shellcheck disable=SC2154 # ../lib/release.sh sets the variables
+# SPDX-License-Identifier: Apache-2.0
+# A scrape of a controller that runs a NeoSet and a release.
+
+gauge() { metric "neoset_$1{namespace=\"$ns\",name=\"$2\"${3:+,$3}}"; } # METRIC OBJECT [LABEL]
+
+case_metrics() {
+    local name
+    tools/deps alerts
+    make_class "$ns" true
+    make_volumes "$ns" 2
+    gojq --yaml-input --arg class "$ns" '.spec.replicas = 2 | del(.spec.template.spec.containers[].readinessProbe) |
+        .spec.volumeClaimTemplates[].spec |= (.storageClassName = $class | .resources.requests.storage = "1Gi")' \
+        deploy/example.yaml | k create -f -
+    install_release 9.9.1
+    eventually prints 2 gauge set_replicas_ready mysql
+    eventually prints 1 gauge set_volume_state mysql 'state="AsLargeAsDeclared"'
+    expect "$(get deployments,statefulsets '[.items[].spec.replicas] | add')" gauge release_replicas_ready gitlab
+    expect 0 metric neoset_watch_errors_total
+
+    in_network curl -fsS --noproxy '*' "http://127.0.0.1:$port/metrics" >"$state/metrics"
+    for name in $(grep -ho 'neoset_[a-z_]*' deploy/alerts.yaml tests/golden/released-metrics.txt | sort -u); do
+        expect_match . grep "^${name}[ {]" "$state/metrics"
+    done
+    # promtool objects to the unit of two released names.
+    grep -v neoset_journal_commit_microseconds "$state/metrics" | promtool check metrics
+    k delete neoset mysql --cascade=foreground
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The metrics of NeoSets and of the API client. */
+#include "controller_scene.h"
+
+#include "control/metrics.h"
+#include "control/object_metrics.h"
+#include "scrape.h"
+
+#define SET(gauge, labels) "neoset_set_" gauge "{namespace=\"default\",name=\"mysql\"" labels "}"
+
+static int64_t value(const struct scene *scene, const char *series)
+{
+    return scrape(scene->program.manager, series);
+}
+
+static void gauges_follow_a_rollout_that_fails_and_recovers(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 3, 1);
+    assert_int_equal(value(scene, SET("phase", ",phase=\"Idle\"")), 1);
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"prefetch\":\"Never\"}}}}");
+    set_image(scene, "mysql:none1");
+    pass(scene, 5 * US_PER_S);
+    assert_int_equal(value(scene, SET("progressing", "")), 1);
+    kill_program(&scene->program);
+    start(scene);
+    pass(scene, 3595 * US_PER_S);
+    assert_int_equal(value(scene, SET("replicas_desired", "")), 3);
+    assert_int_equal(value(scene, SET("replicas_ready", "")), 2);
+    assert_int_equal(value(scene, SET("phase", ",phase=\"Idle\"")), NO_SERIES);
+    assert_int_equal(value(scene, SET("phase", ",phase=\"Failed\"")), 1);
+    assert_int_equal(value(scene, SET("stalled", "")), 1);
+    assert_int_equal(value(scene, SET("progressing", "")), 0);
+
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
+    pass(scene, 5 * US_PER_S);
+    assert_int_equal(value(scene, SET("replicas_ready", "")), 3);
+    assert_int_equal(value(scene, SET("stalled", "")), 0);
+    assert_int_equal(value(scene, SET("rollout_age_seconds", "")), 0);
+
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", SET_PATH, NULL, NULL, NULL), 200);
+    pass(scene, 60 * US_PER_S);
+    assert_int_equal(value(scene, SET("replicas_desired", "")), NO_SERIES);
+}
+
+static void a_rollout_at_its_partition_ages_across_a_restart_without_progressing(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 3, 1);
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":2}}}");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 100 * US_PER_S);
+    kill_program(&scene->program);
+    start(scene);
+    pass(scene, 100 * US_PER_S);
+    assert_int_equal(value(scene, SET("replicas_updated", "")), 1);
+    assert_int_equal(value(scene, SET("progressing", "")), 0);
+    assert_in_range(value(scene, SET("rollout_age_seconds", "")), 198, 200);
+}
+
+static void a_standby_names_no_set(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_idle_set(scene, 3, 1);
+    struct program standby = {0};
+    CLEANUP_FREE char *path = xasprintf("%s/standby.db", scene->files.folder);
+    start_program(scene, &standby, path, "standby");
+    pass(scene, 10 * US_PER_S);
+    assert_int_equal(value(scene, SET("replicas_desired", "")), 3);
+    assert_int_equal(scrape(standby.manager, SET("replicas_desired", "")), NO_SERIES);
+    stop_program(scene, &standby);
+}
+
+static void errors_are_counted_by_reason(void **state)
+{
+    struct scene *scene = *state;
+    fault(scene, "403,verb=list,resource=pods,times=2;429,verb=create,name=mysql-0,times=1;"
+                 "500,verb=create,name=mysql-try,times=3");
+    start_idle_set(scene, 3, 1);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 1200 * US_PER_S);
+    assert_int_equal(value(scene, "neoset_api_errors_total{reason=\"denied\"}"), 2);
+    assert_int_equal(value(scene, "neoset_api_errors_total{reason=\"throttled\"}"), 1);
+    assert_int_equal(value(scene, "neoset_api_errors_total{reason=\"server\"}"), 3);
+    assert_int_equal(value(scene, "neoset_api_errors_total{reason=\"rejected\"}"), 0);
+    assert_int_equal(value(scene, "neoset_api_errors_total{reason=\"no_response\"}"), 0);
+    assert_int_equal(value(scene, "neoset_watch_errors_total"), 2);
+    /* Watches have ended by now, and do not count as slow requests. */
+    assert_in_range(value(scene, "neoset_api_request_duration_seconds_count"), 10, 1000);
+    assert_int_equal(value(scene, "neoset_api_request_duration_seconds_bucket{le=\"1\"}"),
+                     value(scene, "neoset_api_request_duration_seconds_count"));
+}
+
+static void histograms_are_cumulative_and_in_seconds(void **state)
+{
+    (void)state;
+    struct histogram histogram = {0};
+    histogram_observe(&histogram, 1000);
+    histogram_observe(&histogram, 1001);
+    histogram_observe(&histogram, 61 * US_PER_S);
+    CLEANUP_BUF struct buf text = BUF_INIT(4096);
+    metrics_write_histogram(&text, "h", "Help.", &histogram);
+    assert_non_null(strstr(buf_text(&text), "h_bucket{le=\"0.001\"} 1\nh_bucket{le=\"0.005\"} 2\n"));
+    assert_non_null(
+        strstr(buf_text(&text), "{le=\"60\"} 2\nh_bucket{le=\"+Inf\"} 3\nh_sum 61.002001\nh_count 3\n"));
+}
+
+static void label_values_stay_text(void **state)
+{
+    (void)state;
+    CLEANUP_BUF struct buf text = BUF_INIT(4096);
+    struct object_metrics metrics;
+    object_metrics_begin(&metrics, &text, "x");
+    object_metrics_add(&metrics,
+                       &(struct object_sample){.namespace = "a", .name = "b", .volume_state = "\"\n\\"});
+    object_metrics_end(&metrics);
+    assert_non_null(strstr(buf_text(&text), ",state=\"\\\"\\n\\\\\"} 1\n"));
+}
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        scene_test(gauges_follow_a_rollout_that_fails_and_recovers),
+        scene_test(a_rollout_at_its_partition_ages_across_a_restart_without_progressing),
+        scene_test(a_standby_names_no_set),
+        scene_test(errors_are_counted_by_reason),
+        cmocka_unit_test(histograms_are_cumulative_and_in_seconds),
+        cmocka_unit_test(label_values_stay_text),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
