@@ -53,9 +53,12 @@ spec:
           command: [neoset-controller]
           args:
             - --journal=/var/lib/neoset/journal.db
-            - --listen=0.0.0.0:9780
+            - --listen=:9780
             - --lease=neoset-system/neoset
             - --log-format=json
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - name: http
               containerPort: 9780

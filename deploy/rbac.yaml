@@ -57,6 +57,10 @@ rules:
     resources: [events]
     # patch: to increase the count of a repeated Event.
     verbs: [create, patch]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    # To warn about a second controller that leads under another Lease.
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

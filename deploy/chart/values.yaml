@@ -14,6 +14,8 @@ imagePullSecrets: []
 replicas: 2
 # required: each replica needs its own node. preferred: replicas may share a node.
 podAntiAffinity: required
+# Adds a FlowSchema, so that a busy API server does not queue Lease requests behind others.
+prioritizeLease: true
 
 # Each replica has its own PVC. Kubernetes refuses a change of size or storageClassName after the install.
 journal:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Turns on the GitLabCore and GitLabSecrets reconcilers. The controller's image must also contain helm.
+# Turns on the GitLabCore and GitLabSecrets reconcilers.
 #
 #   kubectl -n neoset-system patch deployment neoset-controller --patch-file controller-patch.yaml
 spec:

@@ -62,6 +62,8 @@ spec:
             - {{ quote . }}
             {{- end }}
           env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: ENABLE_BRIDGE, value: {{ .Values.gitlabcore.enabled | default false | quote }}}
             {{- if .Values.gitlabcore.enabled }}
             - {name: HELM_CHARTS, value: /charts}

@@ -1,0 +1,19 @@
+{{- if .Values.prioritizeLease }}
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: neoset-leader-election
+spec:
+  priorityLevelConfiguration: {name: leader-election}
+  matchingPrecedence: 200
+  distinguisherMethod: {type: ByUser}
+  rules:
+    - subjects:
+        - kind: ServiceAccount
+          serviceAccount: {name: neoset-controller, namespace: {{ quote .Release.Namespace }}}
+      resourceRules:
+        - apiGroups: [coordination.k8s.io]
+          resources: [leases]
+          namespaces: [{{ quote .Release.Namespace }}]
+          verbs: [get, create, patch]
+{{- end }}
