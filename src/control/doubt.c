@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/gateway_parts.h"
 
+/* Between reads of a step whose outcome depends on who holds the Lease next. */
+#define AWAIT_LEASE_US (5 * US_PER_S)
+
 static int64_t horizon_of(const struct flight *flight, int64_t left_boot_us)
 {
     return MAX(left_boot_us, flight->recovered ? flight->gateway->made_boot_us : 0) + HORIZON_US;
@@ -9,6 +12,32 @@ static int64_t horizon_of(const struct flight *flight, int64_t left_boot_us)
 int64_t flight_horizon_boot_us(const struct flight *flight)
 {
     return horizon_of(flight, flight->left_boot_us);
+}
+
+static void count_step(void *context, const struct journal_open_step *step)
+{
+    (void)step;
+    ++*(size_t *)context;
+}
+
+int64_t gateway_pending_us(const struct gateway *gateway)
+{
+    int64_t until_us = 0;
+    size_t flights = 0, steps = 0;
+    for (const struct flight *flight = gateway->flights; flight; flight = flight->next, flights++)
+        if (flight->unanswered || (flight->state == FLIGHT_SENT && flight->left))
+            until_us = MAX(until_us, flight_horizon_boot_us(flight));
+    /* An open step without a flight was left by an earlier run and has not been recovered. */
+    journal_open_steps_each(gateway->options.journal, count_step, &steps);
+    if (steps > flights)
+        until_us = MAX(until_us, gateway->made_boot_us + HORIZON_US);
+    return MAX(0, until_us - env_boot_us(gateway->options.env));
+}
+
+void gateway_note_other_leader(struct gateway *gateway)
+{
+    for (struct flight *flight = gateway->flights; flight; flight = flight->next)
+        flight->other_leader_wrote = true;
 }
 
 /* --- verdicts ------------------------------------------------------------------------------------------- */
@@ -80,7 +109,7 @@ static bool settled_by_person(const struct flight *flight, const cJSON *object, 
     return true;
 }
 
-static enum step_verdict resolve(const struct flight *flight, const cJSON *object)
+static enum step_verdict resolve(const struct flight *flight, const char *key, const cJSON *object)
 {
     CLEANUP_JSON cJSON *sent = NULL;
     if (flight->body)
@@ -88,7 +117,7 @@ static enum step_verdict resolve(const struct flight *flight, const cJSON *objec
     struct step_doubt doubt = {
         .kind = flight->kind,
         .resource = flight->resource,
-        .key = flight->key,
+        .key = key,
         .uid = flight->uid,
         .version = flight->version,
         .sent = sent,
@@ -133,9 +162,31 @@ static void end_old_doubt(struct flight *flight, const cJSON *object)
         flight->unanswered = false;
 }
 
+/* Another leader overwrites our key, and makes the changes that we would have made. */
+static bool assumes_one_leader(const struct flight *flight, enum step_verdict verdict, const cJSON *object)
+{
+    if (!flight->unanswered || flight->was_blocked || verdict == STEP_OPEN)
+        return false;
+    return verdict != STEP_APPLIED || resolve(flight, "no-such-key", object) == STEP_APPLIED;
+}
+
 static void take_verdict(struct flight *flight, const cJSON *object)
 {
-    enum step_verdict verdict = resolve(flight, object);
+    const struct gateway_options *options = &flight->gateway->options;
+    bool leads = !options->may_write || options->may_write(options->context);
+    enum step_verdict verdict = resolve(flight, flight->key, object);
+    if (assumes_one_leader(flight, verdict, object)) {
+        if (flight->other_leader_wrote) {
+            verdict = STEP_UNCONFIRMED;
+        } else if (!leads) {
+            flight_read(flight, AWAIT_LEASE_US);
+            return;
+        }
+    }
+    /* A standby can neither resend nor block the step, and would keep it open for ever. */
+    if (verdict == STEP_OPEN && flight->other_leader_wrote && !leads &&
+        flight->read_boot_us >= flight_horizon_boot_us(flight))
+        verdict = flight->unanswered ? STEP_UNCONFIRMED : STEP_ABSENT;
     CLEANUP_FREE char *settled = NULL;
     enum step_verdict word;
     /* The word itself moved the version, so that what was open looks as if it could never be any more. */

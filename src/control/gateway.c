@@ -175,11 +175,6 @@ void gateway_hold_until(struct gateway *gateway, int64_t until_boot_us)
     gateway->hold_timer = env_timer_start(env, until_boot_us - env_boot_us(env), hold_is_over, gateway);
 }
 
-void gateway_hold_horizon(struct gateway *gateway)
-{
-    gateway_hold_until(gateway, env_boot_us(gateway->options.env) + HORIZON_US);
-}
-
 /* --- taking a step in ----------------------------------------------------------------------------------- */
 
 /* What recovery needs and no column holds. The caller's. */

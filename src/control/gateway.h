@@ -17,6 +17,9 @@
 #include "control/step.h"
 #include "journal/journal.h"
 
+/* The API server applies no request later than this after it was sent (README.md, rule 5). */
+#define HORIZON_US (15 * US_PER_S)
+
 struct gateway;
 
 struct gateway_options {
@@ -44,7 +47,7 @@ void gateway_free(struct gateway *gateway);
 
 /* Takes request over. 0: accepted (an intent was appended, or an open step in doubt is sent again);
  * -ERROR_CONFLICT: another step is open on this object; -ERROR_REFUSED: not now (journal slow or full,
- * stopping, not leading, server unreachable, horizon after a replaced journal); nothing was appended then.
+ * stopping, not leading, server unreachable); nothing was appended then.
  * done is called once, from the loop, with an outcome; and before that once with JOURNAL_UNKNOWN each time
  * the step falls in doubt. The intent becomes durable with the caller's journal_commit(): one for all that a
  * turn submits. */
@@ -81,9 +84,11 @@ void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operati
  * closed overtaken. done is called when nothing of them is undecided any more but what verdict open leaves to
  * the plans. */
 void gateway_recover(struct gateway *gateway, bool went_back, env_callback *done, void *context);
-/* Refuses every submit for one horizon from now: the journal was replaced, a request of its life before may
- * be under way. */
-void gateway_hold_horizon(struct gateway *gateway);
+/* A controller with another journal has led. From now on only its key proves that an open step was applied.
+ */
+void gateway_note_other_leader(struct gateway *gateway);
+/* For how long a request that was sent for an open step may still be applied. */
+int64_t gateway_pending_us(const struct gateway *gateway);
 /* Tells the gateway of a step key seen on an object. A key of a step of this journal that was closed as
  * anything but applied, by this run or one before, gets its `late` entry, once. */
 void gateway_observe_key(struct gateway *gateway, const char *key);

@@ -85,6 +85,7 @@ struct flight {
     int64_t read_boot_us;        /* when the newest reading was begun */
     bool in_doubt;               /* fell in doubt at least once */
     bool recovered;              /* an ended run left it open */
+    bool other_leader_wrote;     /* a controller with another journal has led since it was sent */
     bool undecided;              /* gateway_recover waits for its first verdict */
     bool parked;                 /* cannot be decided for now: a person may have to */
     unsigned reads_failed;       /* in a row */
@@ -168,8 +169,6 @@ struct gateway {
 
 #define WRITE_TIMEOUT_US (10 * US_PER_S)
 #define READ_TIMEOUT_US (10 * US_PER_S)
-/* After the last moment an attempt can have left, no create of it lands any more (README.md, rule 5). */
-#define HORIZON_US (15 * US_PER_S)
 /* An open step that nobody submits again or gives up is read again so often. */
 #define REREAD_US (30 * US_PER_S)
 /* What is undecided for so long, or was read in vain so often, is shown as parked. */

@@ -3,17 +3,22 @@
 
 #include "base/time_text.h"
 #include "control/answer.h"
-#include "control/step.h"
+#include "control/gateway.h"
 #include "kube/manifest.h"
+#include "kube/object.h"
 
 #define LEASE_US (30 * US_PER_S)
 #define RENEW_DEADLINE_US (15 * US_PER_S)
 #define RENEW_EVERY_US (5 * US_PER_S)
 /* The first one is early: it publishes the journal's head, which the taking could not have. */
 #define FIRST_RENEWAL_US (100 * US_PER_MS)
+/* Under 1 s with jitter. A standby polls because that needs no permission to watch. */
+#define POLL_US (750 * US_PER_MS)
 #define RETRY_US (2 * US_PER_S)
 #define REQUEST_TIMEOUT_US (5 * US_PER_S)
 #define GIVE_BACK_TIMEOUT_US (3 * US_PER_S)
+
+_Static_assert(RENEW_DEADLINE_US + HORIZON_US <= LEASE_US, "a leader's writes must expire with its Lease");
 
 /*   LOOKING --free, over, or our dead predecessor's--> TAKING --2xx--> HOLDING --renewed every 5 s--+
  *      ^  ^                                               |              |   ^-----------------------+
@@ -40,6 +45,10 @@ struct lease {
     int64_t transitions;
     int64_t length_us;
     char *head;
+    enum journal_head_verdict verdict; /* on head, when it was last read */
+    int64_t pending_us;                /* from a valid release annotation, or -1 */
+    bool has_vanished;                 /* it was deleted, and another controller may not know yet */
+    bool has_waited;
     int64_t seen_boot_us; /* since when it did not change */
     int64_t taking_epoch;
 
@@ -78,6 +87,17 @@ static int64_t jittered_us(const struct lease *lease, int64_t delay_us)
 
 /* --- what the Lease says -------------------------------------------------------------------------------- */
 
+static int64_t published_pending_us(const struct lease *lease, const cJSON *object)
+{
+    const char *text = kube_object_annotation(object, LEASE_RELEASED_ANNOTATION);
+    CLEANUP_JSON cJSON *note = NULL;
+    if (!text || json_parse(text, strlen(text), &note, NULL) < 0 ||
+        !str_equal(json_str(note, "uid"), lease->uid) ||
+        json_int64_or(note, "epoch", -1) != lease->transitions)
+        return -1;
+    return MIN(json_int64_or(note, "pending_us", -1), lease->length_us + HORIZON_US);
+}
+
 static void take_object(struct lease *lease, const cJSON *object)
 {
     const char *version = json_path_str(object, "metadata", "resourceVersion", NULL);
@@ -92,6 +112,19 @@ static void take_object(struct lease *lease, const cJSON *object)
     lease->transitions = MAX(0, json_int64_or(spec, "leaseTransitions", 0));
     int64_t length_s = json_int64_or(spec, "leaseDurationSeconds", LEASE_US / US_PER_S);
     lease->length_us = MIN(MAX(length_s, 1), 3600) * US_PER_S;
+    lease->pending_us = published_pending_us(lease, object);
+    lease->has_vanished = false;
+}
+
+static void note_missing(struct lease *lease)
+{
+    if (lease->version) {
+        lease->has_vanished = !lease_is_ours(lease);
+        lease->seen_boot_us = now_us(lease);
+    }
+    str_replace(&lease->version, NULL);
+    str_replace(&lease->uid, NULL);
+    str_replace(&lease->holder, "");
 }
 
 /* "<name>_<nonce>" of the run before this one on the very file that we hold the lock of: that process is
@@ -103,10 +136,19 @@ static bool holder_is_our_dead_run(const struct lease *lease)
     return suffix && str_ends_with(lease->holder, suffix);
 }
 
-static bool may_take(const struct lease *lease)
+/* How long the Lease must stay as it is before we acquire it. README.md has the proof. */
+static int64_t required_wait_us(const struct lease *lease)
 {
-    return !*lease->holder || strcmp(lease->holder, lease->identity) == 0 || holder_is_our_dead_run(lease) ||
-           now_us(lease) - lease->seen_boot_us >= lease->length_us;
+    int64_t full_us = MAX(lease->length_us, LEASE_US);
+    if (!lease->version)
+        return lease->has_vanished ? full_us : 0;
+    if (*lease->holder)
+        return str_equal(lease->holder, lease->identity) || holder_is_our_dead_run(lease) ? 0 : full_us;
+    if (lease->verdict == JOURNAL_HEAD_GOES_ON)
+        return 0;
+    if (lease->pending_us >= 0)
+        return lease->pending_us;
+    return lease->verdict == JOURNAL_HEAD_REPLACED ? HORIZON_US : 0;
 }
 
 /* --- writing -------------------------------------------------------------------------------------------- */
@@ -175,11 +217,10 @@ static void taken(void *context, const struct kube_answer *answer)
         schedule(lease, 0, look);
         return;
     }
-    if (answer->outcome == KUBE_OK && cJSON_IsObject(answer->body)) {
-        enum journal_head_verdict head =
-            lease->head ? journal_check_head(lease->options.journal, lease->head) : JOURNAL_HEAD_GOES_ON;
+    bool is_in_time = now_us(lease) < lease->asked_boot_us + RENEW_DEADLINE_US;
+    if (is_in_time && answer->outcome == KUBE_OK && cJSON_IsObject(answer->body)) {
         take_object(lease, answer->body);
-        gain(lease, head);
+        gain(lease, lease->verdict);
         return;
     }
     lease->state = LOOKING;
@@ -195,7 +236,8 @@ static void renewed(void *context, const struct kube_answer *answer)
         return;
     if (answer->outcome == KUBE_OK && cJSON_IsObject(answer->body)) {
         take_object(lease, answer->body);
-        if (lease->state == HOLDING) {
+        /* A term that has lapsed is not extended, even if its timer has not fired yet. */
+        if (lease_is_ours(lease)) {
             hold(lease);
             return;
         }
@@ -218,9 +260,11 @@ static cJSON *lease_body(const struct lease *lease, bool takes)
         json_add_str(metadata, "uid", lease->uid ? lease->uid : "");
         json_add_str(metadata, "resourceVersion", lease->version);
     }
+    cJSON *annotations = json_add_object(metadata, "annotations");
+    json_add_str(annotations, LEASE_SCOPE_ANNOTATION, options->scope ? options->scope : "*");
     if (!takes) {
         CLEANUP_FREE char *head = journal_head_text(lease->options.journal);
-        json_add_str(json_add_object(metadata, "annotations"), LEASE_HEAD_ANNOTATION, head);
+        json_add_str(annotations, LEASE_HEAD_ANNOTATION, head);
     }
     cJSON *spec = json_add_object(body, "spec");
     json_add_str(spec, "holderIdentity", lease->identity);
@@ -253,8 +297,7 @@ static void write_lease(struct lease *lease, const cJSON *body, int64_t timeout_
 static void take(struct lease *lease)
 {
     lease->state = TAKING;
-    lease->taking_epoch =
-        MAX(journal_epoch(lease->options.journal), lease->version ? lease->transitions : 0) + 1;
+    lease->taking_epoch = MAX(journal_epoch(lease->options.journal), lease->transitions) + 1;
     CLEANUP_JSON cJSON *body = lease_body(lease, true);
     write_lease(lease, body, REQUEST_TIMEOUT_US, taken);
 }
@@ -273,8 +316,11 @@ static void renew(void *context)
 
 static void report_holder(const struct lease *lease)
 {
-    CLEANUP_FREE char *sentence = xasprintf("waiting: the lease %s/%s is held by %s",
-                                            lease->options.namespace, lease->options.name, lease->holder);
+    const char *state = *lease->holder   ? "is held by "
+                        : lease->version ? "was released with requests that may still be applied"
+                                         : "was deleted, and its holder may still be writing";
+    CLEANUP_FREE char *sentence = xasprintf("waiting: the lease %s/%s %s%s", lease->options.namespace,
+                                            lease->options.name, state, lease->holder);
     report(lease, false, sentence);
 }
 
@@ -288,13 +334,18 @@ static void take_reading(struct lease *lease)
     if (lease->state == HOLDING) {
         lose(lease, LOOKING, lease->version ? "another holder took the lease" : "the lease was deleted");
     }
-    if (!lease->version || may_take(lease)) {
+    lease->verdict = journal_check_head(lease->options.journal, lease->head);
+    if (lease->verdict == JOURNAL_HEAD_REPLACED && lease->options.other_journal)
+        lease->options.other_journal(lease->options.context);
+    int64_t left_us = lease->seen_boot_us + required_wait_us(lease) - now_us(lease);
+    if (left_us <= 0) {
         take(lease);
         return;
     }
+    lease->has_waited = true;
     report_holder(lease);
-    int64_t over_us = lease->seen_boot_us + lease->length_us - now_us(lease);
-    schedule(lease, MIN(MAX(over_us, 0), jittered_us(lease, RENEW_EVERY_US)), look);
+    int64_t poll_us = jittered_us(lease, POLL_US);
+    schedule(lease, MIN(left_us, poll_us), look);
 }
 
 static void read_done(void *context, const struct kube_answer *answer)
@@ -309,10 +360,7 @@ static void read_done(void *context, const struct kube_answer *answer)
         take_object(lease, answer->body);
         take_reading(lease);
     } else if (answer->http == 404 && str_equal(answer->reason, "NotFound")) {
-        str_replace(&lease->version, NULL);
-        str_replace(&lease->uid, NULL);
-        str_replace(&lease->holder, "");
-        str_replace(&lease->head, NULL);
+        note_missing(lease);
         take_reading(lease);
     } else {
         CLEANUP_FREE char *what =
@@ -333,7 +381,8 @@ static void look(void *context)
     if ((lease->state != LOOKING && lease->state != HOLDING) || lease->reading || lease->writing)
         return;
     CLEANUP_FREE char *path = kube_path(KUBE_LEASE, lease->options.namespace, lease->options.name, NULL);
-    lease->reading = kube_get(lease->options.client, path, REQUEST_TIMEOUT_US, read_done, lease);
+    lease->reading =
+        kube_get_in_pool(lease->options.client, HTTP_POOL_LEASE, path, REQUEST_TIMEOUT_US, read_done, lease);
 }
 
 /* --- life ----------------------------------------------------------------------------------------------- */
@@ -375,7 +424,22 @@ int64_t lease_left_us(const struct lease *lease)
     return lease_is_ours(lease) ? lease->renewed_boot_us + LEASE_US - now_us(lease) : 0;
 }
 
-/* An empty holder: whoever waits may take it at once. */
+bool lease_has_waited(const struct lease *lease)
+{
+    return lease->has_waited;
+}
+
+static char *release_note(const struct lease *lease)
+{
+    const struct lease_options *options = &lease->options;
+    CLEANUP_JSON cJSON *note = json_new_object();
+    json_add_str(note, "uid", lease->uid ? lease->uid : "");
+    json_add_int64(note, "epoch", lease->transitions);
+    json_add_int64(note, "pending_us",
+                   options->pending_us ? options->pending_us(options->context) : HORIZON_US);
+    return json_print(note);
+}
+
 static cJSON *release_body(const struct lease *lease)
 {
     cJSON *body = json_new_object();
@@ -383,7 +447,10 @@ static cJSON *release_body(const struct lease *lease)
     json_add_str(metadata, "uid", lease->uid ? lease->uid : "");
     json_add_str(metadata, "resourceVersion", lease->version);
     CLEANUP_FREE char *head = journal_head_text(lease->options.journal);
-    json_add_str(json_add_object(metadata, "annotations"), LEASE_HEAD_ANNOTATION, head);
+    CLEANUP_FREE char *note = release_note(lease);
+    cJSON *annotations = json_add_object(metadata, "annotations");
+    json_add_str(annotations, LEASE_HEAD_ANNOTATION, head);
+    json_add_str(annotations, LEASE_RELEASED_ANNOTATION, note);
     json_add_str(json_add_object(body, "spec"), "holderIdentity", "");
     return body;
 }

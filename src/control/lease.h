@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One writer at a time, by a Lease in the cluster (README.md, "Leader election"). The clock is
- * an economy: the fence is the preconditions that every write carries. Lease 30 s, renew deadline 15 s, write
- * timeout 10 s: what an old leader sent is dead before a new one may start. All times on the boot clock;
- * another holder's clock is never compared with ours: its lease is over when we saw it unchanged for its
- * whole length.
+ * Leader election by a Lease. A controller acquires it only when no write from another journal can still be
+ * applied (README.md, "Leader election"). All times are on our boot clock; no other clock is trusted.
  *
  * The epoch of everything that this leader journals is max(our last, the Lease's leaseTransitions) + 1, and
  * is written back there. The Lease carries the head of our journal, so that a journal that went back is
@@ -24,9 +21,13 @@ struct lease_options {
     const char *namespace;
     const char *name;
     const char *identity; /* pod or host name; the run's nonce is added */
-    /* We lead: the epoch is set and its entry appended. head: what the Lease said of a journal's head before.
-     */
+    const char *scope;    /* the namespace that this controller reconciles; NULL: all */
+    /* We lead, and the epoch is in the journal. head: the published head compared with our journal. */
     void (*gained)(void *context, enum journal_head_verdict head);
+    /* A read showed that a controller with another journal leads or led last. Optional. */
+    void (*other_journal)(void *context);
+    /* For how long a write of ours may still be applied; published on release. NULL: one horizon. */
+    int64_t (*pending_us)(void *context);
     void (*lost)(void *context, const char *why);
     /* Something that people may want to know while we wait or renew in vain. Optional. */
     void (*report)(void *context, bool is_trouble, const char *sentence);
@@ -38,6 +39,8 @@ struct lease *lease_start(const struct lease_options *options);
 void lease_free(struct lease *lease);
 /* We hold it, and its renew deadline has not passed. */
 bool lease_is_ours(const struct lease *lease);
+/* Whether another holder or an unfinished release ever made this process wait. */
+bool lease_has_waited(const struct lease *lease);
 /* How long nobody else can take it; 0 when it is not ours. */
 int64_t lease_left_us(const struct lease *lease);
 /* Lets it go on purpose (the disk is stuck) and does not take it again before lease_resume(). */
@@ -47,3 +50,7 @@ void lease_resume(struct lease *lease);
 void lease_give_back(struct lease *lease, env_callback *done, void *context);
 
 #define LEASE_HEAD_ANNOTATION "apps.neo.io/journal-head"
+/* The holder's --namespace, or "*". */
+#define LEASE_SCOPE_ANNOTATION "apps.neo.io/scope"
+/* {"uid", "epoch", "pending_us"}, written on release. uid and epoch tie it to that one release. */
+#define LEASE_RELEASED_ANNOTATION "apps.neo.io/released"

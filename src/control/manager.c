@@ -41,6 +41,9 @@ const struct manager_services *manager_services(const struct manager *manager)
 
 bool manager_may_reconcile(const struct manager *manager)
 {
+    /* After a freeze, other timers can fire before the one that reports the lost Lease. */
+    if (manager->lease && !lease_is_ours(manager->lease))
+        return false;
     return manager->leads && manager->recovered && !manager->stopping && !manager->ended;
 }
 

@@ -52,6 +52,8 @@ struct reconciler_ops {
     /* The gateway was busy and has capacity again: call loop_go_on(). */
     void (*room)(void *context);
     void (*lost_lead)(void *context);
+    /* A term begins, and caches may lack what happened before it. `resume` follows. */
+    void (*resync)(void *context);
     /* An operation on this object needs attention: an earlier run left it open, or one of its steps was
      * resolved or must be submitted again. Every reconciler hears of every kind. */
     void (*wake)(void *context, const struct kube_ref *object);

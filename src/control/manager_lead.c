@@ -58,11 +58,8 @@ static void judge_head(struct manager *manager, enum journal_head_verdict head)
                        head == JOURNAL_HEAD_FORKED ? "forked" : "went back");
         return;
     case JOURNAL_HEAD_REPLACED:
-        append_note(manager, "the journal was replaced: the lease names another journal");
-        manager_report(manager, REPORT_WARNING, NULL,
-                       "the lease names another journal; pausing writes for 15 s until the previous leader's "
-                       "requests expire");
-        gateway_hold_horizon(manager->services.gateway);
+        append_note(manager, "took over from a controller with another journal");
+        manager_report(manager, REPORT_INFO, NULL, "took over from a controller with another journal");
         return;
     case JOURNAL_HEAD_UNREADABLE:
         if (journal_health(manager->services.journal) == JOURNAL_DEAD)
@@ -75,14 +72,71 @@ static void judge_head(struct manager *manager, enum journal_head_verdict head)
     UNREACHABLE();
 }
 
+static void recover_once(struct manager *manager)
+{
+    if (manager->recovering)
+        return;
+    manager->recovering = true;
+    gateway_recover(manager->services.gateway, manager->went_back, recovered, manager);
+}
+
+struct wait_list {
+    int64_t *items;
+    size_t count;
+};
+
+static void collect_wait(void *context, int64_t wait, const char *action, const char *object,
+                         const char *namespace, const char *name)
+{
+    struct wait_list *list = context;
+    (void)action;
+    (void)object;
+    (void)namespace;
+    (void)name;
+    list->items = xreallocarray(list->items, list->count + 1, sizeof(*list->items));
+    list->items[list->count++] = wait;
+}
+
+/* Another leader continues what is open in our journal. A wait that stayed open would later count against an
+ * unrelated update of the same pod. */
+static void hand_over(void *context)
+{
+    struct manager *manager = context;
+    const struct manager_services *services = &manager->services;
+    if (manager->has_handed_over || manager->stopping)
+        return;
+    manager->has_handed_over = true;
+    recover_once(manager);
+    gateway_note_other_leader(services->gateway);
+    struct wait_list waits = {0};
+    journal_open_waits_each(services->journal, collect_wait, &waits);
+    for (size_t i = 0; i < waits.count; i++)
+        journal_wait_end(services->journal, waits.items[i], "dropped");
+    free(waits.items);
+    gateway_hand_over_operations(services->gateway);
+    journal_commit_soon(services->journal);
+}
+
+static int64_t pending_us(void *context)
+{
+    const struct manager *manager = context;
+    return gateway_pending_us(manager->services.gateway);
+}
+
 static void begin_to_lead(struct manager *manager, enum journal_head_verdict head)
 {
+    bool may_be_stale = manager->has_led || head == JOURNAL_HEAD_REPLACED ||
+                        (manager->lease && lease_has_waited(manager->lease));
     manager->leads = true;
+    manager->has_led = true;
+    manager->has_handed_over = false;
     judge_head(manager, head);
-    if (!manager->recovering) {
-        manager->recovering = true;
-        gateway_recover(manager->services.gateway, manager->went_back, recovered, manager);
-    }
+    recover_once(manager);
+    for (const struct reconciler *each = manager->reconcilers; may_be_stale && each; each = each->next)
+        if (each->ops->resync)
+            each->ops->resync(each->context);
+    if (manager->recovered)
+        journal_open_operations_each(manager->services.journal, wake_operation, manager);
     manager_resume(manager);
 }
 
@@ -100,6 +154,7 @@ static void lease_lost(void *context, const char *why)
 {
     struct manager *manager = context;
     manager->leads = false;
+    free(STEAL(manager->reported));
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)
         if (each->ops->lost_lead)
             each->ops->lost_lead(each->context);
@@ -142,7 +197,10 @@ static void start_to_lead(struct manager *manager)
         .namespace = options->lease_namespace,
         .name = options->lease_name,
         .identity = options->identity,
+        .scope = options->namespace,
         .gained = lease_gained,
+        .other_journal = hand_over,
+        .pending_us = pending_us,
         .lost = lease_lost,
         .report = lease_report,
         .context = manager,

@@ -21,6 +21,8 @@ struct manager {
     struct reconciler *reconcilers;
     struct lease *lease; /* NULL: no leader election */
     bool leads;
+    bool has_led;
+    bool has_handed_over; /* since the last term */
     bool recovering;
     bool recovered;
     bool went_back;

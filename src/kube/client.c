@@ -434,9 +434,14 @@ int kube_client_log_in(struct kube_client *client, struct error **err)
 struct kube_call *kube_get(struct kube_client *client, const char *path, int64_t timeout_us, kube_done *done,
                            void *context)
 {
+    return kube_get_in_pool(client, HTTP_POOL_REQUEST, path, timeout_us, done, context);
+}
+
+struct kube_call *kube_get_in_pool(struct kube_client *client, enum http_pool pool, const char *path,
+                                   int64_t timeout_us, kube_done *done, void *context)
+{
     PRE(timeout_us > 0);
-    struct kube_request request = {
-        .method = "GET", .path = path, .pool = HTTP_POOL_REQUEST, .timeout_us = timeout_us};
+    struct kube_request request = {.method = "GET", .path = path, .pool = pool, .timeout_us = timeout_us};
     return kube_call_start(client, &request, done, context);
 }
 

@@ -81,6 +81,9 @@ enum { KUBE_ANSWER_MAX = 32 * 1024 * 1024 }; /* bytes of an answer's body */
  * before it is reported. */
 struct kube_call *kube_get(struct kube_client *client, const char *path, int64_t timeout_us, kube_done *done,
                            void *context);
+/* The same on the connections of this pool. */
+struct kube_call *kube_get_in_pool(struct kube_client *client, enum http_pool pool, const char *path,
+                                   int64_t timeout_us, kube_done *done, void *context);
 /* done is not called any more; the request may have been executed nevertheless. Sets *call to NULL; NULL is
  * fine. */
 void kube_call_cancel(struct kube_client *client, struct kube_call **call);

@@ -237,3 +237,14 @@ bool kube_watch_is_fresh(const struct kube_watch *watch)
 {
     return watch->state == KUBE_WATCH_FRESH && watch->reported;
 }
+
+void kube_watch_relist(struct kube_watch *watch)
+{
+    PRE(watch->entered == 0);
+    kube_call_cancel(watch->client, &watch->call);
+    env_timer_cancel(watch->env, &watch->timer);
+    env_timer_cancel(watch->env, &watch->proves);
+    watch->fresh_connection = true;
+    watch_want_list(watch);
+    watch_schedule(watch, 0);
+}

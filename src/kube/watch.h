@@ -71,3 +71,5 @@ const char *kube_watch_version(const struct kube_watch *watch);
 bool kube_watch_is_fresh(const struct kube_watch *watch);
 /* During the state callback: the API server's HTTP status that made the watch STALE, or 0. */
 int kube_watch_stale_status(const struct kube_watch *watch);
+/* Drops the stream or list in progress and lists again. Not to be called from the watch's own callbacks. */
+void kube_watch_relist(struct kube_watch *watch);

@@ -166,6 +166,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     struct kept_manifest *kept = context;
     struct abandoned *abandoned = kept->abandoned;
     bool is_done = code == ERROR_NONE;
+    if (!is_done && !manager_may_reconcile(abandoned->manager))
+        code = ERROR_CANCELLED;
     bool is_let_go = code == ERROR_CANCELLED;
     const char *said =
         is_let_go ? "this controller lost leadership or is stopping; the next leader resumes the resize"

@@ -269,6 +269,7 @@ void neoset_controller_add(struct manager *manager, struct abandoned *abandoned)
         .resume = on_resume,
         .room = on_room,
         .lost_lead = on_lost_lead,
+        .resync = controller_relist,
         .wake = on_wake,
         .is_ready = is_ready,
         .is_quiet = is_quiet,

@@ -126,6 +126,8 @@ struct turn *controller_turn_of(struct set_group *group);
 
 /* controller_watch.c */
 void controller_start_watches(struct controller *controller);
+/* Plans nothing until everything is listed again. Waits get the same grace as after a restart. */
+void controller_relist(void *context);
 /* Each collection was listed once; and is what is known of all of them the newest? */
 bool controller_has_listed(const struct controller *controller);
 bool controller_is_fresh(const struct controller *controller, const char **ret_why);

@@ -251,6 +251,10 @@ static void handle_set(struct controller *controller, struct set_group *group)
     }
     struct neoset_decision decision = {0};
     plan(controller, group, &decision);
+    if (!controller_may_plan(controller)) {
+        neoset_decision_done(&decision); /* the process was frozen while it planned */
+        return;
+    }
     turn->set_was_read = false;
     turn->looked = true;
     size_t step_count = decision.step_count;

@@ -178,3 +178,13 @@ void controller_start_watches(struct controller *controller)
             &callbacks, watched);
     }
 }
+
+void controller_relist(void *context)
+{
+    struct controller *controller = context;
+    controller->first_boot_us = 0;
+    for (size_t i = 0; i < WATCHED_COUNT; i++) {
+        controller->watched[i].listed = false;
+        kube_watch_relist(controller->watched[i].watch);
+    }
+}

@@ -139,8 +139,11 @@ static void resume(void *context)
 static void lost_lead(void *context)
 {
     struct release_reconciler *reconciler = context;
-    for (struct release *release = reconciler->releases; release; release = release->hh.next)
+    for (struct release *release = reconciler->releases; release; release = release->hh.next) {
         free(STEAL(release->uid));
+        if (release->pass)
+            pass_limit(release->pass, SCOPE_NONE);
+    }
 }
 
 static void wake(void *context, const struct kube_ref *object)

@@ -106,6 +106,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
 {
     struct resize *resize = context;
     struct release *release = resize->release;
+    if (code != ERROR_NONE && !manager_may_reconcile(release->reconciler->manager))
+        code = ERROR_CANCELLED;
     bool has_written = has_begun(resize);
     free(STEAL(resize->failure));
     if (code == ERROR_NONE && has_written)

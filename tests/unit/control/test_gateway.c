@@ -180,16 +180,56 @@ static void a_slow_disk_stops_new_intents(void **state)
     assert_int_equal(scene_submit(scene, scene_create("mysql-5", "a")), 0);
 }
 
-static void after_a_replaced_journal_all_writes_wait_one_horizon(void **state)
+static void only_an_unanswered_write_is_pending_and_for_one_horizon(void **state)
 {
     struct scene *scene = *state;
-    gateway_hold_horizon(scene->gateway);
-    assert_int_equal(scene_submit(scene, scene_patch("mysql-4", "b")), -ERROR_REFUSED);
+    struct env_sim_call *call = scene_send(scene, scene_patch("mysql-4", "b"));
+    assert_int_equal(gateway_pending_us(scene->gateway), 15 * US_PER_S);
+    scene_answer(scene, call, 409, CONFLICT);
+    assert_int_equal(gateway_pending_us(scene->gateway), 0);
+    scene_show(scene, pod_text("u1", "11", NULL));
+    scene_leave_open(scene);
     env_sim_run_for(scene->env, 14 * US_PER_S);
-    assert_int_equal(scene->resumed, 0);
+    assert_int_equal(gateway_pending_us(scene->gateway), US_PER_S);
     env_sim_run_for(scene->env, 2 * US_PER_S);
-    assert_int_equal(scene->resumed, 1);
-    assert_int_equal(scene_submit(scene, scene_patch("mysql-4", "b")), 0);
+    assert_int_equal(gateway_pending_us(scene->gateway), 0);
+    scene_crash(scene);
+    scene_start(scene);
+    assert_int_equal(gateway_pending_us(scene->gateway), 15 * US_PER_S);
+}
+
+static void a_key_that_another_leader_overwrote_does_not_mean_absent(void **state)
+{
+    struct scene *scene = *state;
+    scene_cut(scene, scene_send(scene, scene_patch("mysql-4", "b")));
+    scene->leads = false;
+    scene_show(scene, pod_text("u1", "12", "other-7"));
+    assert_history(scene, "begin intent");
+    gateway_note_other_leader(scene->gateway);
+    scene_show(scene, pod_text("u1", "12", "other-7"));
+    assert_string_equal(scene_sql(scene, "SELECT substr(reason, 1, 11) FROM entry WHERE kind = 'overtaken'"),
+                        "unconfirmed");
+}
+
+static void our_key_is_proof_after_another_leader_too(void **state)
+{
+    struct scene *scene = *state;
+    scene_cut(scene, scene_send(scene, scene_patch("mysql-4", "b")));
+    scene->leads = false;
+    gateway_note_other_leader(scene->gateway);
+    scene_show(scene, pod_text("u1", "12", scene->key));
+    assert_history(scene, "begin intent applied");
+}
+
+static void a_standby_closes_an_open_step_without_a_write(void **state)
+{
+    struct scene *scene = *state;
+    scene_leave_open(scene);
+    scene->leads = false;
+    gateway_note_other_leader(scene->gateway);
+    scene_show(scene, pod_text("u1", "10", NULL));
+    assert_history(scene, "begin intent overtaken");
+    scene_expect_none_for(scene, 120 * US_PER_S);
 }
 
 static int64_t long_stuck_disk(void *context)
@@ -356,7 +396,10 @@ int main(void)
         scene_test(a_lost_lease_keeps_the_bytes_here),
         scene_test(an_attempt_that_stays_here_does_not_undo_one_that_left),
         scene_test(a_slow_disk_stops_new_intents),
-        scene_test(after_a_replaced_journal_all_writes_wait_one_horizon),
+        scene_test(only_an_unanswered_write_is_pending_and_for_one_horizon),
+        scene_test(a_key_that_another_leader_overwrote_does_not_mean_absent),
+        scene_test(our_key_is_proof_after_another_leader_too),
+        scene_test(a_standby_closes_an_open_step_without_a_write),
         scene_test(what_was_decided_too_long_ago_is_not_sent),
         scene_test(what_was_asked_for_again_too_long_ago_is_not_sent_again),
         scene_test(a_freed_gateway_leaves_nothing_with_the_journal),

@@ -109,6 +109,7 @@ static void arrive(void *context, struct env_sim_call *call)
     } else if (strcmp(call->method, "GET") == 0 ? world->read_page : world->write_page) {
         answer_page(call, strcmp(call->method, "GET") == 0 ? world->read_page : world->write_page);
     } else if (strcmp(call->method, "GET") == 0) {
+        assert_int_equal(call->pool, HTTP_POOL_LEASE);
         world->reads++;
         if (world->object)
             answer_object(call, 200, world->object);
@@ -547,13 +548,67 @@ static void the_head_of_the_journal_is_judged_before_it_is_replaced(void **state
         CLEANUP_FREE char *text = patch ? json_print(head) : xstrdup("rubbish");
         put_lease(world, "", 50, text);
         start(world);
-        pass(world, US_PER_S);
+        pass(world, (cases[i].verdict == JOURNAL_HEAD_REPLACED ? 16 : 1) * US_PER_S);
         if (world->head != cases[i].verdict)
             fail_msg("%s: verdict %d, not %d", cases[i].name, world->head, cases[i].verdict);
         end(world);
         world->lease = NULL;
         journal_fixture_crash(&world->journal);
     }
+}
+
+#define NOTE(uid, epoch, us) "{\"uid\":\"" uid "\",\"epoch\":" #epoch ",\"pending_us\":" #us "}"
+#define ZEROS "00000000000000000000000000000000"
+
+static void the_wait_after_another_journal_depends_on_how_its_term_ended(void **state)
+{
+    struct world *world = *state;
+    static const struct {
+        const char *name, *holder, *note;
+        int duration_s, wait_s;
+    } cases[] = {
+        {"released with nothing pending", "", NOTE("lease-uid", 7, 0), 30, 0},
+        {"released with a step in doubt", "", NOTE("lease-uid", 7, 9000000), 30, 9},
+        {"released by an older version", "", NULL, 30, 15},
+        {"the note of an earlier term", "", NOTE("lease-uid", 6, 0), 30, 15},
+        {"the note of a restored Lease", "", NOTE("old-uid", 7, 0), 30, 15},
+        {"an unreadable note", "", "0", 30, 15},
+        {"not released", "pod-1_ffff", NOTE("lease-uid", 7, 0), 30, 30},
+        {"a shortened duration", "pod-1_ffff", NULL, 1, 30},
+        {"a longer duration", "pod-1_ffff", NULL, 90, 90},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        put_lease(world, cases[i].holder, 7,
+                  "{\"journal_id\":\"" ZEROS "\",\"seq\":1,\"hash\":\"" ZEROS ZEROS "\"}");
+        json_set_item(json_get(world->object, "spec"), "leaseDurationSeconds",
+                      json_new_int64(cases[i].duration_s));
+        if (cases[i].note)
+            json_set_str(json_path(world->object, "metadata", "annotations", NULL), LEASE_RELEASED_ANNOTATION,
+                         cases[i].note);
+        start(world);
+        int waited_s = 0;
+        for (pass(world, US_PER_MS); !lease_is_ours(world->lease) && waited_s < 100; waited_s++)
+            pass(world, US_PER_S);
+        if (waited_s != cases[i].wait_s)
+            fail_msg("%s: waited %d s, not %d", cases[i].name, waited_s, cases[i].wait_s);
+        end(world);
+        world->lease = NULL;
+        journal_fixture_crash(&world->journal);
+    }
+}
+
+static void a_standby_waits_a_full_term_for_a_deleted_lease(void **state)
+{
+    struct world *world = *state;
+    put_lease(world, "pod-1_ffff", 7, NULL);
+    start(world);
+    pass(world, 4 * US_PER_S);
+    json_delete(STEAL(world->object));
+    pass(world, 29 * US_PER_S);
+    assert_int_equal(world->writes, 0);
+    pass(world, 2 * US_PER_S);
+    assert_true(lease_is_ours(world->lease));
+    assert_int_equal(transitions(world), 8);
 }
 
 #define lease_test(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
@@ -564,6 +619,8 @@ int main(void)
         lease_test(where_there_is_none_it_is_made_and_an_epoch_begins),
         lease_test(it_is_renewed_every_five_seconds_with_the_journals_head),
         lease_test(another_holder_is_waited_for_as_long_as_it_renews),
+        lease_test(the_wait_after_another_journal_depends_on_how_its_term_ended),
+        lease_test(a_standby_waits_a_full_term_for_a_deleted_lease),
         lease_test(a_lease_that_was_given_back_is_taken_at_once),
         lease_test(our_own_dead_run_need_not_be_waited_for),
         lease_test(the_epoch_rises_though_somebody_deleted_the_lease),

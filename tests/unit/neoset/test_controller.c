@@ -172,8 +172,7 @@ static void of_two_controllers_one_writes(void **state)
     start_program(scene, &second, path, "pod-1");
     wait_for(scene, "Idle", "mysql:8.0", 3, 60 * US_PER_S);
     assert_string_equal(journal_fixture_sql(path, "SELECT count(*) FROM entry WHERE kind = 'intent'"), "0");
-    /* The first one goes; the second one waits its lease out, and one horizon: another journal wrote before.
-     */
+    /* The first one goes; the second one waits its lease out. */
     kill_program(&scene->program);
     set_image(scene, "mysql:8.1");
     pass(scene, 25 * US_PER_S);
@@ -183,7 +182,7 @@ static void of_two_controllers_one_writes(void **state)
     CLEANUP_JSON cJSON *lease = sim_server_get(scene->server, LEASE_PATH);
     assert_true(str_starts_with(json_path_str(lease, "spec", "holderIdentity", NULL), "pod-1_"));
     assert_string_equal(journal_fixture_sql(path, "SELECT reason FROM entry WHERE kind = 'note'"),
-                        "the journal was replaced: the lease names another journal");
+                        "took over from a controller with another journal");
     kill_program(&second);
 }
 
