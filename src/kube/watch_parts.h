@@ -40,7 +40,6 @@ struct kube_watch {
     unsigned failures;       /* in a row */
     char *version;           /* the stream goes on from here; NULL: list first */
     bool fresh_connection;   /* the last stream fell silent */
-    bool bookmarks_seen;     /* this server sends them */
 
     char *list_version;   /* of the list under way, from its first page */
     char *continue_token; /* of its next page; NULL: the first */
@@ -50,7 +49,6 @@ struct kube_watch {
     struct buf line;          /* the beginning of a line whose end has not come */
     int64_t stream_began_us;  /* boot clock; 0: no status line yet */
     int64_t heard_us;         /* boot clock, of the stream's newest byte that is no blank */
-    bool line_seen;           /* in this stream */
     struct kube_decoded last; /* an ERROR line that ended the stream */
     char *broken;             /* why we gave the page or stream up ourselves; NULL: we did not */
 

@@ -14,10 +14,10 @@
 #define STREAM_MAX_S 600
 /* The server has ended the stream by then, if it lives. */
 #define STREAM_GRACE_US (30 * US_PER_S)
-/* Bookmarks come about once a minute (measured: the first 61 s after the beginning). A server that was never
- * heard sending one may be silent because nothing happens: the stream is renewed then, and nobody is alarmed.
- */
+/* Most servers send a bookmark every minute, but bookmarks are optional: with etcd 3.4 an idle collection
+ * gets none. So after this time the server is checked, and only a failed check is reported. */
 #define IDLE_US (90 * US_PER_S)
+#define CHECK_TIMEOUT_US (10 * US_PER_S)
 
 enum { LINE_ROOM_KEPT = 64 * 1024, VERSION_ROOM = 32 };
 
@@ -47,7 +47,6 @@ static bool is_repeated(struct kube_watch *watch, const char *line, size_t lengt
     const char *version = object ? kube_object_version(object) : NULL;
     if (!version || !callbacks->knows(watch->context, object))
         return false;
-    watch->line_seen = true;
     str_replace(&watch->version, version);
     return true;
 }
@@ -64,7 +63,6 @@ static bool on_line(struct kube_watch *watch, const char *line, size_t length)
         watch_give_up_object(watch, "watch", sentence, line, length, false);
         return false;
     }
-    watch->line_seen = true;
     switch (event.type) {
     case KUBE_EVENT_ADDED:
     case KUBE_EVENT_MODIFIED:
@@ -74,7 +72,6 @@ static bool on_line(struct kube_watch *watch, const char *line, size_t length)
         watch->callbacks.deleted(watch->context, event.object);
         break;
     case KUBE_EVENT_BOOKMARK:
-        watch->bookmarks_seen = true;
         break;
     case KUBE_EVENT_ERROR:
         kube_decoded_done(&watch->last);
@@ -227,29 +224,58 @@ static void on_stream_done(void *context, const struct kube_answer *answer)
     watch_leave(watch);
 }
 
-/* Nothing comes any more: this stream is given up, the next one gets a fresh connection, for libcurl would
- * put it on the frozen one. */
+/* After its storage was restored from a backup, a server accepts a watch from a resourceVersion that it has
+ * not reached, and then sends nothing. */
+static void on_checked(void *context, const struct kube_answer *answer)
+{
+    struct kube_watch *watch = context;
+    const char *newest = json_path_str(answer->body, "metadata", "resourceVersion", NULL);
+    watch_enter(watch);
+    watch->call = NULL;
+    if (answer->outcome == KUBE_OK) {
+        watch->fresh_connection = false;
+        if (!newest || !*newest || kube_version_compare(newest, watch->version) < 0)
+            watch_want_list(watch);
+        watch_schedule(watch, 0);
+    } else {
+        after_refusal(watch, answer);
+    }
+    watch_leave(watch);
+}
+
+/* Lists one object to learn the server's resourceVersion. With the label selector, the server might read the
+ * whole collection to find one. The field selector stays, since an RBAC rule with resourceNames needs it. */
+static void check_server(struct kube_watch *watch)
+{
+    CLEANUP_FREE char *path = kube_path(watch->resource, watch->namespace, NULL, NULL);
+    if (watch->field_selector)
+        kube_path_add_query(&path, "fieldSelector", watch->field_selector);
+    kube_path_add_query(&path, "limit", "1");
+    struct kube_request request = {
+        .method = "GET",
+        .path = path,
+        .accept = KUBE_ACCEPT_METADATA_LIST,
+        .pool = HTTP_POOL_WATCH,
+        .timeout_us = CHECK_TIMEOUT_US,
+        .fresh_connection = true,
+    };
+    watch->call = kube_call_start(watch->client, &request, on_checked, watch);
+}
+
+/* The connection may be dead, and libcurl would reuse it, so the next request asks for a new one. */
 static void abandon_stream(struct kube_watch *watch)
 {
-    bool answered = watch->stream_began_us > 0;
-    bool lived = has_lived(watch);
     kube_call_cancel(watch->client, &watch->call);
     env_timer_cancel(watch->env, &watch->proves);
     watch->fresh_connection = true;
-    /* From a server that sends no bookmarks, silence is no news. */
-    if (!answered || watch->bookmarks_seen) {
-        watch_give_up(watch, "watch",
-                      answered ? "the watch received no data before its idle timeout"
-                               : "the server does not respond");
-        watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
-    }
-    /* One that does send them, and has not sent a single line, may wait for a version that it never had: its
-     * storage was restored from a backup (measured: 200, and then nothing for ever). */
-    if (answered && watch->bookmarks_seen && !watch->line_seen)
-        watch_want_list(watch);
-    if (lived)
+    if (watch->stream_began_us > 0) {
         watch->failures = 0;
-    resume(watch, lived);
+        check_server(watch);
+        return;
+    }
+    watch_give_up(watch, "watch", "the server does not respond");
+    watch_set_state(watch, KUBE_WATCH_STALE, watch->broken);
+    watch_try_later(watch, -1);
 }
 
 static void be_patient(struct kube_watch *watch, int64_t wait_us);
@@ -299,7 +325,6 @@ void watch_start_stream(struct kube_watch *watch)
     clear_line(watch);
     kube_decoded_done(&watch->last);
     watch->stream_began_us = 0;
-    watch->line_seen = false;
     watch->call = kube_call_start(watch->client, &request, on_stream_done, watch);
     be_patient(watch, STATUS_TIMEOUT_US);
 }

@@ -305,6 +305,25 @@ static void a_lost_connection_goes_on_at_the_last_version(void **state)
 
 /* --- frozen streams --- */
 
+static struct env_sim_call *next_check(struct owner *owner)
+{
+    struct env_sim_call *call = model_next(owner->model);
+    has_query(call, "watch", NULL);
+    has_query(call, "limit", "1");
+    has_query(call, "resourceVersion", NULL);
+    assert_true(model_how(owner->model)->fresh_connection);
+    expect(owner, "");
+    return call;
+}
+
+static void expect_dead_server(struct owner *owner)
+{
+    env_sim_http_freeze(next_check(owner));
+    env_sim_run_for(owner->model->env, 10 * US_PER_S);
+    expect(owner, "STALE");
+    assert_true(str_starts_with(owner->reason, "cannot watch pods in namespace db: "));
+}
+
 static void a_stream_that_froze_is_noticed_and_gets_a_fresh_connection(void **state)
 {
     struct owner *owner = *state;
@@ -322,7 +341,7 @@ static void a_stream_that_froze_is_noticed_and_gets_a_fresh_connection(void **st
     expect(owner, "");
     env_sim_http_freeze(call);
     env_sim_run_for(owner->model->env, 2 * US_PER_S);
-    expect(owner, "STALE");
+    expect_dead_server(owner);
     call = resumed(owner, "12");
     assert_true(model_how(owner->model)->fresh_connection);
     expect(owner, "FRESH");
@@ -344,11 +363,8 @@ static void blank_lines_are_no_life(void **state)
     }
     expect(owner, "");
     env_sim_run_for(owner->model->env, 10 * US_PER_S);
-    expect(owner, "STALE");
     assert_true(call->client_gone);
-    assert_string_equal(
-        owner->reason,
-        "cannot watch pods in namespace db: the watch received no data before its idle timeout");
+    expect_dead_server(owner);
     env_sim_http_freeze(call);
     env_sim_http_end(resumed(owner, "12"));
 }
@@ -363,10 +379,7 @@ static void the_first_stream_is_noticed_to_freeze_as_well(void **state)
     env_sim_run_for(owner->model->env, 89 * US_PER_S);
     expect(owner, "+b");
     env_sim_run_for(owner->model->env, 2 * US_PER_S);
-    expect(owner, "STALE");
-    assert_string_equal(
-        owner->reason,
-        "cannot watch pods in namespace db: the watch received no data before its idle timeout");
+    expect_dead_server(owner);
     assert_true(call->client_gone);
     env_sim_http_freeze(call);
     env_sim_http_end(resumed(owner, "11"));
@@ -384,27 +397,33 @@ static void a_stream_without_a_single_line_lists_again(void **state)
     call = resumed(owner, "9000");
     env_sim_run_for(owner->model->env, 91 * US_PER_S);
     env_sim_http_freeze(call);
-    expect(owner, "STALE");
+    model_answer(owner->model, next_check(owner), 200, LIST("20", "", ""));
     relisted(owner);
     relisted(owner); /* 20 is older than 9000: onto nothing */
     env_sim_http_end(resumed(owner, "20"));
-    expect(owner, "begin +b BACK begin +b end FRESH");
+    expect(owner, "LISTING begin +b BACK begin +b end FRESH");
 }
 
-/* Without bookmarks silence proves nothing: the stream is renewed, and nobody is alarmed. */
+/* With etcd 3.4, bookmarks stop while nothing changes. The watch resumes where it was, without a list. */
 static void a_quiet_stream_is_no_alarm(void **state)
 {
     struct owner *owner = *state;
     struct env_sim_call *call = stream(owner);
-    env_sim_run_for(owner->model->env, 89 * US_PER_S);
-    assert_false(call->client_gone);
-    env_sim_run_for(owner->model->env, 2 * US_PER_S);
-    assert_true(call->client_gone);
-    env_sim_http_freeze(call);
-    env_sim_http_end(resumed(owner, "10"));
-    assert_true(model_how(owner->model)->fresh_connection);
-    expect(owner, "");
-    assert_true(kube_watch_is_fresh(owner->watch));
+    for (int round = 0; round < 4; round++) {
+        if (round == 1)
+            model_data(owner->model, call, BOOKMARK("10"));
+        env_sim_run_for(owner->model->env, 89 * US_PER_S);
+        assert_false(call->client_gone);
+        env_sim_run_for(owner->model->env, 2 * US_PER_S);
+        assert_true(call->client_gone);
+        env_sim_http_freeze(call);
+        model_answer(owner->model, next_check(owner), 200,
+                     round == 0 ? LIST("10", "", "") : LIST("500", "more", OBJECT("other", "7")));
+        call = resumed(owner, "10");
+        expect(owner, "");
+        assert_true(kube_watch_is_fresh(owner->watch));
+    }
+    env_sim_http_end(call);
 }
 
 static void a_watch_that_is_not_answered_is_tried_on_a_fresh_connection(void **state)
