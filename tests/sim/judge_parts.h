@@ -216,7 +216,8 @@ bool seen_pod_is_serving(const struct seen_pod *pod);
 bool judge_runs_its_spec(struct judge *judge, const struct seen_pod *pod, const cJSON *tree);
 /* Nothing that the kubelet reports proves the update of a container: the image before has the same digest,
  * and the kubelet is too old to say more; or it reports another name of the image - two tags of one digest -,
- * and is too old, or the controller first saw the update when this container was there already. */
+ * and is too old, or the controller first saw the update when this container was there already.
+ * An old kubelet can always confirm the update of a pod that has the readiness gate. */
 bool judge_is_beyond_proof(const struct seen_pod *pod, const cJSON *tree);
 /* A container was started last from another image than the spec names now. */
 bool judge_runs_another(struct judge *judge, const struct seen_pod *pod, const cJSON *tree);

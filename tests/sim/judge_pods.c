@@ -281,6 +281,8 @@ static bool has_digest_of_before(const cJSON *tree, const cJSON *container)
 
 bool judge_is_beyond_proof(const struct seen_pod *pod, const cJSON *tree)
 {
+    if (pod->is_old && pod->has_gate)
+        return false;
     const cJSON *item = NULL;
     cJSON_ArrayForEach (item, json_path(tree, "status", "containerStatuses", NULL)) {
         const char *spec = image_of(tree, json_str(item, "name"));

@@ -4,6 +4,7 @@
 #include "base/plant.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
+#include "neoset/model/completion.h"
 #include "neoset/model/defaults.h"
 
 char *body_claim_name(const struct neoset_fact *set, const struct claim_template *template, int ordinal)
@@ -202,8 +203,8 @@ static char *gate_text(const char *update, const cJSON *witness)
     return json_print_sorted(message);
 }
 
-static cJSON *gate_body(const struct pod_fact *pod, bool open, const char *reason, const char *message,
-                        int64_t wall_us)
+static cJSON *gate_body(const struct pod_fact *pod, const char *status, const char *reason,
+                        const char *message, int64_t wall_us)
 {
     char now[TIME_TEXT_SIZE];
     time_format_seconds(wall_us, now);
@@ -211,10 +212,10 @@ static cJSON *gate_body(const struct pod_fact *pod, bool open, const char *reaso
     cJSON *condition = json_new_object();
     json_append_item(json_add_array(json_add_object(body, "status"), "conditions"), condition);
     json_add_str(condition, "type", NEOSET_GATE);
-    json_add_str(condition, "status", open ? "True" : "False");
+    json_add_str(condition, "status", status);
     json_add_str(condition, "reason", reason);
     json_add_str(condition, "message", message);
-    bool changes = pod->gate != (open ? IS_TRUE : IS_FALSE);
+    bool changes = pod->gate != (str_equal(status, "True") ? IS_TRUE : IS_FALSE);
     if (changes)
         json_add_str(condition, "lastTransitionTime", now);
     return body;
@@ -223,7 +224,15 @@ static cJSON *gate_body(const struct pod_fact *pod, bool open, const char *reaso
 cJSON *body_open_gate(const struct pod_fact *pod, const char *update, const cJSON *witness, int64_t wall_us)
 {
     CLEANUP_FREE char *message = gate_text(update, witness);
-    return gate_body(pod, true, update ? "Updated" : "InService", message, wall_us);
+    const char *reason = "InService";
+    if (update)
+        reason = completion_is_acknowledged(pod) ? NEOSET_GATE_ACKNOWLEDGED : "Updated";
+    return gate_body(pod, "True", reason, message, wall_us);
+}
+
+cJSON *body_unknown_gate(const struct pod_fact *pod, int64_t wall_us)
+{
+    return gate_body(pod, "Unknown", "Verifying", "{}", wall_us);
 }
 
 cJSON *body_close_gate(const struct pod_fact *pod, const char *revision, int64_t wall_us)
@@ -231,7 +240,7 @@ cJSON *body_close_gate(const struct pod_fact *pod, const char *revision, int64_t
     CLEANUP_JSON cJSON *why = json_new_object();
     json_add_str(why, "target", revision);
     CLEANUP_FREE char *message = json_print_sorted(why);
-    return gate_body(pod, false, "Updating", message, wall_us);
+    return gate_body(pod, "False", "Updating", message, wall_us);
 }
 
 cJSON *body_update(const struct template_diff *diff, const char *revision, const struct in_place_state *state)

@@ -45,6 +45,16 @@ bool completion_is_old_kubelet(const struct pod_fact *pod)
     return pod->observed_generation == 0 && has_reported(pod);
 }
 
+bool completion_is_acknowledged(const struct pod_fact *pod)
+{
+    if (!completion_is_old_kubelet(pod) || !pod->has_gate || !pod->state || !pod->state->drained)
+        return false;
+    /* The gate is set True without naming the update only after that update was verified. */
+    if (pod->gate == IS_TRUE)
+        return pod->gate_acknowledged || !pod->witnessed;
+    return pod->gate_is_unknown && pod->kubelet_saw_unknown;
+}
+
 bool completion_is_seen(const struct pod_fact *pod)
 {
     if (pod->observed_generation == 0)
@@ -101,8 +111,11 @@ static bool is_witnessed(const struct pod_fact *pod, const struct container_fact
 /* witnessed: the condition belongs to this update, so it was written after 1 held. */
 static bool is_shaken(const struct pod_fact *pod)
 {
-    return pod->has_gate && pod->state->drained && pod->witnessed && pod->gate == IS_TRUE &&
-           pod->ready == IS_TRUE && !completion_is_old_kubelet(pod);
+    if (!pod->has_gate || !pod->state->drained || !pod->witnessed || pod->gate != IS_TRUE)
+        return false;
+    if (completion_is_old_kubelet(pod))
+        return pod->gate_acknowledged && pod->kubelet_saw_true;
+    return pod->ready == IS_TRUE;
 }
 
 static bool can_shake(const struct pod_fact *pod)
@@ -214,6 +227,7 @@ void completion_judge(const struct pod_fact *pod, const struct pod_observation *
         const struct container_baseline *baseline = &pod->state->containers[i];
         enum completion_wait waiting =
             judge_container(pod, baseline, observation, boot_us, &ret->again_boot_us);
+        ret->ambiguous = ret->ambiguous || waiting == COMPLETION_PROOF;
         if (waiting == COMPLETION_NOTHING || ret->waiting != COMPLETION_NOTHING)
             continue;
         ret->waiting = waiting;

@@ -23,6 +23,11 @@
  * 4. A startup probe has been through False, or had the time for it: a new container inherits the old one's
  * results.
  *
+ * A kubelet without observedGeneration (1.33 and older) is judged by content. A new tag of the same digest
+ * then looks like a crash of the old image just before the kubelet saw the patch. So where content does not
+ * decide, the gate goes from False to Unknown. The kubelet quotes that status in the message of Ready, which
+ * shows that it has also seen the earlier patch. That stands in for 1, and the handshake follows.
+ *
  * And what an update must write down so that a later one can still judge it. Pure. */
 #pragma once
 
@@ -40,6 +45,7 @@ enum completion_wait {
 struct completion {
     bool seen; /* 1 holds */
     bool done;
+    bool ambiguous; /* any container, not only the first, waits with COMPLETION_PROOF */
     enum completion_wait waiting;
     const char *container; /* the first that is waited for, or NULL; borrowed from the pod */
     int64_t again_boot_us; /* time alone may change the answer then; INT64_MAX: it cannot */
@@ -58,6 +64,8 @@ cJSON *completion_witness(const struct pod_fact *pod);
 bool completion_is_previous(const struct pod_fact *pod, const struct container_fact *container);
 /* The kubelet reports no observedGeneration (1.33 and older) though it reports. */
 bool completion_is_old_kubelet(const struct pod_fact *pod);
+/* An old kubelet is known to have seen the last patch. */
+bool completion_is_acknowledged(const struct pod_fact *pod);
 
 struct image_change {
     const char *container;

@@ -18,6 +18,7 @@
 
 /* What the gateway stamps is what is read here. */
 #define NEOSET_GATE STEP_GATE_CONDITION
+#define NEOSET_GATE_ACKNOWLEDGED "Acknowledged"
 #define NEOSET_STATE_ANNOTATION STEP_STATE_ANNOTATION
 #define NEOSET_STEP_ANNOTATION STEP_ANNOTATION
 /* Of a set that takes the pods of a StatefulSet over (`neosetctl adopt`): the uid of that, with this behind
@@ -227,6 +228,11 @@ struct pod_fact {
     bool foreign_gate_down : 1; /* another readiness gate of the spec is not True */
     bool deleting : 1;
     bool witnessed : 1; /* our condition names the update of the state annotation: `witness` counts */
+    /* The handshake with a kubelet that reports no observedGeneration (completion.h). */
+    bool gate_is_unknown : 1;     /* our condition has the status Unknown; `gate` is then IS_FALSE */
+    bool gate_acknowledged : 1;   /* its reason is NEOSET_GATE_ACKNOWLEDGED */
+    bool kubelet_saw_unknown : 1; /* the status of our gate from which the kubelet computed Ready */
+    bool kubelet_saw_true : 1;
     uint8_t container_count;
     uint8_t witness_count;
     struct container_fact *containers; /* spec.containers in their order, then sidecars */

@@ -185,6 +185,21 @@ static void read_drain(struct pod_fact *fact, const char *text)
     gate_message_done(&message);
 }
 
+/* The message is that of kubelets 1.30 to 1.33. Newer ones need no such handshake. */
+static void read_handshake(struct pod_fact *fact, const cJSON *ready, const cJSON *gate)
+{
+    const char *unready_gates =
+        str_equal(json_str(ready, "reason"), "ReadinessGatesNotReady") ? json_str(ready, "message") : NULL;
+    fact->kubelet_saw_unknown =
+        unready_gates && strstr(unready_gates, "\"" NEOSET_GATE "\" is not \"True\", but Unknown");
+    fact->kubelet_saw_true =
+        fact->ready == IS_TRUE || (filled(unready_gates) && !strstr(unready_gates, NEOSET_GATE));
+    fact->gate_acknowledged = str_equal(json_str(gate, "reason"), NEOSET_GATE_ACKNOWLEDGED);
+    fact->gate_is_unknown = str_equal(json_str(gate, "status"), "Unknown");
+    if (fact->gate_is_unknown)
+        fact->gate = IS_FALSE;
+}
+
 static void read_conditions(struct pod_fact *fact, const cJSON *object)
 {
     const cJSON *conditions = json_path(object, "status", "conditions", NULL);
@@ -194,6 +209,7 @@ static void read_conditions(struct pod_fact *fact, const cJSON *object)
     fact->ready_changed_us = fact_read_time(json_str(ready, "lastTransitionTime"));
     fact->scheduled = (uint8_t)condition_status(fact_find_item(conditions, "type", "PodScheduled"));
     fact->gate = (uint8_t)condition_status(gate);
+    read_handshake(fact, ready, gate);
     fact->gate_changed_us = fact_read_time(json_str(gate, "lastTransitionTime"));
     if (fact->gate == IS_FALSE)
         read_drain(fact, json_str(gate, "message"));

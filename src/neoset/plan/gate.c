@@ -61,6 +61,30 @@ static void open_gate(struct plan *plan, const struct slot *slot, const char *up
     plan_emit(plan, request);
 }
 
+/* The containers have restarted, but an old kubelet's status does not show from which spec. */
+static bool needs_acknowledgement(const struct slot *slot)
+{
+    const struct pod_fact *pod = slot->pod;
+    return slot->completion.ambiguous && completion_is_old_kubelet(pod) && pod->has_gate &&
+           pod->gate == IS_FALSE && pod->state->drained && !completion_is_acknowledged(pod);
+}
+
+static void request_acknowledgement(struct plan *plan, const struct pod_fact *pod)
+{
+    /* An "Unknown" that the kubelet still quotes from an earlier update has to go first. */
+    if (pod->gate_is_unknown || pod->kubelet_saw_unknown)
+        return;
+    struct step_request *request =
+        plan_request(plan, STEP_GATE, KUBE_POD, pod->name, pod->uid, pod->version, "rollout");
+    request->subresource = xstrdup("status");
+    request->body = body_unknown_gate(pod, plan->at->wall_us);
+    request->fingerprint = xasprintf("verify/%s", pod->state->step);
+    request->reason =
+        xasprintf("%s: set readiness gate Unknown to check that the kubelet has seen the update", pod->name);
+    request->restores_service = true;
+    plan_emit(plan, request);
+}
+
 void plan_gates(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
@@ -75,7 +99,9 @@ void plan_gates(struct plan *plan)
         is_shut = is_shut && !(PLANT("no-gate-on-new-pod") && pod->gate == IS_UNKNOWN);
         is_shut = is_shut && !(PLANT("abandoned-drain-stays") && pod->gate == IS_FALSE && !unfinished);
         is_shut = is_shut || (PLANT("gate-written-again") && pod->has_gate && pod->ready == IS_TRUE);
-        if (needs_witness || is_shut)
+        if (unfinished && needs_acknowledgement(slot))
+            request_acknowledgement(plan, pod);
+        else if (needs_witness || is_shut)
             open_gate(plan, slot, unfinished ? pod->state->step : NULL);
     }
 }

@@ -223,6 +223,8 @@ bool plan_fetch(struct plan *plan, const struct slot *slot, bool begin);
 void plan_rollout(struct plan *plan);
 /* The next write of a chosen pod's update. */
 void plan_update_pod(struct plan *plan, struct slot *slot);
+/* Recreates a patched pod whose old kubelet can never confirm the update. False: it is no such pod. */
+bool plan_recreate_unverifiable(struct plan *plan, const struct slot *slot);
 bool plan_is_recreation(const struct plan *plan, const struct slot *slot);
 /* The pod can be patched, and images are among what changes: ret is made, and to be freed in any case. */
 bool plan_image_changes(const struct plan *plan, const struct slot *slot, struct template_diff *ret);

@@ -201,7 +201,7 @@ static void wait_for(struct plan *plan, struct slot *slot)
     if (!plan->waited_for || moved_at(slot) < moved_at(plan->waited_for))
         plan->waited_for = slot;
     struct lateness late;
-    if (!look_at_deadline(plan, slot, &late))
+    if (plan_recreate_unverifiable(plan, slot) || !look_at_deadline(plan, slot, &late))
         return;
     CLEANUP_FREE char *text = waiting_text(plan, slot, late.failed);
     plan_say(plan, SAY_UPDATING, "%s.", text);

@@ -41,6 +41,20 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
         plan_event(plan, step, false, "Recreating", slot, "Recreating %s: %s.", pod->name, why);
 }
 
+bool plan_recreate_unverifiable(struct plan *plan, const struct slot *slot)
+{
+    const struct pod_fact *pod = slot->pod;
+    if (slot->proven || !slot->completion.ambiguous || pod->has_gate || !completion_is_old_kubelet(pod) ||
+        plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE || slot->index < plan_fence(plan))
+        return false;
+    plan_say(plan, SAY_UPDATING, "%s is being updated.", pod->name);
+    if (!plan->pod_write_open && plan->target && str_equal(plan->now.target, plan->next.target))
+        recreate(plan, slot,
+                 "its update cannot be verified without a readiness gate or a kubelet that reports "
+                 "observedGeneration");
+    return true;
+}
+
 /* What a kubelet that does not report observedGeneration shows afterwards proves nothing for a container that
  * has not run before. */
 static bool has_unknown_container(const struct pod_fact *pod)
@@ -194,7 +208,7 @@ void plan_update_pod(struct plan *plan, struct slot *slot)
         recreate(plan, slot, why);
     else if (!pod->has_gate || (template_diff_is_metadata(&diff) && slot->proven))
         patch(plan, slot, &diff);
-    else if (pod->gate != IS_FALSE)
+    else if (pod->gate != IS_FALSE || pod->gate_is_unknown)
         close_gate(plan, slot);
     else if (is_drained(plan, slot))
         patch(plan, slot, &diff);

@@ -16,9 +16,11 @@ struct story {
     const char *image; /* reported */
     const char *image_id;
     const char *id;
-    const char *state;   /* the annotation's containers, JSON */
-    const char *message; /* of our condition, or NULL: there is none */
-    const char *witness; /* the annotation's, or NULL */
+    const char *state;         /* the annotation's containers, JSON */
+    const char *message;       /* of our condition, or NULL: there is none */
+    const char *witness;       /* the annotation's, or NULL */
+    const char *reason;        /* of our condition, or NULL */
+    const char *unready_gates; /* the message of Ready, or NULL */
     int generation, observed;
     bool gate, ready, container_ready, foreign, startup, drained, waiting;
 };
@@ -64,11 +66,16 @@ static struct pod_fact *pod_of(const struct story *story)
     cJSON *list = NULL;
     assert_int_equal(json_parse(conditions, strlen(conditions), &list, NULL), 0);
     json_add_item(status, "conditions", list);
+    if (story->unready_gates) {
+        json_add_str(list->child, "reason", "ReadinessGatesNotReady");
+        json_add_str(list->child, "message", story->unready_gates);
+    }
     if (story->message) {
         cJSON *condition = json_new_object();
         json_add_str(condition, "type", NEOSET_GATE);
         json_add_str(condition, "status", "True");
         json_add_str(condition, "message", story->message);
+        json_add_str(condition, "reason", story->reason ? story->reason : "Updated");
         json_append_item(list, condition);
     }
     cJSON *report = json_new_object();
@@ -237,6 +244,28 @@ static void an_old_kubelet_is_judged_by_content_only(void **state)
     assert_true(is_done(&story));
     story.image_id = "sha256:one";
     story.message = "{\"update\":\"k-1\",\"containers\":{\"m\":\"c://old\"}}";
+    assert_false(is_done(&story));
+}
+
+static void an_old_kubelet_confirms_the_same_digest_by_the_gate(void **state)
+{
+    (void)state;
+    struct story story = finished;
+    story.generation = story.observed = 0;
+    story.gate = story.drained = true;
+    story.image_id = "sha256:one";
+    story.message = "{\"update\":\"k-1\",\"containers\":{\"m\":\"c://new\"}}";
+    assert_false(is_done(&story));
+    story.reason = "Acknowledged";
+    assert_true(is_done(&story));
+    /* The sync that acknowledged the patch may still be replacing the container. */
+    story.ready = false;
+    story.unready_gates = "the status of pod readiness gate \"" NEOSET_GATE "\" is not \"True\", but Unknown";
+    assert_false(is_done(&story));
+    story.unready_gates = "the status of pod readiness gate \"example.com/lb\" is not \"True\", but False";
+    story.foreign = true;
+    assert_true(is_done(&story));
+    story.message = "{\"update\":\"k-0\",\"containers\":{\"m\":\"c://new\"}}";
     assert_false(is_done(&story));
 }
 
@@ -521,6 +550,7 @@ int main(void)
         TEST(content_is_another_digest_after_a_single_change_of_a_settled_container),
         TEST(content_is_a_digest_in_the_spec),
         TEST(content_does_not_count_where_a_handshake_can_come),
+        TEST(an_old_kubelet_confirms_the_same_digest_by_the_gate),
         TEST(an_old_kubelet_is_judged_by_content_only),
         TEST(the_old_container_with_the_old_image_is_done),
         TEST(image_names_are_compared_as_people_mean_them),

@@ -1,0 +1,25 @@
+# An adopted pod has no readiness gate, so an old kubelet cannot confirm a new tag of the same digest.
+needs behaviours
+
+Given an adopted pod on an old kubelet, with one digest for all tags
+neoset db replicas=1 behaviour=old,same-digest
+wait_until settled db 1
+pod=$(get pod db-0 '{apiVersion, kind, metadata: (.metadata | {name, labels, annotations}), spec: (.spec | del(.readinessGates))}')
+delete neoset db orphan
+wait_until gone neoset db
+delete pod db-0
+wait_until gone pod db-0
+create pod "$pod"
+wait_until pod_ready db-0
+neoset db replicas=1 behaviour=old,same-digest
+wait_until settled db 1
+check pod_is db-0 .spec.readinessGates null
+
+When the tag changes
+set_image db app:v2
+
+Then the pod is recreated with the gate, and the rollout does not fail
+wait_until completed db
+check pod_is db-0 '.spec.readinessGates | length' 1
+check event_says 'Recreating: .*cannot be verified'
+check not event_says RolloutFailed

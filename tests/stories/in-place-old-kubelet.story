@@ -1,0 +1,27 @@
+# A kubelet without observedGeneration reports nothing that tells a new tag of the same digest from a crash of the old
+# container. It confirms the update through the readiness gate.
+needs behaviours
+
+Given three pods on old kubelets, with one digest for all tags
+neoset db behaviour=old,same-digest
+wait_until settled db 3
+uids=$(uids db)
+from_now
+
+When the tag changes
+set_image db app:v2
+
+Then each container restarts once, and no pod is deleted
+wait_until completed db
+check uids_are db "$uids"
+check restarts_are db 1 1 1
+check always_ready db 2
+check not event_says RolloutFailed
+
+When the tag changes back
+set_image db app:v1
+
+Then that is done in place too
+wait_until completed db
+check uids_are db "$uids"
+check restarts_are db 2 2 2
