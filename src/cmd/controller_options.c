@@ -73,8 +73,8 @@ static const struct option_spec specs[] = {
 static const struct option_example examples[] = {
     {.what = "Run in the cluster, or with kubectl's current context",
      .line = "neoset-controller --journal /var/lib/neoset/journal.db"},
-    {.what = "Try it in one namespace, without leader election",
-     .line = "neoset-controller -n demo --journal ./journal.db --no-lease"},
+    {.what = "Try it in one namespace",
+     .line = "neoset-controller -n demo --journal ./journal.db --lease demo/neoset"},
     {.what = "Converge and exit", .line = "neoset-controller --journal ./journal.db --no-lease --once"},
     {0},
 };

@@ -6,6 +6,7 @@
 #include "cmd/controller_options.h"
 #include "cmd/gitlab_reconcilers.h"
 #include "cmd/own_journal.h"
+#include "control/other_leaders.h"
 #include "neoset/controller/controller.h"
 #include "version.h"
 
@@ -237,6 +238,7 @@ static int add_reconcilers(struct program *program, struct error **err)
 {
     struct manager *manager = program->manager;
     neoset_controller_add(manager, abandoned_add(manager, program->settings.resize_abandoned_us));
+    other_leaders_add(manager);
     return gitlab_reconcilers_add(manager, &program->settings, err);
 }
 

@@ -42,6 +42,7 @@ struct set_view {
      * re-created instead of patched, with the first field that forces it. */
     bool is_led;
     const char *away, *away_next;         /* NULL */
+    const char *leader_conflict;          /* a warning that several controllers lead, or NULL */
     const char *away_journal;             /* the id of the journal of whoever is away, or NULL */
     int64_t seen_us;                      /* 0 */
     bool is_rolling_update, is_on_delete; /* spec.updateStrategy.type */

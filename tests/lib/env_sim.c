@@ -96,6 +96,12 @@ bool env_sim_step(struct env *env)
         return false;
     struct sim_event event = *world->heap[0];
     struct sim_event *memory = world->heap[0];
+    if (event.owner && event.at_us < event.owner->frozen_until_us) {
+        memory->at_us = event.owner->frozen_until_us;
+        memory->order = world->order++;
+        sift_down(world, 0);
+        return true;
+    }
     take_out(world, memory);
     free(memory);
     ENSURE(event.at_us >= world->boot_us);
@@ -127,6 +133,11 @@ int64_t env_sim_next_us(struct env *env)
 size_t env_sim_event_count(struct env *env)
 {
     return sim_of(env)->world->heap_length;
+}
+
+void env_sim_freeze(struct env *env, int64_t duration_us)
+{
+    sim_of(env)->frozen_until_us = env_boot_us(env) + duration_us;
 }
 
 void env_sim_jump_wall(struct env *env, int64_t delta_us)

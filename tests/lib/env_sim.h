@@ -28,6 +28,9 @@
 struct env *env_sim_make(uint64_t seed);
 /* One more process in the world of env. */
 struct env *env_sim_process(struct env *env);
+/* SIGSTOP, and SIGCONT after duration_us. As with libuv, overdue timers then fire before responses are read.
+ */
+void env_sim_freeze(struct env *env, int64_t duration_us);
 
 /* --- time
  * -------------------------------------------------------------------------------------------------------- */

@@ -367,6 +367,11 @@ static void on_piece(void *context)
     struct piece *piece = context;
     struct sim_call *call = piece->call;
     struct env_http *client = call->client;
+    int64_t frozen_us = client ? client->sim->frozen_until_us - call->world->boot_us : -1;
+    if (frozen_us >= 0) {
+        piece->event = sim_schedule(call->world, NULL, frozen_us + 1, on_piece, piece);
+        return;
+    }
     piece->event = NULL;
     DL_DELETE(call->pieces, piece);
     if (client)

@@ -72,6 +72,7 @@ struct sim {
     struct env env;
     struct sim_world *world;
     bool stopped;
+    int64_t frozen_until_us;
     int64_t worker_free_us;
     env_sim_work_hook *work_hook;
     void *work_context;

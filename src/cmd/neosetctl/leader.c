@@ -3,10 +3,10 @@
 
 #include "base/time_text.h"
 #include "control/lease.h"
+#include "control/lease_view.h"
 #include "journal/verify.h"
 #include "kube/object.h"
 
-static const char lease_name[] = "neoset";
 /* Where deploy/controller.yaml puts it, for those who may not list Leases everywhere. */
 static const char usual_namespace[] = "neoset-system";
 
@@ -37,27 +37,60 @@ static char *journal_of(const cJSON *lease)
     return xstrndup(head.journal_id, sizeof head.journal_id);
 }
 
-/* The one that was renewed last: of several controllers, each with namespaces of its own, any may be ours. */
-static const cJSON *newest(const cJSON *leases)
+static bool may_cover(const cJSON *lease, const char *scope)
+{
+    const char *own = lease_view_scope(lease);
+    return lease_view_is_of_controller(lease) && renewed_us(lease) > 0 &&
+           (!own || lease_view_scopes_overlap(own, scope));
+}
+
+static bool is_live(const cJSON *lease, int64_t now_us)
+{
+    return lease_view_is_held(lease) && now_us - renewed_us(lease) <= length_us(lease);
+}
+
+/* A live Lease comes first: one that was just released may have been renewed later. */
+static const cJSON *newest(const cJSON *leases, const char *scope, int64_t now_us)
 {
     const cJSON *found = NULL;
     const cJSON *lease = NULL;
-    cJSON_ArrayForEach (lease, leases)
-        if (str_equal(kube_object_name(lease), lease_name) && kube_object_namespace(lease) &&
-            kube_object_annotation(lease, LEASE_HEAD_ANNOTATION) && renewed_us(lease) > 0 &&
-            (!found || renewed_us(lease) > renewed_us(found)))
+    cJSON_ArrayForEach (lease, leases) {
+        if (!may_cover(lease, scope))
+            continue;
+        int advantage = found ? (int)is_live(lease, now_us) - (int)is_live(found, now_us) : 1;
+        if (advantage > 0 || (advantage == 0 && renewed_us(lease) > renewed_us(found)))
             found = lease;
+    }
     return found;
 }
 
-void ctl_leader_make(const cJSON *leases, int64_t now_us, struct ctl_leader *ret)
+static char *find_conflict(const cJSON *leases, const char *scope, int64_t now_us)
 {
-    *ret = (struct ctl_leader){0};
-    const cJSON *lease = newest(leases);
+    const cJSON *one = NULL;
+    cJSON_ArrayForEach (one, leases) {
+        if (!may_cover(one, scope) || !is_live(one, now_us))
+            continue;
+        for (const cJSON *other = one->next; other; other = other->next) {
+            if (!may_cover(other, scope) || !is_live(other, now_us) ||
+                !lease_view_scopes_overlap(lease_view_scope(one), lease_view_scope(other)))
+                continue;
+            CLEANUP_FREE char *first = lease_view_text(one);
+            CLEANUP_FREE char *second = lease_view_text(other);
+            return xasprintf("More than one controller leads: %s and %s. " LEASE_VIEW_REMEDY, first, second);
+        }
+    }
+    return NULL;
+}
+
+void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, struct ctl_leader *ret)
+{
+    *ret = (struct ctl_leader){.conflict = find_conflict(leases, scope, now_us)};
+    const cJSON *lease = newest(leases, scope, now_us);
     if (!lease)
         return;
     const char *holder = json_path_str(lease, "spec", "holderIdentity", NULL);
     const char *namespace = kube_object_namespace(lease);
+    const char *lease_name = kube_object_name(lease);
     bool is_held = holder && *holder;
     /* Behind the name of the pod or host stands the run's nonce. */
     const char *end = is_held ? strrchr(holder, '_') : NULL;
@@ -104,10 +137,7 @@ void ctl_leader_take_pod(const cJSON *pod, int64_t now_us, struct ctl_leader *le
 
 static int list_leases(struct ctl_server *server, const char *namespace, cJSON **ret)
 {
-    CLEANUP_FREE char *path = kube_path(KUBE_LEASE, namespace, NULL, NULL);
-    kube_path_add_query(&path, "fieldSelector", "metadata.name=neoset");
-    /* From the server's cache: every node of a large cluster has a Lease. */
-    kube_path_add_query(&path, "resourceVersion", "0");
+    CLEANUP_FREE char *path = lease_view_list_path(namespace);
     return ctl_get(server, path, "Leases", ret, NULL);
 }
 
@@ -116,7 +146,7 @@ void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret)
     CLEANUP_JSON cJSON *list = NULL;
     if (list_leases(server, NULL, &list) == -ERROR_FORBIDDEN)
         (void)list_leases(server, usual_namespace, &list);
-    ctl_leader_make(json_get(list, "items"), env_wall_us(server->env), ret);
+    ctl_leader_make(json_get(list, "items"), server->namespace, env_wall_us(server->env), ret);
     if (!ret->pod)
         return;
     CLEANUP_JSON cJSON *pod = NULL;
@@ -127,6 +157,7 @@ void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret)
 
 void ctl_leader_done(struct ctl_leader *leader)
 {
+    free(leader->conflict);
     free(leader->away);
     free(leader->next);
     free(leader->journal);

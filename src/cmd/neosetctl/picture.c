@@ -64,6 +64,7 @@ static void look_at_leader(struct ctl_server *server, struct ctl_picture *pictur
 {
     ctl_leader_read(server, &picture->leader);
     picture->set.is_led = picture->leader.is_here;
+    picture->set.leader_conflict = picture->leader.conflict;
     picture->set.away = picture->leader.away;
     picture->set.away_next = picture->leader.next;
     picture->set.away_journal = picture->leader.journal;

@@ -74,6 +74,8 @@ static void find_controller(struct ctl_server *server, struct report *report)
 {
     struct ctl_leader leader;
     ctl_leader_read(server, &leader);
+    if (leader.conflict)
+        findings_add(&report->findings, "controller", "%s", leader.conflict);
     if (leader.away) {
         findings_add(&report->findings, "controller", "none is active, so this status may be stale: %s",
                      leader.away);

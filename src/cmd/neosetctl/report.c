@@ -57,9 +57,18 @@ void ctl_add_command(struct buf *text, const char *name, const char *command)
     buf_add_char(text, '\n');
 }
 
+static void add_warning(struct buf *text, const struct sheet_look *look, const char *sentence)
+{
+    buf_add_text(text, sheet_tone_on(look, TONE_BAD));
+    ctl_add_wrapped(text, look, 0, sentence);
+    buf_add_text(text, sheet_tone_off(look, TONE_BAD));
+}
+
 void ctl_add_away(struct buf *text, const struct sheet_look *look, const struct set_view *set,
                   const struct journals_view *journals, int64_t now_us)
 {
+    if (set->leader_conflict)
+        add_warning(text, look, set->leader_conflict);
     CLEANUP_FREE char *away = set_view_away(set, journals);
     if (!away)
         return;
@@ -69,9 +78,7 @@ void ctl_add_away(struct buf *text, const struct sheet_look *look, const struct 
                                       ? xasprintf("%s, %s ago. The status below may be stale.", away, age)
                                       : xasprintf("%s. The status below may be stale.", away);
     sentence[0] = (char)toupper((unsigned char)sentence[0]);
-    buf_add_text(text, sheet_tone_on(look, TONE_BAD));
-    ctl_add_wrapped(text, look, 0, sentence);
-    buf_add_text(text, sheet_tone_off(look, TONE_BAD));
+    add_warning(text, look, sentence);
 }
 
 char *ctl_outdated_text(const struct set_view *set)

@@ -446,6 +446,10 @@ static void status_document(struct out *out, const struct sheet_look *look, cons
         escape_json(&out->text, pod->name);
     else
         buf_add_text(&out->text, "null");
+    if (set->leader_conflict) {
+        buf_add_text(&out->text, ",\n \"warning\": ");
+        escape_json(&out->text, set->leader_conflict);
+    }
     buf_add_text(&out->text, "}\n");
 }
 
@@ -493,6 +497,10 @@ char *ctl_status_line(const struct set_view *set, const struct journals_view *jo
 {
     struct sheet_look plain = {.format = SHEET_TABLE, .columns = 100};
     struct buf text = BUF_INIT((size_t)64 * 1024);
+    if (set->leader_conflict) {
+        escape_plain(&text, set->leader_conflict);
+        buf_add_char(&text, ' ');
+    }
     CLEANUP_FREE char *away = set_view_away(set, journals);
     if (away) {
         escape_plain(&text, away);

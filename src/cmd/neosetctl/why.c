@@ -46,6 +46,8 @@ void ctl_add_findings(struct buf *text, const struct sheet_look *look, const str
 
 static void find_in_set(const struct set_view *set, struct findings *findings)
 {
+    if (set->leader_conflict)
+        findings_add(findings, "controller", "%s", set->leader_conflict);
     if (set->away && !findings->journals.live)
         findings_add(findings, "controller", "%s", set->away);
     if (set->is_deleting)

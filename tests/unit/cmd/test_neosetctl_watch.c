@@ -314,6 +314,28 @@ static void an_old_lease_is_told_first(void **state)
     assert_true(str_starts_with(stage->run.output, "NeoSet mysql"));
 }
 
+#define SCOPE(text) HEAD ",\"apps.neo.io/scope\":\"" text "\""
+
+static void two_live_leaders_of_the_namespace_are_told_first(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, NULL, true);
+    make_watched(stage, AT_REST);
+    /* Renewed in the future, so that a slow test cannot expire them. */
+    make_lease(stage, LEASES("default"), "deployed_1", -900, SCOPE("*"));
+    make_lease(stage, LEASES("kube-system"), "expired_1", 31, SCOPE("*"));
+    make_lease(stage, LEASES("kube-public"), "elsewhere_1", -900, SCOPE("other"));
+    expect_run(stage, "status mysql", 0, "NeoSet mysql", NULL);
+    assert_true(str_starts_with(stage->run.output, "NeoSet mysql"));
+    assert_int_equal(request(stage, "DELETE", LEASES("kube-public") "/neoset", "application/json", "{}"),
+                     200);
+    make_lease(stage, LEASES("kube-public"), "laptop_1", -900, SCOPE("default"));
+    expect_run(stage, "status mysql", 0, "laptop_1", NULL);
+    assert_true(str_starts_with(stage->run.output, "More than one controller leads: deployed_1"));
+    expect_run(stage, "status mysql -o json", 0, "\"warning\": \"More than one controller", NULL);
+    expect_run(stage, "why mysql", 0, "More than one controller leads", NULL);
+}
+
 static void a_lease_that_was_given_back_is_told_at_once(void **state)
 {
     struct stage *stage = *state;
@@ -513,6 +535,7 @@ int main(void)
         stage_test(a_failure_of_an_older_spec_is_none),
         stage_test(an_old_lease_is_told_first),
         stage_test(a_lease_that_was_given_back_is_told_at_once),
+        stage_test(two_live_leaders_of_the_namespace_are_told_first),
         stage_test(a_live_journal_is_believed_before_the_lease_of_another),
         stage_test(a_live_journal_whose_own_lease_is_over_is_not_believed),
         stage_test(a_live_journal_is_believed_before_its_own_older_lease_only_if_it_has_led),

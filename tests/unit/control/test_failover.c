@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Two controllers in virtual time. */
+#include "../neoset/controller_scene.h"
+
+#include "control/manager_parts.h"
+#include "control/other_leaders.h"
+
+#define FAILURES "SELECT count(*) FROM entry WHERE action = 'failed'"
+#define INTENTS "SELECT count(*) > 0 FROM entry WHERE kind = 'intent'"
+
+static void start_leader(struct scene *scene)
+{
+    scene->with_lease = true;
+    start_idle_set(scene, 3, 1);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":40}}}}");
+    pass(scene, 61 * US_PER_S); /* no wait expires in the first minute of a run */
+}
+
+/* Returns the path of the standby's journal. */
+static char *start_pair(struct scene *scene, struct program *standby)
+{
+    start_leader(scene);
+    char *path = xasprintf("%s/standby.db", scene->files.folder);
+    start_program(scene, standby, path, "pod-1");
+    pass(scene, 2 * US_PER_S);
+    const char *why = NULL;
+    assert_true(manager_is_ready(standby->manager, &why));
+    return path;
+}
+
+static void a_release_hands_over_at_once_even_if_the_standbys_watch_is_stale(void **state)
+{
+    struct scene *scene = *state;
+    start_leader(scene);
+    fault(scene, "freeze=1,resource=neosets");
+    struct program standby;
+    CLEANUP_FREE char *path = xasprintf("%s/standby.db", scene->files.folder);
+    start_program(scene, &standby, path, "pod-1");
+    pass(scene, US_PER_S);
+    patch_set(scene, "{\"metadata\":{\"labels\":{\"last\":\"event\"}}}");
+    pass(scene, US_PER_S);
+    manager_stop(scene->program.manager, note_stopped, &scene->program);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 2 * US_PER_S);
+    assert_string_equal(journal_fixture_sql(path, INTENTS), "1");
+    kill_program(&standby);
+}
+
+static void a_release_with_a_step_in_doubt_keeps_the_standby_waiting(void **state)
+{
+    struct scene *scene = *state;
+    struct program standby;
+    CLEANUP_FREE char *path = start_pair(scene, &standby);
+    fault(scene, "late=12s,verb=create,resource=controllerrevisions,times=1000");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 100 * US_PER_MS);
+    manager_stop(scene->program.manager, note_stopped, &scene->program);
+    pass(scene, 14 * US_PER_S);
+    assert_true(scene->program.stopped);
+    assert_false(manager_may_reconcile(standby.manager));
+    pass(scene, 3 * US_PER_S);
+    assert_string_equal(journal_fixture_sql(path, INTENTS), "1");
+    kill_program(&standby);
+}
+
+/* Stops once the canary has its new image and the leader waits for it. */
+static void begin_rollout(struct scene *scene)
+{
+    set_image(scene, "mysql:8.1");
+    for (int i = 0; str_equal(sql(scene, "SELECT count(*) FROM entry WHERE action = 'update-in-place'"), "0");
+         i++) {
+        assert_true(i < 1000);
+        pass(scene, 50 * US_PER_MS);
+    }
+    pass(scene, 50 * US_PER_MS);
+    assert_string_not_equal(sql(scene, "SELECT count(*) FROM open_wait"), "0");
+}
+
+/* A reconcile is due, so it runs after the freeze before anything else. */
+static void freeze_leader(struct scene *scene)
+{
+    manager_resume(scene->program.manager);
+    env_sim_freeze(scene->program.env, 120 * US_PER_S);
+}
+
+static void expect_failover_and_failback(struct scene *scene, bool is_killed)
+{
+    struct program standby;
+    CLEANUP_FREE char *path = start_pair(scene, &standby);
+    begin_rollout(scene);
+    if (is_killed)
+        kill_program(&scene->program);
+    else
+        freeze_leader(scene);
+    pass(scene, 24 * US_PER_S);
+    assert_false(manager_may_reconcile(standby.manager));
+    pass(scene, 7 * US_PER_S);
+    assert_true(manager_may_reconcile(standby.manager));
+    pass(scene, 100 * US_PER_S);
+    assert_true(set_has(scene, "Completed", "mysql:8.1", 3));
+    if (is_killed)
+        start(scene);
+    pass(scene, 5 * US_PER_S);
+    assert_nothing_is_open(scene);
+
+    set_image(scene, "mysql:8.2");
+    pass(scene, US_PER_S);
+    stop_program(scene, &standby);
+    wait_for(scene, "Completed", "mysql:8.2", 3, 120 * US_PER_S);
+    assert_restarts(scene, 3, 2);
+    assert_string_equal(sql(scene, FAILURES), "0");
+    assert_string_equal(journal_fixture_sql(path, FAILURES), "0");
+}
+
+static void a_frozen_leader_records_no_failure_and_can_lead_again(void **state)
+{
+    expect_failover_and_failback(*state, false);
+}
+
+static void a_killed_leader_closes_its_records_as_a_standby(void **state)
+{
+    expect_failover_and_failback(*state, true);
+}
+
+static void a_frozen_leader_without_a_standby_finishes_its_rollout(void **state)
+{
+    struct scene *scene = *state;
+    start_leader(scene);
+    begin_rollout(scene);
+    freeze_leader(scene);
+    wait_for(scene, "Completed", "mysql:8.1", 3, 240 * US_PER_S);
+    assert_string_equal(sql(scene, FAILURES), "0");
+    assert_restarts(scene, 3, 1);
+}
+
+static void a_deleted_lease_never_makes_two_leaders(void **state)
+{
+    struct scene *scene = *state;
+    struct program standby;
+    free(start_pair(scene, &standby));
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", LEASE_PATH, NULL, NULL, NULL), 200);
+    for (int i = 0; i < 80; i++) {
+        pass(scene, 500 * US_PER_MS);
+        assert_false(manager_may_reconcile(standby.manager));
+    }
+    assert_true(manager_may_reconcile(scene->program.manager));
+    kill_program(&standby);
+}
+
+static void start_under_lease(struct scene *scene, struct program *program, const char *lease,
+                              const char *scope)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/%s.db", scene->files.folder, lease);
+    make_program(scene, program, path, "host");
+    program->manager->options.lease_name = lease;
+    program->manager->options.namespace = scope;
+    other_leaders_add(program->manager);
+    manager_start(program->manager);
+}
+
+static void assert_other_leaders(const struct program *program, int count)
+{
+    CLEANUP_BUF struct buf text = BUF_INIT(1 << 20);
+    CLEANUP_FREE char *line = xasprintf("\nneoset_other_leaders %d\n", count);
+    manager_write_metrics(program->manager, &text);
+    assert_non_null(strstr(buf_text(&text), line));
+}
+
+static void only_live_leaders_with_a_shared_namespace_are_reported(void **state)
+{
+    struct scene *scene = *state;
+    struct program red, blue, third;
+    scene->with_lease = true;
+    start_under_lease(scene, &red, "red", "red");
+    start_under_lease(scene, &blue, "blue", "blue");
+    pass(scene, 40 * US_PER_S);
+    assert_string_equal(red.said, "");
+    assert_other_leaders(&red, 0);
+
+    start_under_lease(scene, &third, "all", NULL);
+    pass(scene, 31 * US_PER_S);
+    assert_other_leaders(&red, 1);
+    assert_other_leaders(&third, 2);
+    assert_non_null(strstr(red.said, "(Lease neo/all)"));
+    assert_non_null(strstr(third.said, "(Lease neo/red)"));
+
+    kill_program(&third);
+    scene->with_lease = false;
+    start_under_lease(scene, &third, "none", "red");
+    pass(scene, 31 * US_PER_S);
+    assert_other_leaders(&red, 0);
+    assert_other_leaders(&third, 1);
+    kill_program(&red);
+    kill_program(&blue);
+    kill_program(&third);
+}
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        scene_test(a_release_hands_over_at_once_even_if_the_standbys_watch_is_stale),
+        scene_test(a_release_with_a_step_in_doubt_keeps_the_standby_waiting),
+        scene_test(a_frozen_leader_records_no_failure_and_can_lead_again),
+        scene_test(a_killed_leader_closes_its_records_as_a_standby),
+        scene_test(a_frozen_leader_without_a_standby_finishes_its_rollout),
+        scene_test(a_deleted_lease_never_makes_two_leaders),
+        scene_test(only_live_leaders_with_a_shared_namespace_are_reported),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
