@@ -213,9 +213,11 @@ static char *account_of(const struct converge *converge)
 }
 
 /* The size may yet turn out infeasible, so no other PVC is patched and the StatefulSet stays. */
-static void wait_for_retry(struct converge *converge, const cJSON *claim)
+static void wait_for_retry(struct converge *converge, const cJSON *claim, enum growth growth)
 {
-    CLEANUP_FREE char *state = growth_state(converge, claim, GROWTH_RETRYING, 0);
+    /* Without an error condition, the driver's message is in the Events. */
+    CLEANUP_FREE char *state =
+        growth_state(converge, claim, growth, growth == GROWTH_RESIZING ? ASKS_AFTER_US : 0);
     converge_wait(converge, POLL_US, xasprintf("PVC %s: %s", kube_object_name(claim), state));
 }
 
@@ -249,8 +251,8 @@ void choose_before(struct converge *converge)
     bool is_led_back = converge->options.recovers && decision->claims.count > 0;
     if (claim && growth == GROWTH_INFEASIBLE && !is_led_back)
         converge_end(converge, ERROR_FAILED, infeasible_text(converge, claim));
-    else if (claim && growth == GROWTH_RETRYING && !is_led_back && !converge->options.plans_only)
-        wait_for_retry(converge, claim);
+    else if (claim && growth_holds_others(growth) && !is_led_back && !converge->options.plans_only)
+        wait_for_retry(converge, claim, growth);
     else if (!first_is_awaited(converge))
         choose_growing(converge);
 }

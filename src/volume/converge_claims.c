@@ -237,7 +237,7 @@ const cJSON *find_growing(const struct converge *converge, int64_t since_us, int
             continue;
         (*ret_count)++;
         if (!found || growth == GROWTH_INFEASIBLE ||
-            (growth == GROWTH_RETRYING && *ret != GROWTH_INFEASIBLE)) {
+            (growth_holds_others(growth) && *ret != GROWTH_INFEASIBLE)) {
             found = claim;
             *ret = growth;
         }

@@ -56,6 +56,19 @@ static enum growth answered(const cJSON *claim, int64_t since_us)
     return since_us > STUCK_AFTER_US ? GROWTH_STUCK : GROWTH_CONTROLLER;
 }
 
+/* Before Kubernetes 1.32, and with older resizers, a PVC has conditions but no allocatedResources. A driver's
+ * error then shows only between two attempts, or only in Events. */
+static enum growth by_conditions(const cJSON *claim, enum growth otherwise)
+{
+    if (kube_object_condition_is_true(claim, "NodeResizeError"))
+        return GROWTH_NODE_FAILED;
+    if (kube_object_condition_is_true(claim, "FileSystemResizePending"))
+        return GROWTH_NODE;
+    if (kube_object_condition_is_true(claim, "ControllerResizeError"))
+        return GROWTH_RETRYING;
+    return kube_object_condition_is_true(claim, "Resizing") ? GROWTH_RESIZING : otherwise;
+}
+
 enum growth growth_of(const cJSON *claim, int64_t since_us)
 {
     struct quantity request, capacity, allocated;
@@ -65,10 +78,10 @@ enum growth growth_of(const cJSON *claim, int64_t since_us)
     if (read_size(json_path(status, "capacity", "storage", NULL), &capacity) &&
         quantity_compare(&capacity, &request) >= 0)
         return GROWTH_DONE;
-    if (read_size(json_path(status, "allocatedResources", "storage", NULL), &allocated) &&
-        quantity_compare(&allocated, &request) == 0)
-        return answered(claim, since_us);
-    return since_us > NOBODY_AFTER_US ? GROWTH_NOBODY : GROWTH_UNANSWERED;
+    enum growth unanswered = since_us > NOBODY_AFTER_US ? GROWTH_NOBODY : GROWTH_UNANSWERED;
+    if (!read_size(json_path(status, "allocatedResources", "storage", NULL), &allocated))
+        return by_conditions(claim, unanswered);
+    return quantity_compare(&allocated, &request) == 0 ? answered(claim, since_us) : unanswered;
 }
 
 /* --- what was said -------------------------------------------------------------------------------------- */
@@ -131,7 +144,12 @@ char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us)
 bool growth_is_answered(enum growth growth)
 {
     return growth != GROWTH_UNANSWERED && growth != GROWTH_CONTROLLER && growth != GROWTH_NOBODY &&
-           growth != GROWTH_STUCK && growth != GROWTH_RETRYING;
+           growth != GROWTH_STUCK && !growth_holds_others(growth);
+}
+
+bool growth_holds_others(enum growth growth)
+{
+    return growth == GROWTH_RETRYING || growth == GROWTH_RESIZING;
 }
 
 cJSON *growth_patch(const char *size)

@@ -11,6 +11,7 @@
     X(DONE, "done", false)                                                                                   \
     X(UNANSWERED, "the storage driver has not started the expansion yet", false)                             \
     X(CONTROLLER, "the storage driver is expanding the volume", false)                                       \
+    X(RESIZING, "the storage driver has not finished (for errors, see `kubectl describe pvc`)", false)       \
     X(NODE, "file system resize is pending on the node (a pod must mount the volume)", false)                \
     X(STUCK, "the expansion has stalled (see `kubectl describe pvc`)", false)                                \
     X(NOBODY, "the expansion has not started: check that the CSI driver's external-resizer is running",      \
@@ -30,6 +31,8 @@ enum growth growth_of(const cJSON *claim, int64_t since_us);
 const char *growth_text(enum growth growth);
 /* The storage controller has said what it makes of it, or it is past that. */
 bool growth_is_answered(enum growth growth);
+/* The size may yet turn out infeasible: patch no other PVC, and keep the StatefulSet. */
+bool growth_holds_others(enum growth growth);
 /* What the storage controller or the node said of a growth that does not get on: of its conditions, else in
  * the newest VolumeResizeFailed among the claim's Events (NULL: not read) that is no older than some minutes
  * at now_us; its first line, cut. NULL: nothing. The caller's. */

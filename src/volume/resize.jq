@@ -118,11 +118,20 @@ def other_immutable($live):
 
 def is_being_expanded: .metadata.deletionTimestamp == null and .status.allocatedResources.storage == request;
 
-# The message of an error after which the driver tries again.
+def condition($type): .status.conditions[]? | select(.type == $type and .status == "True");
+
+# Before Kubernetes 1.32 a PVC has only conditions, and a failing driver can look like a slow one.
+def is_resizing:
+    .metadata.deletionTimestamp == null and .status.allocatedResources.storage == null
+    and any(condition("Resizing", "ControllerResizeError"); true) and all(condition("FileSystemResizePending"); false)
+    and less((.status.capacity.storage // "0" | size).nano // "0"; (request // "0" | size).nano // "0");
+
+# Why the size may yet turn out infeasible, if it may.
 def retry_message:
-    select(is_being_expanded and .status.allocatedResourceStatuses.storage == "ControllerResizeInProgress")
-    | .status.conditions[]? | select(.type == "ControllerResizeError" and .status == "True")
-    | .message // "none" | gsub("[[:cntrl:]]"; " ") | .[:256];
+    (select(is_resizing or (is_being_expanded and .status.allocatedResourceStatuses.storage == "ControllerResizeInProgress"))
+     | condition("ControllerResizeError") | .message // "none" | gsub("[[:cntrl:]]"; " ")
+     | "the storage driver reported an error and will retry; driver message: \(.[:256])")
+    // (select(is_resizing) | "the storage driver has not finished (for errors, see `kubectl describe pvc`)");
 
 # A size that its driver will never reach must not become the template's.
 def is_infeasible:
@@ -184,7 +193,7 @@ def judge_claims($live; $claims; $plan):
             infeasible: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[] | select(is_infeasible)
                 | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
             retrying: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[]
-                | "PVC \(.metadata.name): the storage driver reported an error and will retry; driver message: \(retry_message)"],
+                | "PVC \(.metadata.name): \(retry_message)"],
             says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 

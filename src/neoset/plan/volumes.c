@@ -130,7 +130,7 @@ static void look_at(struct volumes *volumes, const struct claim_fact *claim)
         volumes->done++;
         return;
     }
-    if (claim->growth == GROWTH_RETRYING) {
+    if (growth_holds_others((enum growth)claim->growth)) {
         claims->retrying = true;
         volumes->retried = first_by_name(volumes->retried, claim);
     }

@@ -45,7 +45,7 @@ start_storage() {
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata: {name: $E2E_CSI_DRIVER}
-spec: {attachRequired: false, podInfoOnMount: false, fsGroupPolicy: None, volumeLifecycleModes: [Persistent]}
+spec: {attachRequired: false, podInfoOnMount: false, volumeLifecycleModes: [Persistent]}
 EOF
     start_process csi-provisioner "$E2E_CSI/csi-provisioner" --csi-address="$E2E_CSI_SOCKET" \
         --kubeconfig="$E2E_STATE/admin.kubeconfig" --leader-election=false --default-fstype=xfs -v=3

@@ -370,10 +370,35 @@ static void a_driver_that_retries_is_quoted_and_awaited(void **state)
     assert_true(fake_condition_is(fake, "Reconciling", "True"));
 }
 
+/* Before Kubernetes 1.32 a request cannot be lowered, and a failing driver may show only as Resizing. */
+static void conditions_alone_hold_and_release_the_other_claims(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(2);
+    declare(fake, "2Gi");
+    cJSON *status = json_get(claim(fake, "data-db-0"), "status");
+    json_remove(status, "allocatedResources");
+    cJSON *condition = json_new_object();
+    json_add_str(condition, "type", "Resizing");
+    json_add_str(condition, "status", "True");
+    json_append_item(json_add_array(status, "conditions"), condition);
+    fake->wait_expired = "grow";
+    fake_settle(fake);
+    assert_string_equal(request(fake, "data-db-1"), "1Gi");
+    assert_non_null(strstr(volumes_message(fake), "has not finished"));
+
+    fake->wait_expired = NULL;
+    json_set_str(condition, "type", "FileSystemResizePending");
+    fake_settle(fake);
+    assert_string_equal(request(fake, "data-db-1"), "2Gi");
+    assert_non_null(strstr(volumes_message(fake), "pending on the node"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_set_at_rest_says_that_its_volumes_are_large_enough),
+        cmocka_unit_test(conditions_alone_hold_and_release_the_other_claims),
         cmocka_unit_test(one_claim_grows_alone_then_the_others),
         cmocka_unit_test(nobody_answers_and_the_others_follow_after_a_while),
         cmocka_unit_test(a_size_that_the_storage_cannot_have_stops_at_the_first_claim),

@@ -266,6 +266,12 @@ run_scenes() {
         allocatedResourceStatuses: {storage: "ControllerResizeInProgress"},
         conditions: [{type: "ControllerResizeError", status: "True", message: "rate\nlimit"}]}'; run_script "$shell"
     expect "nothing is deleted while the driver retries" 1 "will retry; driver message: rate limit" "grow data-db-1"
+    scene resizing '.claims[0].spec.resources.requests.storage = "2Gi" |
+        .claims[0].status += {capacity: {storage: "1Gi"}, conditions: [{type: "Resizing", status: "True"}]}'; run_script "$shell"
+    expect "nor while an older cluster says only Resizing" 1 "the storage driver has not finished" "grow data-db-1"
+    scene node-pending '.claims[0].spec.resources.requests.storage = "2Gi" | .claims[0].status += {capacity: {storage: "1Gi"},
+        conditions: [{type: ("Resizing", "FileSystemResizePending"), status: "True"}]}'; run_script "$shell"
+    expect "a pending file system resize is not waited for" 0 "gone" "grow data-db-1 delete db"
     scene infeasible-late "$all"; FAKE_FAULTS=infeasible-late run_script "$shell"
     expect "and when the driver says so a moment later" 1 "the storage driver cannot provide 2Gi" "$BOTH"
     scene canary '.live += {updateStrategy: {type: "RollingUpdate", rollingUpdate: {partition: 1}}} | .liveStatus.updateRevision = "db-2"'; run_script "$shell"

@@ -54,6 +54,11 @@ static const struct row {
     {"rounded up by the driver", "15000Mi", "16Gi", "15000Mi", NULL, NULL, 0, GROWTH_DONE},
     {"another spelling", "2Gi", "1Gi", "2048Mi", "ControllerResizeInfeasible", NULL, 0, GROWTH_INFEASIBLE},
     {"older servers have no states", "2Gi", "1Gi", "2Gi", NULL, PENDING, 0, GROWTH_NODE},
+    {"conditions only", "2Gi", "1Gi", NULL, NULL, "Resizing", 900, GROWTH_RESIZING},
+    {"conditions only", "2Gi", "1Gi", NULL, NULL, CONTROLLER_ERROR, 900, GROWTH_RETRYING},
+    {"conditions only", "2Gi", "1Gi", NULL, NULL, PENDING, 900, GROWTH_NODE},
+    {"conditions only", "2Gi", "1Gi", NULL, NULL, NODE_ERROR, 900, GROWTH_NODE_FAILED},
+    {"conditions only", "2Gi", "2Gi", NULL, NULL, PENDING, 900, GROWTH_DONE},
 };
 
 static void put_size(cJSON *parent, const char *key, const char *size)
@@ -70,7 +75,7 @@ static cJSON *claim_of(const struct row *row)
     put_size(status, "allocatedResources", row->allocated);
     put_size(status, "allocatedResourceStatuses", row->state);
     cJSON *conditions = json_add_array(status, "conditions");
-    const char *types[] = {"Resizing", row->condition};
+    const char *types[] = {row->allocated || row->condition ? "Resizing" : NULL, row->condition};
     for (size_t i = 0; i < ARRAY_SIZE(types) && types[i]; i++) {
         cJSON *condition = json_new_object();
         json_add_str(condition, "type", types[i]);
@@ -101,6 +106,7 @@ static void silence_is_no_answer(void **state)
     assert_false(growth_is_answered(GROWTH_CONTROLLER));
     assert_false(growth_is_answered(GROWTH_NOBODY));
     assert_false(growth_is_answered(GROWTH_STUCK));
+    assert_false(growth_is_answered(GROWTH_RESIZING));
     assert_true(growth_is_answered(GROWTH_NODE));
     assert_true(growth_is_answered(GROWTH_DONE));
 }
