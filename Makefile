@@ -339,7 +339,7 @@ $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): $(BUILD)/%: $(BUILD)/obj/%.o $(LIBRA
 .PHONY: install uninstall
 install: $(PROGRAMS:%=$(BUILD)/%) ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
 	@install -d '$(DESTDIR)$(PREFIX)/bin' '$(DESTDIR)$(PREFIX)/share/neoset' '$(DESTDIR)$(PREFIX)/share/man/man1'
-	@install -m 0755 $(PROGRAMS:%=$(BUILD)/%) '$(DESTDIR)$(PREFIX)/bin/'
+	@install -m 0755 $(PROGRAMS:%=$(BUILD)/%) tools/neoset-history '$(DESTDIR)$(PREFIX)/bin/'
 	@ln -sf neosetctl '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset'
 	@install -m 0644 deploy/*.yaml '$(DESTDIR)$(PREFIX)/share/neoset/'
 	@install -D -m 0644 -t '$(DESTDIR)$(PREFIX)/share/neoset/gitlabcore' deploy/gitlabcore/*.yaml
@@ -349,7 +349,7 @@ install: $(PROGRAMS:%=$(BUILD)/%) ## (install) install under PREFIX (default /us
 	    install -m 0644 "$(BUILD)/$$program.1" '$(DESTDIR)$(PREFIX)/share/man/man1/'; done
 	@echo "installed below $(DESTDIR)$(PREFIX)"
 uninstall: ## (install) remove the installed files
-	@rm -f $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/bin/%') '$(DESTDIR)$(PREFIX)/bin/kubectl-neoset' \
+	@rm -f $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/bin/%') '$(DESTDIR)$(PREFIX)'/bin/{kubectl-neoset,neoset-history} \
 	    $(PROGRAMS:%='$(DESTDIR)$(PREFIX)/share/man/man1/%.1')
 	@rm -rf '$(DESTDIR)$(PREFIX)/share/neoset'
 

@@ -1,0 +1,79 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Shared by the installation tests. Source it from the top of the tree.
+
+# shellcheck source=../e2e/lib/release.sh
+. tests/e2e/lib/release.sh
+on_exit keep_logs_of_failure
+export HELM_CACHE_HOME=$state/helm XDG_STATE_HOME=$state/xdg
+helm=${HELM:-$(tools/helm)}
+system=ops # the controller's namespace
+tools/deps install-tests
+
+sys() { ns=$system k "$@"; }
+helm() { in_network env "$helm" "$@" 2> >(grep -v 'found symbolic link' >&2); }
+deploy() { helm upgrade --install neoset "${chart:-deploy/chart}" -n "$system" "$@"; }
+create_restricted_namespace() {
+    k create namespace "$system"
+    k label namespace "$system" pod-security.kubernetes.io/enforce=restricted
+}
+
+refuses() { # REGEX COMMAND...
+    local output
+    if output=$("${@:2}" 2>&1); then fail "${*:2} succeeded"; fi
+    [[ $output =~ $1 ]] || fail "${*:2}: expected /$1/, got '$output'"
+}
+
+# Keeps the version that was built: a new one would relink the programs under other running tests.
+built_version() { "$build/neosetctl" --version | awk 'NR == 1 { print $2 }'; }
+make_here() { make -s VERSION="$(built_version)" OUT="$state" "$@"; }
+
+create_set() {
+    eventually k wait --for=condition=Established crd/neosets.apps.neo.io
+    k apply -f - <<'END'
+apiVersion: apps.neo.io/v1alpha1
+kind: NeoSet
+metadata: {name: mysql}
+spec:
+  replicas: 2
+  podManagementPolicy: Parallel
+  selector: {matchLabels: {app: mysql}}
+  template:
+    metadata: {labels: {app: mysql}}
+    spec:
+      terminationGracePeriodSeconds: 2
+      containers:
+        - name: mysql
+          image: app:v1
+          readinessProbe: {httpGet: {path: /ready, port: 8080}, periodSeconds: 1, timeoutSeconds: 10}
+END
+}
+
+roll_in_place() { # IMAGE
+    local before
+    eventually status_is readyReplicas 2
+    before=$(uids)
+    set_image "$1"
+    eventually status_is phase Completed
+    expect "$1" images
+    expect "$before" uids
+}
+
+# Each step builds on the one before, so the first failure ends the test.
+run_steps() { # FUNCTION...
+    local name begin code
+    for name; do
+        begin=$EPOCHREALTIME
+        set +e # not `if`, which would turn errexit off inside the step
+        (
+            set -eE
+            trap '[ "$BASH_SUBSHELL" != 1 ] || say "FAILED at line $LINENO: $BASH_COMMAND"' ERR
+            "$name"
+        ) >>"$state/steps.log"
+        code=$?
+        set -e
+        check "$name: exit code" 0 "$code"
+        [ "$code" = 0 ] || { report; exit 1; }
+        echo "ok  $name ($(seconds_since "$begin") s)"
+    done
+}
