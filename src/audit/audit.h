@@ -83,6 +83,10 @@ int audit_timeline(struct audit *audit, const char *operation, const struct audi
 int audit_export_entries(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_operations(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_steps(struct audit *audit, const struct audit_filter *filter, struct error **err);
+int audit_export_waits(struct audit *audit, const struct audit_filter *filter, struct error **err);
+int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err);
+/* Grouped by kind of operation, and by object or week. */
+int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err);
 /* *ret_found: in-doubt steps of at least older_than_us (those under way are shown and not counted). */
 int audit_in_doubt(struct audit *audit, const struct audit_filter *filter, int64_t older_than_us,
                    int64_t *ret_found, struct error **err);

@@ -34,33 +34,45 @@ static bool print_record(void *context, const struct record *record)
     struct printing *printing = context;
     if (record->kind == RECORD_ENTRY)
         audit_row_of_entry(printing->audit, record->journal, record->entry, &printing->row);
-    else if (record->kind == RECORD_OPERATION)
-        audit_row_of_operation(printing->audit, record->journal, record->operation, &printing->row);
+    else if (record->kind == RECORD_WAIT)
+        audit_row_of_wait(printing->audit, record->journal, record->wait, &printing->row);
     else
         audit_row_of_step(printing->audit, record->journal, record->step, &printing->row);
     return sheet_row(printing->sheet, printing->row.cells);
 }
 
+static bool print_operation(void *context, struct model_operation *operation)
+{
+    struct printing *printing = context;
+    audit_row_of_operation(printing->audit, operation, &printing->row);
+    return sheet_row(printing->sheet, printing->row.cells);
+}
+
+bool audit_is_filtered(const struct audit_filter *filter)
+{
+    return filter->object || filter->namespace || filter->kind || filter->outcome || filter->operation_kind ||
+           filter->since_us || filter->until_us || filter->is_troubled || filter->reason || filter->actor;
+}
+
 /* A typing error in a filter must not look like an empty history. */
 static const char *nothing_of(const struct audit_filter *filter)
 {
-    bool is_filtered = filter->object || filter->namespace || filter->kind || filter->outcome ||
-                       filter->operation_kind || filter->since_us || filter->until_us;
-    return is_filtered ? "no operations match the filters: run `neoset-audit list` to see all operations"
-                       : "no operations";
+    return audit_is_filtered(filter)
+               ? "no operations match the filters: run `neoset-audit list` to see all operations"
+               : "no operations";
 }
 
 int audit_list(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     struct printing printing = begin(audit, &audit_operation_sheet);
-    int r = records_read(audit, RECORD_OPERATION, filter, true, print_record, &printing, err);
+    int r = model_each_operation(audit, filter, true, print_operation, &printing, err);
     return finish(&printing, r, nothing_of(filter), err);
 }
 
 int audit_export_operations(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     struct printing printing = begin(audit, &audit_operation_sheet);
-    int r = records_read(audit, RECORD_OPERATION, filter, false, print_record, &printing, err);
+    int r = model_each_operation(audit, filter, false, print_operation, &printing, err);
     return finish(&printing, r, nothing_of(filter), err);
 }
 
@@ -76,6 +88,38 @@ int audit_export_steps(struct audit *audit, const struct audit_filter *filter, s
     struct printing printing = begin(audit, &audit_step_sheet);
     int r = records_read(audit, RECORD_STEP, filter, false, print_record, &printing, err);
     return finish(&printing, r, "no steps", err);
+}
+
+int audit_export_waits(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    struct printing printing = begin(audit, &audit_wait_sheet);
+    int r = records_read(audit, RECORD_WAIT, filter, false, print_record, &printing, err);
+    return finish(&printing, r, audit_is_filtered(filter) ? "no waits match the filters" : "no waits", err);
+}
+
+static void say_gap(void *context, const struct model_gap *gap)
+{
+    audit_say(context, "%s", gap->text);
+}
+
+int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    if (filter->kind || filter->outcome || filter->operation_kind)
+        return error_set(
+            err, ERROR_USAGE,
+            "outages have no kind or outcome: filter with --for, --namespace, --since or --until");
+    struct model_notes notes;
+    int r = model_read_notes(audit, filter, &notes, err);
+    if (r == 0)
+        r = model_each_gap(audit, filter->since_us, filter->until_us, say_gap, audit, err);
+    struct printing printing = begin(audit, &audit_outage_sheet);
+    bool more = r == 0;
+    for (size_t i = 0; more && i < notes.outage_count; i++) {
+        audit_row_of_outage(audit, &notes.outages[i], &printing.row);
+        more = sheet_row(printing.sheet, printing.row.cells) && (int64_t)i + 1 != filter->limit;
+    }
+    model_notes_done(&notes);
+    return finish(&printing, r, "no outages were recorded", err);
 }
 
 /* --- in doubt --------------------------------------------------------------------------------------- */

@@ -4,6 +4,7 @@
  * includes this. */
 #pragma once
 
+#include "audit/model.h"
 #include "audit/records.h"
 
 /* "a1b2:17" */
@@ -23,6 +24,8 @@ struct audit_row {
     struct sheet_cell cells[AUDIT_COLUMNS_MAX];
     struct id_text ids[AUDIT_ROW_IDS];
     char *object; /* "NeoSet/mysql" */
+    char *parts;  /* "a1b2:17 c3d4:5" */
+    char outage[MODEL_OUTAGE_TEXT_SIZE];
 };
 void audit_row_done(struct audit_row *row);
 
@@ -38,18 +41,25 @@ extern const struct audit_sheet audit_step_sheet;
 struct audit_sheet audit_open_step_sheet(struct sheet_column memory[static AUDIT_COLUMNS_MAX]);
 extern const struct audit_sheet audit_wait_sheet;
 extern const struct audit_sheet audit_run_sheet;
+extern const struct audit_sheet audit_outage_sheet;
+extern const struct audit_sheet audit_trouble_sheet;
 
 /* Each fills a row that began as {0}; what it points to must live as long as the row. */
 void audit_row_of_entry(const struct audit *audit, const struct audit_journal *journal,
                         const struct journal_entry *entry, struct audit_row *row);
-void audit_row_of_operation(const struct audit *audit, const struct audit_journal *journal,
-                            const struct journal_operation_record *operation, struct audit_row *row);
+void audit_row_of_operation(const struct audit *audit, const struct model_operation *whole,
+                            struct audit_row *row);
 void audit_row_of_step(const struct audit *audit, const struct audit_journal *journal,
                        const struct journal_step_record *step, struct audit_row *row);
 void audit_row_of_wait(const struct audit *audit, const struct audit_journal *journal,
                        const struct journal_wait_record *wait, struct audit_row *row);
 void audit_row_of_run(const struct audit *audit, const struct audit_journal *journal,
                       const struct journal_run_record *run, struct audit_row *row);
+void audit_row_of_outage(const struct audit *audit, const struct model_outage *outage, struct audit_row *row);
+void audit_row_of_trouble(const struct audit *audit, const struct model_trouble *trouble,
+                          struct audit_row *row);
+
+bool audit_is_filtered(const struct audit_filter *filter);
 
 /* "completed", "applied" are good, "failed", "rejected" bad, "open", "overtaken" ... in between. */
 /* How it ended; of one that is open whether it has failed already. Static, or the operation's. */

@@ -50,6 +50,8 @@ static struct record record_of(enum record_kind kind, const struct audit_journal
         record.entry = held->copy;
     else if (kind == RECORD_OPERATION)
         record.operation = held->copy;
+    else if (kind == RECORD_WAIT)
+        record.wait = held->copy;
     else
         record.step = held->copy;
     return record;
@@ -66,6 +68,8 @@ static void hold(struct held_list *list, const struct record *record)
         copy = record_copy_entry(record->entry);
     else if (record->kind == RECORD_OPERATION)
         copy = record_copy_operation(record->operation);
+    else if (record->kind == RECORD_WAIT)
+        copy = record_copy_wait(record->wait);
     else
         copy = record_copy_step(record->step);
     list->items[list->count++] = (struct held){.seq = record->seq, .at_us = record->at_us, .copy = copy};
@@ -87,6 +91,25 @@ static bool is_in_time(const struct audit_filter *filter, int64_t at_us)
            (filter->until_us == 0 || at_us < filter->until_us);
 }
 
+bool record_overlaps(const struct audit_filter *filter, int64_t since_us, int64_t until_us)
+{
+    return (until_us == 0 || until_us >= filter->since_us) &&
+           (filter->until_us == 0 || since_us < filter->until_us);
+}
+
+bool record_has_outcome(const struct journal_operation_record *operation, const char *outcome)
+{
+    return !outcome || (!operation->outcome && str_equal(outcome, "open")) ||
+           str_equal(outcome, audit_outcome_text(operation));
+}
+
+cJSON *record_detail(const struct journal_entry *entry)
+{
+    cJSON *detail = NULL;
+    return entry->detail && json_parse(entry->detail, strlen(entry->detail), &detail, NULL) == 0 ? detail
+                                                                                                 : NULL;
+}
+
 static bool fits_text(const char *wanted, const char *text)
 {
     return !wanted || str_equal(wanted, text ? text : "");
@@ -95,11 +118,8 @@ static bool fits_text(const char *wanted, const char *text)
 static bool fits_operation(const struct audit_filter *filter,
                            const struct journal_operation_record *operation)
 {
-    bool is_open_one = !operation->outcome && str_equal(filter->outcome, "open");
-    if (filter->outcome && !is_open_one && !str_equal(filter->outcome, audit_outcome_text(operation)))
-        return false;
-    return fits_text(filter->kind, operation->kind) && fits_text(filter->namespace, operation->namespace) &&
-           is_in_time(filter, operation->begun_us);
+    return record_has_outcome(operation, filter->outcome) && fits_text(filter->kind, operation->kind) &&
+           fits_text(filter->namespace, operation->namespace) && is_in_time(filter, operation->begun_us);
 }
 
 static bool fits_step(const struct audit_filter *filter, const struct journal_step_record *step)
@@ -108,6 +128,22 @@ static bool fits_step(const struct audit_filter *filter, const struct journal_st
     return (!filter->outcome || str_equal(filter->outcome, outcome)) &&
            fits_text(filter->kind, step->intent.action) &&
            fits_text(filter->namespace, step->intent.namespace) && is_in_time(filter, step->intent.at_us);
+}
+
+static bool fits_wait(const struct audit_filter *filter, const struct journal_wait_record *wait)
+{
+    return fits_text(filter->outcome, wait->has_end ? wait->outcome : "open") &&
+           fits_text(filter->kind, wait->begin.action) &&
+           fits_text(filter->namespace, wait->begin.namespace) && is_in_time(filter, wait->begin.at_us);
+}
+
+static struct record wait_record(const struct flow *flow, const struct journal_wait_record *wait)
+{
+    return (struct record){.kind = RECORD_WAIT,
+                           .journal = flow->journal,
+                           .seq = wait->begin.seq,
+                           .at_us = wait->begin.at_us,
+                           .wait = wait};
 }
 
 static bool names_object(const struct audit_filter *filter, const struct journal_entry *entry)
@@ -162,6 +198,14 @@ static bool pass_step(void *context, const struct journal_step_record *step)
     return pass(flow, &record);
 }
 
+static bool pass_wait(void *context, const struct journal_wait_record *wait)
+{
+    struct flow *flow = context;
+    struct record record = wait_record(flow, wait);
+    flow->last_seq = record.seq;
+    return !fits_wait(flow->query->filter, wait) || pass(flow, &record);
+}
+
 static int read_entries(struct flow *flow, int64_t after_seq, int64_t limit, struct error **err)
 {
     const struct audit_filter *wanted = flow->query->filter;
@@ -192,6 +236,13 @@ static int read_straight(struct flow *flow, int64_t after_seq, int64_t limit, st
     if (query->kind == RECORD_STEP)
         return steps_read(flow->journal, after_seq, wanted->since_us, wanted->until_us, limit, pass_step,
                           flow, err);
+    if (query->kind == RECORD_WAIT) {
+        struct journal_wait_filter waits = {.after_seq = after_seq,
+                                            .since_us = wanted->since_us,
+                                            .until_us = wanted->until_us,
+                                            .limit = limit};
+        return journal_read_waits(reader, &waits, pass_wait, flow, err);
+    }
     struct journal_operation_filter filter = {.kind = wanted->kind,
                                               .object = wanted->object,
                                               .name = wanted->name,
@@ -323,6 +374,16 @@ static bool gather_step(void *context, const struct journal_step_record *step)
     return true;
 }
 
+static bool gather_wait(void *context, const struct journal_wait_record *wait)
+{
+    struct gather *gather = context;
+    const struct audit_filter *filter = gather->flow->query->filter;
+    struct record record = wait_record(gather->flow, wait);
+    if ((gather->is_own || names_object(filter, &wait->begin)) && fits_wait(filter, wait))
+        hold(gather->list, &record);
+    return true;
+}
+
 static bool gather_operation(void *context, const struct journal_operation_record *operation)
 {
     struct gather *gather = context;
@@ -355,6 +416,9 @@ static int gather_one(struct gather *gather, int64_t id, struct error **err)
     } else if (r == 0 && gather->flow->query->kind == RECORD_STEP) {
         struct journal_step_filter steps = {.operation = id};
         r = journal_read_steps(reader, &steps, gather_step, gather, err);
+    } else if (r == 0 && gather->flow->query->kind == RECORD_WAIT) {
+        struct journal_wait_filter waits = {.operation = id};
+        r = journal_read_waits(reader, &waits, gather_wait, gather, err);
     }
     return r;
 }

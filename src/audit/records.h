@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Entries, operations or steps of all journals as one stream, filtered. One journal is passed through as it
- * is read; several are merged by time, never re-ordered inside a file. */
+ * Entries, operations, steps or waits of all journals as one stream, filtered. One journal is passed through
+ * as it is read; several are merged by time, never re-ordered inside a file. */
 #pragma once
 
 #include "audit/audit.h"
+#include "base/json.h"
 
-enum record_kind { RECORD_ENTRY, RECORD_OPERATION, RECORD_STEP };
+/* Makes room for one more item: lists here double. */
+#define GROW(list, count)                                                                                    \
+    (((count) & ((count)-1)) == 0 ? xreallocarray((list), (count) ? (count)*2 : 1, sizeof *(list))           \
+                                  : (void *)(list))
 
-/* One of the three, borrowed for the callback. */
+#define COMPARE(left, right) (((left) > (right)) - ((left) < (right)))
+
+enum record_kind { RECORD_ENTRY, RECORD_OPERATION, RECORD_STEP, RECORD_WAIT };
+
+/* One of the four, borrowed for the callback. */
 struct record {
     enum record_kind kind;
     const struct audit_journal *journal;
@@ -17,6 +25,7 @@ struct record {
     const struct journal_entry *entry;
     const struct journal_operation_record *operation;
     const struct journal_step_record *step;
+    const struct journal_wait_record *wait;
 };
 /* True to go on. */
 typedef bool record_each(void *context, const struct record *record);
@@ -32,6 +41,13 @@ int records_read_after(struct audit *audit, const int64_t *after_seqs, const str
                        record_each *each, void *context, struct error **err);
 /* "intent,applied" into JOURNAL_KIND_BIT()s; NULL is JOURNAL_KIND_ALL. -ERROR_USAGE names the kinds. */
 int record_entry_kinds(const char *text, unsigned *ret, struct error **err);
+
+/* The parsed detail, which the caller frees; NULL if there is none or it is not JSON. */
+cJSON *record_detail(const struct journal_entry *entry);
+/* Whether the period touches the filter's time range. until_us 0: it has not ended. */
+bool record_overlaps(const struct audit_filter *filter, int64_t since_us, int64_t until_us);
+/* As --outcome selects; NULL matches all. */
+bool record_has_outcome(const struct journal_operation_record *operation, const char *outcome);
 
 /* Deep copies, each one piece of memory (free). */
 struct journal_entry *record_copy_entry(const struct journal_entry *entry);

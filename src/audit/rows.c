@@ -11,12 +11,14 @@
         .name = (key), .title = (heading), .type = (kind), .where = (shown), .place = (at),                  \
         .narrow = (narrows)                                                                                  \
     }
+#define SHOWN(key, heading, kind) COLUMN(key, heading, kind, IN_ALL, 0, (kind) == SHEET_TEXT ? NARROW_CUT : 0)
 #define DATA(key, kind) COLUMN(key, key, kind, IN_DATA, 0, 0)
 
 void audit_row_done(struct audit_row *row)
 {
     free(row->object);
     row->object = NULL;
+    free(STEAL(row->parts));
 }
 
 const char *audit_outcome_text(const struct journal_operation_record *operation)
@@ -184,6 +186,18 @@ enum {
     OP_ATTEMPTS,
     OP_RETRIES,
     OP_JOURNAL,
+    OP_ACTOR,
+    OP_CAUSE,
+    OP_CHANGES,
+    OP_REASON,
+    OP_FAILURES,
+    OP_RECREATIONS,
+    OP_OUTAGE,
+    OP_OUTAGE_BOUND,
+    OP_CHANGED,
+    OP_UNDO,
+    OP_PARTS,
+    OP_OUTAGE_TEXT,
     OP_WHAT,
     OP_TOOK,
     OP_COLUMNS
@@ -201,10 +215,22 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_TO] = COLUMN("to", "TO", SHEET_TEXT, IN_ALL, 8, NARROW_CUT_FRONT),
     [OP_OUTCOME] = COLUMN("outcome", "OUTCOME", SHEET_TEXT, IN_ALL, 9, 0),
     [OP_DURATION] = DATA("duration_s", SHEET_DURATION),
-    [OP_STEPS] = COLUMN("steps", "STEPS", SHEET_NUMBER, IN_ALL, 11, NARROW_DROP(4)),
+    [OP_STEPS] = COLUMN("steps", "STEPS", SHEET_NUMBER, IN_ALL, 11, NARROW_DROP(7)),
     [OP_ATTEMPTS] = COLUMN("attempts", "ATTEMPTS", SHEET_NUMBER, IN_WIDE | IN_DATA, 12, 0),
-    [OP_RETRIES] = COLUMN("retries", "RETRIES", SHEET_NUMBER, IN_ALL, 13, NARROW_DROP(5)),
+    [OP_RETRIES] = COLUMN("retries", "RETRIES", SHEET_NUMBER, IN_ALL, 13, NARROW_DROP(8)),
     [OP_JOURNAL] = COLUMN("journal", "JOURNAL", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0),
+    [OP_ACTOR] = COLUMN("actor", "ACTOR", SHEET_TEXT, IN_ALL, 18, NARROW_CUT | NARROW_DROP(5)),
+    [OP_CAUSE] = COLUMN("cause", "CAUSE", SHEET_TEXT, IN_WIDE | IN_DATA, 19, NARROW_CUT),
+    [OP_CHANGES] = COLUMN("changes", "CHANGES", SHEET_TEXT, IN_WIDE | IN_DATA, 20, NARROW_CUT),
+    [OP_REASON] = COLUMN("reason", "REASON", SHEET_TEXT, IN_ALL, 21, NARROW_CUT | NARROW_DROP(4)),
+    [OP_FAILURES] = COLUMN("failures", "FAILURES", SHEET_NUMBER, IN_WIDE | IN_DATA, 15, 0),
+    [OP_RECREATIONS] = COLUMN("recreations", "RECREATIONS", SHEET_NUMBER, IN_WIDE | IN_DATA, 16, 0),
+    [OP_OUTAGE] = DATA("outage_s", SHEET_DURATION),
+    [OP_OUTAGE_BOUND] = DATA("outage_bound", SHEET_TEXT),
+    [OP_CHANGED] = DATA("changed", SHEET_TIME),
+    [OP_UNDO] = DATA("undo", SHEET_BOOL),
+    [OP_PARTS] = DATA("parts", SHEET_TEXT),
+    [OP_OUTAGE_TEXT] = COLUMN("outage", "OUTAGE", SHEET_TEXT, IN_TABLES, 17, NARROW_DROP(6)),
     [OP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 5, NARROW_CUT_FRONT),
     /* An open operation is as old as it is. */
     [OP_TOOK] = COLUMN("took", "TOOK", SHEET_DURATION, IN_TABLES, 10, NARROW_DROP(2)),
@@ -226,9 +252,49 @@ char *audit_change_text(const struct journal_operation_record *operation)
 
 const struct audit_sheet audit_operation_sheet = {operation_columns, OP_COLUMNS};
 
-void audit_row_of_operation(const struct audit *audit, const struct audit_journal *journal,
-                            const struct journal_operation_record *operation, struct audit_row *row)
+static char *parts_text(const struct audit *audit, const struct model_operation *operation)
 {
+    struct buf text = BUF_INIT(operation->part_count * sizeof(struct id_text));
+    for (size_t i = 0; i < operation->part_count; i++) {
+        struct id_text id;
+        audit_id_text(audit, operation->parts[i].journal, operation->parts[i].id, &id);
+        buf_addf(&text, "%s%s", i > 0 ? " " : "", id.text);
+    }
+    return buf_take(&text);
+}
+
+static struct sheet_cell cell_if_known(int64_t number)
+{
+    return number == MODEL_UNKNOWN ? cell_null() : cell_number(number);
+}
+
+static void fill_summary(const struct audit *audit, const struct model_operation *operation,
+                         struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    bool has_outage = operation->outage_us != MODEL_UNKNOWN;
+    free(row->parts);
+    row->parts = operation->part_count > 1 ? parts_text(audit, operation) : NULL;
+    cells[OP_ACTOR] = cell_text(operation->actor);
+    cells[OP_CAUSE] = cell_text(operation->cause);
+    cells[OP_CHANGES] = cell_text(operation->changes);
+    cells[OP_REASON] = cell_text(operation->reason);
+    cells[OP_FAILURES] = cell_number(operation->failures);
+    cells[OP_RECREATIONS] = cell_number(operation->recreations);
+    cells[OP_OUTAGE] = cell_if_known(operation->outage_us);
+    cells[OP_OUTAGE_BOUND] = cell_text(has_outage ? model_bound_name(operation->outage_bound) : NULL);
+    cells[OP_CHANGED] = cell_number_or_null(operation->changed_us);
+    cells[OP_UNDO] = operation->is_recorded ? cell_number(operation->is_undo) : cell_null();
+    cells[OP_PARTS] = cell_text(row->parts);
+    cells[OP_OUTAGE_TEXT] = cell_text(
+        has_outage ? model_outage_text(operation->outage_us, operation->outage_bound, row->outage) : NULL);
+}
+
+void audit_row_of_operation(const struct audit *audit, const struct model_operation *whole,
+                            struct audit_row *row)
+{
+    const struct audit_journal *journal = whole->journal;
+    const struct journal_operation_record *operation = &whole->record;
     struct sheet_cell *cells = row->cells;
     bool is_open = operation->ended_us == 0;
     const char *outcome = audit_outcome_text(operation);
@@ -251,7 +317,9 @@ void audit_row_of_operation(const struct audit *audit, const struct audit_journa
     cells[OP_RETRIES] = cell_number(MAX(operation->attempts - operation->steps, 0));
     cells[OP_JOURNAL] = journal_cell(journal);
     cells[OP_WHAT] = object_cell(audit, row, operation->object, operation->name);
-    cells[OP_TOOK] = cell_number(until_us - operation->begun_us);
+    cells[OP_TOOK] =
+        str_equal(outcome, MODEL_HANDED_OVER) ? cell_null() : cell_number(until_us - operation->begun_us);
+    fill_summary(audit, whole, row);
 }
 
 /* --- steps ------------------------------------------------------------------------------------------ */
@@ -385,20 +453,20 @@ enum {
 };
 
 static const struct sheet_column wait_columns[WAIT_COLUMNS] = {
-    [WAIT_ID] = DATA("wait", SHEET_ID),
-    [WAIT_OPERATION] = DATA("operation", SHEET_ID),
-    [WAIT_FOR] = DATA("for", SHEET_TEXT),
-    [WAIT_OBJECT] = DATA("object", SHEET_TEXT),
-    [WAIT_NAMESPACE] = DATA("namespace", SHEET_TEXT),
-    [WAIT_NAME] = DATA("name", SHEET_TEXT),
-    [WAIT_BEGUN] = DATA("begun", SHEET_TIME),
+    [WAIT_ID] = SHOWN("wait", "WAIT", SHEET_ID),
+    [WAIT_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
+    [WAIT_FOR] = SHOWN("for", "FOR", SHEET_TEXT),
+    [WAIT_OBJECT] = SHOWN("object", "KIND", SHEET_TEXT),
+    [WAIT_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [WAIT_NAME] = SHOWN("name", "NAME", SHEET_TEXT),
+    [WAIT_BEGUN] = SHOWN("begun", "BEGUN", SHEET_TIME),
     [WAIT_ENDED] = DATA("ended", SHEET_TIME),
-    [WAIT_DURATION] = DATA("duration_s", SHEET_DURATION),
-    [WAIT_OUTCOME] = DATA("outcome", SHEET_TEXT),
-    [WAIT_BUDGET] = DATA("budget_s", SHEET_DURATION),
+    [WAIT_DURATION] = SHOWN("duration_s", "WAITED", SHEET_DURATION),
+    [WAIT_OUTCOME] = SHOWN("outcome", "OUTCOME", SHEET_TEXT),
+    [WAIT_BUDGET] = SHOWN("budget_s", "LIMIT", SHEET_DURATION),
     [WAIT_SPENT] = DATA("spent_s", SHEET_DURATION),
     [WAIT_HELD] = DATA("held", SHEET_BOOL),
-    [WAIT_REASON] = DATA("reason", SHEET_TEXT),
+    [WAIT_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
     [WAIT_JOURNAL] = DATA("journal", SHEET_TEXT),
 };
 const struct audit_sheet audit_wait_sheet = {wait_columns, WAIT_COLUMNS};
@@ -491,4 +559,100 @@ void audit_row_of_run(const struct audit *audit, const struct audit_journal *jou
     cells[RUN_LAST_SEQ] = cell_number(run->last_seq);
     cells[RUN_OPEN_STEPS] = cell_number(run->open_steps);
     cells[RUN_JOURNAL] = journal_cell(journal);
+}
+
+/* --- outages ---------------------------------------------------------------------------------------- */
+
+enum {
+    OUTAGE_POD,
+    OUTAGE_NAMESPACE,
+    OUTAGE_OWNER,
+    OUTAGE_DOWN,
+    OUTAGE_UP,
+    OUTAGE_DURATION,
+    OUTAGE_BOUND,
+    OUTAGE_END,
+    OUTAGE_READY,
+    OUTAGE_REPLICAS,
+    OUTAGE_OPERATION,
+    OUTAGE_JOURNAL,
+    OUTAGE_COLUMNS
+};
+
+static const struct sheet_column outage_columns[OUTAGE_COLUMNS] = {
+    [OUTAGE_POD] = SHOWN("pod", "POD", SHEET_TEXT),
+    [OUTAGE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [OUTAGE_OWNER] = SHOWN("owner", "OWNER", SHEET_TEXT),
+    [OUTAGE_DOWN] = SHOWN("down", "DOWN", SHEET_TIME),
+    [OUTAGE_UP] = SHOWN("up", "UP", SHEET_TIME),
+    [OUTAGE_DURATION] = SHOWN("duration_s", "DURATION", SHEET_DURATION),
+    [OUTAGE_BOUND] = SHOWN("bound", "BOUND", SHEET_TEXT),
+    [OUTAGE_END] = SHOWN("end", "END", SHEET_TEXT),
+    [OUTAGE_READY] = SHOWN("ready", "READY", SHEET_NUMBER),
+    [OUTAGE_REPLICAS] = SHOWN("replicas", "REPLICAS", SHEET_NUMBER),
+    [OUTAGE_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
+    [OUTAGE_JOURNAL] = DATA("journal", SHEET_TEXT),
+};
+const struct audit_sheet audit_outage_sheet = {outage_columns, OUTAGE_COLUMNS};
+
+void audit_row_of_outage(const struct audit *audit, const struct model_outage *outage, struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    cells[OUTAGE_POD] = cell_text(outage->pod);
+    cells[OUTAGE_NAMESPACE] = cell_text(outage->namespace);
+    cells[OUTAGE_OWNER] = cell_text(outage->owner);
+    cells[OUTAGE_DOWN] = cell_number(outage->down_us);
+    cells[OUTAGE_UP] = outage->is_open ? cell_null() : cell_number(outage->up_us);
+    cells[OUTAGE_DURATION] = cell_number(outage->up_us - outage->down_us);
+    cells[OUTAGE_BOUND] = cell_text(model_bound_name(outage->bound));
+    cells[OUTAGE_END] = cell_text(outage->is_open ? "open" : (outage->is_removed ? "removed" : "ready"));
+    cells[OUTAGE_READY] = cell_if_known(outage->ready_down);
+    cells[OUTAGE_REPLICAS] = cell_if_known(outage->replicas);
+    cells[OUTAGE_OPERATION] =
+        audit_id_cell(audit, outage->operation.journal, outage->operation.id, &row->ids[0]);
+    cells[OUTAGE_JOURNAL] = journal_cell(outage->journal);
+}
+
+/* --- troubles --------------------------------------------------------------------------------------- */
+
+enum {
+    TROUBLE_AT,
+    TROUBLE_OBJECT,
+    TROUBLE_NAMESPACE,
+    TROUBLE_NAME,
+    TROUBLE_CONTAINER,
+    TROUBLE_REASON,
+    TROUBLE_EXIT_CODE,
+    TROUBLE_OPERATION,
+    TROUBLE_JOURNAL,
+    TROUBLE_COLUMNS
+};
+
+static const struct sheet_column trouble_columns[TROUBLE_COLUMNS] = {
+    [TROUBLE_AT] = SHOWN("at", "AT", SHEET_TIME),
+    [TROUBLE_OBJECT] = SHOWN("object", "OBJECT", SHEET_TEXT),
+    [TROUBLE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [TROUBLE_NAME] = SHOWN("name", "NAME", SHEET_TEXT),
+    [TROUBLE_CONTAINER] = SHOWN("container", "CONTAINER", SHEET_TEXT),
+    [TROUBLE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
+    [TROUBLE_EXIT_CODE] = SHOWN("exit_code", "EXIT-CODE", SHEET_NUMBER),
+    [TROUBLE_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
+    [TROUBLE_JOURNAL] = DATA("journal", SHEET_TEXT),
+};
+const struct audit_sheet audit_trouble_sheet = {trouble_columns, TROUBLE_COLUMNS};
+
+void audit_row_of_trouble(const struct audit *audit, const struct model_trouble *trouble,
+                          struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    cells[TROUBLE_AT] = cell_number(trouble->at_us);
+    cells[TROUBLE_OBJECT] = cell_text(trouble->object);
+    cells[TROUBLE_NAMESPACE] = cell_text(trouble->namespace);
+    cells[TROUBLE_NAME] = cell_text(trouble->name);
+    cells[TROUBLE_CONTAINER] = cell_text(trouble->container);
+    cells[TROUBLE_REASON] = cell_text(trouble->reason);
+    cells[TROUBLE_EXIT_CODE] = cell_if_known(trouble->exit_code);
+    cells[TROUBLE_OPERATION] =
+        audit_id_cell(audit, trouble->operation.journal, trouble->operation.id, &row->ids[0]);
+    cells[TROUBLE_JOURNAL] = journal_cell(trouble->operation.journal);
 }

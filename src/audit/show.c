@@ -10,21 +10,6 @@
 
 /* --- for people ------------------------------------------------------------------------------------- */
 
-static void add_field(struct buf *out, const char *name, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-/* "  begun     ...": the text is escaped. */
-static void add_field(struct buf *out, const char *name, const char *format, ...)
-{
-    va_list args;
-    va_start(args, format);
-    CLEANUP_FREE char *text = xvasprintf(format, args);
-    va_end(args);
-    buf_addf(out, "  %-9s ", name);
-    escape_plain(out, *text ? text : "-");
-    buf_add_char(out, '\n');
-}
-
 static const char *or_dash(const char *text)
 {
     return text && *text ? text : "-";
@@ -66,14 +51,15 @@ static void add_run(const struct story *story, const struct journal_run_record *
         end = xasprintf("stopped %s (%s)", at, run->stop_reason ? run->stop_reason : "on request");
     else
         end = xasprintf("died, last entry %s", at);
-    add_field(out, name, "%s: %s, version %s, pid %" PRId64 ", epoch %" PRId64 ", %s", id.text,
-              or_dash(run->identity), or_dash(run->version), run->pid, run->epoch, end);
+    story_add_field(out, name, "%s: %s, version %s, pid %" PRId64 ", epoch %" PRId64 ", %s", id.text,
+                    or_dash(run->identity), or_dash(run->version), run->pid, run->epoch, end);
 }
 
-static void add_header(const struct story *story)
+static void add_header(const struct stories *stories)
 {
+    const struct story *story = &stories->items[0];
     struct buf *out = &story->audit->out->text;
-    const struct journal_operation_record *operation = story->operation;
+    const struct journal_operation_record *operation = &stories->operation.record;
     struct id_text id;
     char at[40];
     char took[TIME_TEXT_SIZE];
@@ -84,30 +70,63 @@ static void add_header(const struct story *story)
                   *operation->namespace ? " in " : "", operation->namespace);
     escape_plain(out, title);
     buf_add_text(out, story->audit->look.has_color ? "\x1b[0m\n" : "\n");
-    add_field(out, "from", "%s", operation->come_from);
+    story_add_field(out, "from", "%s", operation->come_from);
     bool is_unchanged = *operation->go_to && str_equal(operation->come_from, operation->go_to);
-    add_field(out, "to", "%s", is_unchanged ? "unchanged" : operation->go_to);
+    story_add_field(out, "to", "%s", is_unchanged ? "unchanged" : operation->go_to);
     sheet_format_time(&story->audit->look, operation->begun_us, at);
-    add_field(out, "begun", "%s", at);
+    story_add_field(out, "begun", "%s", at);
     if (operation->ended_us) {
         sheet_format_time(&story->audit->look, operation->ended_us, at);
         duration_format(MAX(operation->ended_us - operation->begun_us, 0), took);
-        add_field(out, "ended", "%s, after %s", at, took);
+        story_add_field(out, "ended", "%s, after %s", at, took);
     }
     buf_add_text(out, "  outcome   ");
     const char *outcome = audit_outcome_text(operation);
     add_toned(story, audit_tone_of(outcome), outcome);
-    const char *reason = end_reason(story);
+    const char *reason = end_reason(&stories->items[stories->count - 1]);
     if (reason) {
         buf_add_text(out, ": ");
         escape_plain(out, reason);
     }
     buf_add_char(out, '\n');
+    stories_add_summary(stories);
     int retries = MAX(operation->attempts - operation->steps, 0);
-    add_field(out, "steps", "%d, sent %d times, %d %s", operation->steps, operation->attempts, retries,
-              retries == 1 ? "retry" : "retries");
-    for (size_t i = 0; i < story->run_count; i++)
-        add_run(story, story->runs[i], i == 0 ? "runs" : "");
+    story_add_field(out, "steps", "%d, sent %d times, %d %s", operation->steps, operation->attempts, retries,
+                    retries == 1 ? "retry" : "retries");
+    for (size_t i = 0; i < stories->count; i++)
+        for (size_t j = 0; j < stories->items[i].run_count; j++)
+            add_run(&stories->items[i], stories->items[i].runs[j], i + j == 0 ? "runs" : "");
+}
+
+/* Frees text. */
+static void add_timed_line(const struct audit *audit, const char *heading, size_t index, int64_t at_us,
+                           char *text)
+{
+    char at[40];
+    sheet_format_time(&audit->look, at_us, at);
+    if (index == 0)
+        buf_addf(&audit->out->text, "\n%s\n", heading);
+    story_add_field(&audit->out->text, at, " %s", text);
+    free(text);
+}
+
+static void add_incident(const struct audit *audit, const struct stories *stories)
+{
+    const struct model_notes *notes = &stories->operation.notes;
+    for (size_t i = 0; i < stories->edit_count; i++)
+        add_timed_line(audit, "Edits", i, stories->edits[i].record.begun_us,
+                       story_edit_text(&stories->edits[i]));
+    for (size_t i = 0; i < notes->trouble_count; i++)
+        add_timed_line(audit, "Troubles", i, notes->troubles[i].at_us,
+                       story_trouble_text(&notes->troubles[i]));
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        const struct model_outage *outage = &notes->outages[i];
+        char took[MODEL_OUTAGE_TEXT_SIZE];
+        model_outage_text(outage->up_us - outage->down_us, outage->bound, took);
+        add_timed_line(audit, "Outages", i, outage->down_us,
+                       xasprintf("Pod/%s: not Ready for %s%s", outage->pod, took,
+                                 outage->is_open ? "; no end was recorded" : ""));
+    }
 }
 
 static void add_part_title(const struct story *story, const struct story_part *part)
@@ -148,6 +167,12 @@ static void add_word(struct buf *line, const char *name, const char *text)
         buf_addf(line, "  %s%s%s", name, *name ? " " : "", text);
 }
 
+/* Notes about a pod appear under Troubles and Outages. */
+static bool is_summarized(const struct journal_entry *entry)
+{
+    return entry->kind == JOURNAL_NOTE && entry->action && entry->object;
+}
+
 static void add_entry(const struct story *story, const struct journal_entry *entry, bool is_wide)
 {
     struct buf *out = &story->audit->out->text;
@@ -165,6 +190,8 @@ static void add_entry(const struct story *story, const struct journal_entry *ent
         buf_addf(&line, "  http %d", entry->http);
     if (entry->kind == JOURNAL_BEGIN || entry->kind == JOURNAL_END)
         add_word(&line, "", entry->action);
+    if (is_summarized(entry))
+        add_word(&line, entry->action, entry->name);
     add_word(&line, "version", entry->version);
     if (is_wide) {
         add_word(&line, "uid", entry->uid);
@@ -177,13 +204,12 @@ static void add_entry(const struct story *story, const struct journal_entry *ent
     buf_add_char(out, '\n');
 }
 
-static bool show_text(const struct story *story)
+static bool show_entries(const struct story *story, const char *heading)
 {
     bool is_wide = story->audit->look.format == SHEET_WIDE;
-    add_header(story);
-    buf_add_text(&story->audit->out->text, "\nOpened and closed\n");
+    buf_addf(&story->audit->out->text, "\n%s\n", heading);
     for (size_t i = 0; i < story->entry_count; i++)
-        if (story->is_loose[i])
+        if (story->is_loose[i] && (is_wide || !is_summarized(story->entries[i])))
             add_entry(story, story->entries[i], is_wide);
     for (size_t i = 0; i < story->part_count; i++) {
         const struct story_part *part = &story->parts[i];
@@ -196,11 +222,21 @@ static bool show_text(const struct story *story)
     return true;
 }
 
+static void show_text(const struct audit *audit, const struct stories *stories)
+{
+    add_header(stories);
+    add_incident(audit, stories);
+    for (size_t i = 0; i < stories->count; i++)
+        if (!show_entries(&stories->items[i], i == 0 ? "Opened and closed" : "Continued by the next leader"))
+            break;
+}
+
 /* --- as a document ---------------------------------------------------------------------------------- */
 
 /* One object with a member a section. YAML takes JSON rows as they are. */
 struct document {
-    const struct story *story;
+    const struct audit *audit;
+    const struct stories *stories;
     bool is_yaml;
     const struct audit_sheet *sheet; /* of the open section */
     bool is_first;
@@ -208,7 +244,7 @@ struct document {
 
 static void section(struct document *document, const char *name, const struct audit_sheet *sheet)
 {
-    struct buf *out = &document->story->audit->out->text;
+    struct buf *out = &document->audit->out->text;
     buf_addf(out, document->is_yaml ? "%s:" : ",\n \"%s\": [", name);
     document->sheet = sheet;
     document->is_first = true;
@@ -216,67 +252,92 @@ static void section(struct document *document, const char *name, const struct au
 
 static void section_row(struct document *document, struct audit_row *row)
 {
-    struct buf *out = &document->story->audit->out->text;
+    struct buf *out = &document->audit->out->text;
     if (document->is_yaml)
         buf_add_text(out, "\n- ");
     else
         buf_add_text(out, document->is_first ? "\n  " : ",\n  ");
     document->is_first = false;
-    sheet_add_json_row(out, &document->story->audit->look, document->sheet->columns, document->sheet->count,
+    sheet_add_json_row(out, &document->audit->look, document->sheet->columns, document->sheet->count,
                        row->cells);
-    (void)out_row(document->story->audit->out);
+    audit_row_done(row);
+    (void)out_row(document->audit->out);
 }
 
 static void section_end(struct document *document)
 {
-    struct buf *out = &document->story->audit->out->text;
+    struct buf *out = &document->audit->out->text;
     if (document->is_yaml)
         buf_add_text(out, document->is_first ? " []\n" : "\n");
     else
         buf_add_text(out, document->is_first ? "]" : "\n ]");
 }
 
-static void show_parts(struct document *document, bool are_steps)
+/* The rows that one part contributes to the open section. */
+static void section_rows(struct document *document, const struct story *story)
 {
-    const struct story *story = document->story;
-    section(document, are_steps ? "steps" : "waits", are_steps ? &audit_step_sheet : &audit_wait_sheet);
+    const struct audit_sheet *sheet = document->sheet;
+    struct audit_row row = {0};
+    for (size_t i = 0; sheet == &audit_run_sheet && i < story->run_count; i++) {
+        audit_row_of_run(story->audit, story->journal, story->runs[i], &row);
+        section_row(document, &row);
+    }
     for (size_t i = 0; i < story->part_count; i++) {
-        struct audit_row row = {0};
-        if (are_steps && story->parts[i].step)
+        if (sheet == &audit_step_sheet && story->parts[i].step)
             audit_row_of_step(story->audit, story->journal, story->parts[i].step, &row);
-        else if (!are_steps && story->parts[i].wait)
+        else if (sheet == &audit_wait_sheet && story->parts[i].wait)
             audit_row_of_wait(story->audit, story->journal, story->parts[i].wait, &row);
         else
             continue;
         section_row(document, &row);
     }
+    for (size_t i = 0; sheet == &audit_entry_sheet && i < story->entry_count; i++) {
+        audit_row_of_entry(story->audit, story->journal, story->entries[i], &row);
+        section_row(document, &row);
+    }
+}
+
+static void show_section(struct document *document, const char *name, const struct audit_sheet *sheet)
+{
+    section(document, name, sheet);
+    for (size_t i = 0; i < document->stories->count; i++)
+        section_rows(document, &document->stories->items[i]);
     section_end(document);
 }
 
-static void show_document(const struct story *story)
+static void show_document(const struct audit *audit, const struct stories *stories)
 {
-    struct document document = {.story = story, .is_yaml = story->audit->look.format == SHEET_YAML};
-    struct buf *out = &story->audit->out->text;
-    struct audit_row head = {0};
-    audit_row_of_operation(story->audit, story->journal, story->operation, &head);
+    struct document document = {
+        .audit = audit, .stories = stories, .is_yaml = audit->look.format == SHEET_YAML};
+    const struct model_notes *notes = &stories->operation.notes;
+    struct buf *out = &audit->out->text;
+    struct audit_row row = {0};
+    audit_row_of_operation(audit, &stories->operation, &row);
     buf_add_text(out, document.is_yaml ? "operation: " : "{\"operation\": ");
-    sheet_add_json_row(out, &story->audit->look, audit_operation_sheet.columns, audit_operation_sheet.count,
-                       head.cells);
+    sheet_add_json_row(out, &audit->look, audit_operation_sheet.columns, audit_operation_sheet.count,
+                       row.cells);
+    audit_row_done(&row);
     if (document.is_yaml)
         buf_add_char(out, '\n');
-    section(&document, "runs", &audit_run_sheet);
-    for (size_t i = 0; i < story->run_count; i++) {
-        struct audit_row row = {0};
-        audit_row_of_run(story->audit, story->journal, story->runs[i], &row);
+    show_section(&document, "runs", &audit_run_sheet);
+    show_section(&document, "steps", &audit_step_sheet);
+    show_section(&document, "waits", &audit_wait_sheet);
+    show_section(&document, "entries", &audit_entry_sheet);
+    section(&document, "edits", &audit_operation_sheet);
+    for (size_t i = 0; i < stories->edit_count; i++) {
+        audit_row_of_operation(audit, &stories->edits[i], &row);
         section_row(&document, &row);
     }
     section_end(&document);
-    show_parts(&document, true);
-    show_parts(&document, false);
-    section(&document, "entries", &audit_entry_sheet);
-    for (size_t i = 0; i < story->entry_count; i++) {
-        struct audit_row row = {0};
-        audit_row_of_entry(story->audit, story->journal, story->entries[i], &row);
+    section(&document, "troubles", &audit_trouble_sheet);
+    for (size_t i = 0; i < notes->trouble_count; i++) {
+        audit_row_of_trouble(audit, &notes->troubles[i], &row);
+        section_row(&document, &row);
+    }
+    section_end(&document);
+    section(&document, "outages", &audit_outage_sheet);
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        audit_row_of_outage(audit, &notes->outages[i], &row);
         section_row(&document, &row);
     }
     section_end(&document);
@@ -284,15 +345,18 @@ static void show_document(const struct story *story)
 }
 
 /* CSV, JSON lines and names: the entries. */
-static void show_rows(const struct story *story)
+static void show_rows(const struct audit *audit, const struct stories *stories)
 {
-    struct sheet *sheet = sheet_begin(story->audit->out, &story->audit->look, audit_entry_sheet.columns,
-                                      audit_entry_sheet.count);
+    struct sheet *sheet =
+        sheet_begin(audit->out, &audit->look, audit_entry_sheet.columns, audit_entry_sheet.count);
     bool goes_on = true;
-    for (size_t i = 0; goes_on && i < story->entry_count; i++) {
-        struct audit_row row = {0};
-        audit_row_of_entry(story->audit, story->journal, story->entries[i], &row);
-        goes_on = sheet_row(sheet, row.cells);
+    for (size_t i = 0; i < stories->count; i++) {
+        const struct story *story = &stories->items[i];
+        for (size_t j = 0; goes_on && j < story->entry_count; j++) {
+            struct audit_row row = {0};
+            audit_row_of_entry(audit, story->journal, story->entries[j], &row);
+            goes_on = sheet_row(sheet, row.cells);
+        }
     }
     sheet_end(sheet);
 }
@@ -304,17 +368,17 @@ int audit_show(struct audit *audit, const char *operation, struct error **err)
     int r = audit_find_operation(audit, operation, &journal, &id, err);
     if (r < 0)
         return r;
-    struct story story;
-    r = story_read(audit, journal, id, &story, err);
+    struct stories stories;
+    r = stories_read(audit, (struct model_part){journal, id}, &stories, err);
     if (r == 0) {
         enum sheet_format format = audit->look.format;
         if (format == SHEET_TABLE || format == SHEET_WIDE)
-            (void)show_text(&story);
+            show_text(audit, &stories);
         else if (format == SHEET_JSON || format == SHEET_YAML)
-            show_document(&story);
+            show_document(audit, &stories);
         else
-            show_rows(&story);
+            show_rows(audit, &stories);
     }
-    story_done(&story);
+    stories_done(&stories);
     return r < 0 ? r : out_flush(audit->out, err);
 }

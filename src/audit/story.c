@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/story.h"
 
-/* Makes room for one more pointer: lists here double. */
-#define GROW(list, count)                                                                                    \
-    (((count) & ((count)-1)) == 0 ? xreallocarray((list), (count) ? (count)*2 : 1, sizeof *(list))           \
-                                  : (void *)(list))
-
 static bool keep_operation(void *context, const struct journal_operation_record *operation)
 {
     struct story *story = context;

@@ -46,3 +46,24 @@ int64_t story_position_us(const struct story *story, const struct journal_entry 
 const struct journal_run_record *story_run(const struct story *story, int64_t run);
 /* "applied", "done", "in doubt" ... */
 const char *story_part_outcome(const struct story_part *part);
+
+/* An operation with the story of each of its parts, all on one time axis. */
+struct stories {
+    struct model_operation operation;
+    struct story *items; /* one for each part */
+    size_t count;
+    struct model_operation *edits; /* of the same object while the operation was under way */
+    size_t edit_count;
+};
+/* Call stories_done() in any case. */
+int stories_read(struct audit *audit, struct model_part part, struct stories *ret, struct error **err);
+void stories_done(struct stories *stories);
+/* Adds escaped lines on who changed what and why it failed. Leaves out what the journals do not say. */
+void stories_add_summary(const struct stories *stories);
+/* Adds "  name      text" as a line; the text is escaped. */
+void story_add_field(struct buf *out, const char *name, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* "pause by kubectl-patch: ..." and "Pod/db-1: Error, container db, exit code 3". Not escaped; the caller
+ * frees. */
+char *story_edit_text(const struct model_operation *edit);
+char *story_trouble_text(const struct model_trouble *trouble);

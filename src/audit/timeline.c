@@ -20,16 +20,20 @@ enum glyph {
     GLYPH_UNKNOWN,
     GLYPH_OPEN,
     GLYPH_RESTART,
+    GLYPH_OUTAGE,
     GLYPH_COUNT
 };
 static const char *const utf8_glyphs[GLYPH_COUNT] = {" ", "\xe2\x96\x88", "\xe2\x96\x91", "\xc2\xb7",
-                                                     "?", "\xe2\x96\xb6", "\xe2\x94\x86"};
-static const char *const ascii_glyphs[GLYPH_COUNT] = {" ", "#", "=", ".", "?", ">", "|"};
+                                                     "?", "\xe2\x96\xb6", "\xe2\x94\x86", "x"};
+static const char *const ascii_glyphs[GLYPH_COUNT] = {" ", "#", "=", ".", "?", ">", "|", "x"};
 
 /* --- as text ---------------------------------------------------------------------------------------- */
 
 struct picture {
-    const struct story *story;
+    const struct stories *stories;
+    size_t next_edit;
+    size_t next_trouble;
+    const struct story *story;         /* being drawn */
     const struct audit_filter *filter; /* parts of which object; NULL: all */
     struct buf *out;
     size_t label_width;
@@ -44,17 +48,21 @@ static const struct journal_entry *part_begin(const struct story_part *part)
     return &part->wait->begin;
 }
 
-/* All parts of the object's own operation, else those that target it. */
-static bool is_shown(const struct story *story, const struct audit_filter *filter,
-                     const struct story_part *part)
+/* All of the object's own operation, else only what is about the object. */
+static bool is_object_shown(const struct story *story, const struct audit_filter *filter, const char *object,
+                            const char *name)
 {
     if (!filter || !filter->object)
         return true;
-    const struct journal_entry *begin = part_begin(part);
     bool is_own = journal_object_matches(filter->object, story->operation->object) &&
                   str_equal(story->operation->name, filter->name);
-    return is_own ||
-           (journal_object_matches(filter->object, begin->object) && str_equal(begin->name, filter->name));
+    return is_own || (journal_object_matches(filter->object, object) && str_equal(name, filter->name));
+}
+
+static bool is_shown(const struct story *story, const struct audit_filter *filter,
+                     const struct story_part *part)
+{
+    return is_object_shown(story, filter, part_begin(part)->object, part_begin(part)->name);
 }
 
 /* "gate Pod/mysql-4"; is_short: without the kind, which the action tells as well: "gate mysql-4". */
@@ -237,7 +245,7 @@ static void add_axis(const struct picture *picture)
 static void add_title(const struct picture *picture)
 {
     const struct story *story = picture->story;
-    const struct journal_operation_record *operation = story->operation;
+    const struct journal_operation_record *operation = &picture->stories->operation.record;
     struct id_text id;
     char at[40];
     char took[TIME_TEXT_SIZE];
@@ -256,15 +264,15 @@ static void add_title(const struct picture *picture)
     escape_plain(picture->out, outcome);
     buf_addf(picture->out, "%s %s %s\n", sheet_tone_off(&story->audit->look, audit_tone_of(outcome)),
              operation->outcome ? "after" : "for", took);
+    stories_add_summary(picture->stories);
 }
 
 /* The label takes what it needs, up to two fifths of the width; the bar what is left. */
-static void measure(struct picture *picture)
+static void measure(struct picture *picture, const struct story *story)
 {
-    const struct story *story = picture->story;
     size_t columns = story->audit->look.columns;
     size_t limit = MAX(columns * 2 / 5, (size_t)LABEL_WIDTH_MIN);
-    size_t needed = LABEL_WIDTH_MIN;
+    size_t needed = MAX(picture->label_width, (size_t)LABEL_WIDTH_MIN);
     for (size_t i = 0; i < story->part_count; i++) {
         if (!is_shown(story, picture->filter, &story->parts[i]))
             continue;
@@ -277,25 +285,114 @@ static void measure(struct picture *picture)
     picture->bar_width = columns > used + BAR_WIDTH_MIN ? columns - used : BAR_WIDTH_MIN;
 }
 
-static bool draw(const struct story *story, const struct audit_filter *filter)
+/* Outages, edits and troubles have only a wall time. */
+static int64_t wall_position_us(const struct picture *picture, int64_t at_us)
 {
-    struct picture picture = {.story = story, .filter = filter, .out = &story->audit->out->text};
-    measure(&picture);
-    add_title(&picture);
-    add_axis(&picture);
+    return picture->story->begin_us + at_us - picture->stories->operation.record.begun_us;
+}
+
+static void add_outage(const struct picture *picture, const struct model_outage *outage)
+{
+    static const char *const bounds[] = {"down", "at least", "at most", "about"};
+    const struct sheet_look *look = &picture->story->audit->look;
+    const char *const *glyphs = look->has_utf8 ? utf8_glyphs : ascii_glyphs;
+    CLEANUP_BUF struct buf label = BUF_INIT(1024 * 1024);
+    buf_add_text(&label, "outage ");
+    escape_plain(&label, outage->pod);
+    add_padded(picture, buf_text(&label), picture->label_width, false);
+    CLEANUP_FREE unsigned char *bar = xcalloc(picture->bar_width, 1);
+    int64_t up_us = wall_position_us(picture, outage->up_us);
+    size_t to = column_of(picture, up_us);
+    fill_glyphs(bar, column_of(picture, wall_position_us(picture, outage->down_us)), to, GLYPH_OUTAGE);
+    if (outage->is_open || up_us > picture->story->end_us)
+        bar[to] = GLYPH_OPEN;
+    buf_addf(picture->out, "  %s", sheet_tone_on(look, TONE_BAD));
+    for (size_t i = 0; i < picture->bar_width; i++)
+        buf_add_text(picture->out, glyphs[bar[i]]);
+    char took[TIME_TEXT_SIZE];
+    duration_format(outage->up_us - outage->down_us, took);
+    buf_addf(picture->out, "%s  %8s  %s\n", sheet_tone_off(look, TONE_BAD), took, bounds[outage->bound]);
+}
+
+/* "-- 4.2s: text --". Frees text. */
+static void add_mark(const struct picture *picture, int64_t at_us, char *text)
+{
+    const struct sheet_look *look = &picture->story->audit->look;
+    const char *line = look->has_utf8 ? "\xe2\x94\x80\xe2\x94\x80" : "--";
+    char offset[TIME_TEXT_SIZE];
+    duration_format(MAX(at_us - picture->stories->operation.record.begun_us, 0), offset);
+    buf_addf(picture->out, "%s%s %s: ", sheet_tone_on(look, TONE_WARN), line, offset);
+    escape_plain(picture->out, text);
+    buf_addf(picture->out, " %s%s\n", line, sheet_tone_off(look, TONE_WARN));
+    free(text);
+}
+
+static void add_marks_before(struct picture *picture, int64_t at_us)
+{
+    const struct stories *stories = picture->stories;
+    const struct model_notes *notes = &stories->operation.notes;
+    for (;;) {
+        size_t edit = picture->next_edit;
+        int64_t edit_us = edit < stories->edit_count ? stories->edits[edit].record.begun_us : INT64_MAX;
+        int64_t trouble_us = picture->next_trouble < notes->trouble_count
+                                 ? notes->troubles[picture->next_trouble].at_us
+                                 : INT64_MAX;
+        if (MIN(edit_us, trouble_us) >= at_us)
+            return;
+        if (edit_us <= trouble_us) {
+            add_mark(picture, edit_us, story_edit_text(&stories->edits[picture->next_edit++]));
+            continue;
+        }
+        const struct model_trouble *trouble = &notes->troubles[picture->next_trouble++];
+        if (is_object_shown(picture->story, picture->filter, trouble->object, trouble->name))
+            add_mark(picture, trouble_us, story_trouble_text(trouble));
+    }
+}
+
+static void draw_story(struct picture *picture)
+{
+    const struct story *story = picture->story;
     size_t run = 1;
-    for (size_t i = 0; i < story->part_count; i++) {
+    for (size_t i = 0; i < story->part_count && out_row(story->audit->out); i++) {
         const struct story_part *part = &story->parts[i];
-        for (; run < story->run_count && story->runs[run]->run < part->seq; run++)
-            add_restart(&picture, run);
-        if (is_shown(story, filter, part))
-            add_part(&picture, part);
-        if (!out_row(story->audit->out))
-            return false;
+        for (; run < story->run_count && story->runs[run]->run < part->seq; run++) {
+            add_marks_before(picture, story->runs[run]->begun_us);
+            add_restart(picture, run);
+        }
+        add_marks_before(picture, part_begin(part)->at_us + 1);
+        if (is_shown(story, picture->filter, part))
+            add_part(picture, part);
     }
     for (; run < story->run_count; run++)
-        add_restart(&picture, run);
-    return out_row(story->audit->out);
+        add_restart(picture, run);
+}
+
+static bool draw(struct audit *audit, const struct stories *stories, const struct audit_filter *filter)
+{
+    struct picture picture = {
+        .stories = stories, .story = &stories->items[0], .filter = filter, .out = &audit->out->text};
+    const struct model_notes *notes = &stories->operation.notes;
+    for (size_t i = 0; i < stories->count; i++)
+        measure(&picture, &stories->items[i]);
+    add_title(&picture);
+    if (stories->operation.is_edit && stories->operation.record.steps == 0)
+        return out_row(audit->out);
+    add_axis(&picture);
+    for (size_t i = 0; i < notes->outage_count; i++)
+        if (is_object_shown(picture.story, filter, "Pod", notes->outages[i].pod))
+            add_outage(&picture, &notes->outages[i]);
+    draw_story(&picture);
+    for (size_t i = 1; i < stories->count; i++) {
+        picture.story = &stories->items[i];
+        const struct journal_operation_record *part = picture.story->operation;
+        struct id_text id;
+        audit_id_text(audit, picture.story->journal, part->id, &id);
+        add_marks_before(&picture, part->begun_us);
+        add_mark(&picture, part->begun_us, xasprintf("failover: continued as %s", id.text));
+        draw_story(&picture);
+    }
+    add_marks_before(&picture, INT64_MAX);
+    return out_row(audit->out);
 }
 
 /* --- as rows ---------------------------------------------------------------------------------------- */
@@ -335,7 +432,8 @@ static const struct sheet_column part_columns[PART_COLUMNS] = {
     [PART_JOURNAL] = {"journal", "JOURNAL", SHEET_TEXT, IN_DATA, 0, 0},
 };
 
-static bool add_rows(struct sheet *sheet, const struct story *story, const struct audit_filter *filter)
+static bool add_rows(struct sheet *sheet, const struct model_operation *operation, const struct story *story,
+                     const struct audit_filter *filter)
 {
     bool goes_on = true;
     for (size_t i = 0; goes_on && i < story->part_count; i++) {
@@ -346,7 +444,7 @@ static bool add_rows(struct sheet *sheet, const struct story *story, const struc
         struct audit_row row = {0};
         struct sheet_cell *cells = row.cells;
         cells[PART_OPERATION] =
-            audit_id_cell(story->audit, story->journal, story->operation->id, &row.ids[0]);
+            audit_id_cell(story->audit, operation->journal, operation->record.id, &row.ids[0]);
         cells[PART_ID] = audit_id_cell(story->audit, story->journal, part->seq, &row.ids[1]);
         cells[PART_WHAT] = cell_text(part->step ? "step" : "wait");
         cells[PART_ACTION] = cell_text(begin->action);
@@ -367,21 +465,16 @@ static bool add_rows(struct sheet *sheet, const struct story *story, const struc
 
 /* --- which ------------------------------------------------------------------------------------------ */
 
-struct chosen {
-    const struct audit_journal *journal;
-    int64_t id;
-};
-
 struct choice {
-    struct chosen *items;
+    struct model_part *items;
     size_t count;
 };
 
-static bool choose(void *context, const struct record *record)
+static bool choose(void *context, struct model_operation *operation)
 {
     struct choice *choice = context;
     choice->items = xreallocarray(choice->items, choice->count + 1, sizeof *choice->items);
-    choice->items[choice->count++] = (struct chosen){.journal = record->journal, .id = record->seq};
+    choice->items[choice->count++] = operation->parts[0];
     return true;
 }
 
@@ -396,15 +489,13 @@ static int choose_operations(struct audit *audit, const char *operation, const s
         if (r < 0)
             return r;
         ret->items = xcalloc(1, sizeof *ret->items);
-        ret->items[ret->count++] = (struct chosen){.journal = journal, .id = id};
+        ret->items[ret->count++] = (struct model_part){.journal = journal, .id = id};
         return 0;
     }
     struct audit_filter bounded = *filter;
-    bool is_filtered = filter->object || filter->namespace || filter->kind || filter->outcome ||
-                       filter->since_us || filter->until_us;
     if (bounded.limit == 0)
-        bounded.limit = is_filtered ? OPERATIONS_DEFAULT : 1;
-    int r = records_read(audit, RECORD_OPERATION, &bounded, true, choose, ret, err);
+        bounded.limit = audit_is_filtered(filter) ? OPERATIONS_DEFAULT : 1;
+    int r = model_each_operation(audit, &bounded, true, choose, ret, err);
     if (r == 0 && ret->count == 0 && filter->object)
         return error_set(err, ERROR_NOT_FOUND,
                          "no operation involves %s/%s: run `neoset-audit list` to see all operations",
@@ -425,12 +516,13 @@ int audit_timeline(struct audit *audit, const char *operation, const struct audi
         sheet = sheet_begin(audit->out, &audit->look, part_columns, PART_COLUMNS);
     bool goes_on = true;
     for (size_t i = choice.count; r == 0 && goes_on && i-- > 0;) {
-        struct story story;
-        r = story_read(audit, choice.items[i].journal, choice.items[i].id, &story, err);
-        if (r == 0)
-            goes_on = sheet ? add_rows(sheet, &story, operation ? NULL : filter)
-                            : draw(&story, operation ? NULL : filter);
-        story_done(&story);
+        struct stories stories;
+        r = stories_read(audit, choice.items[i], &stories, err);
+        if (r == 0 && !sheet)
+            goes_on = draw(audit, &stories, operation ? NULL : filter);
+        for (size_t j = 0; r == 0 && sheet && j < stories.count; j++)
+            goes_on = add_rows(sheet, &stories.operation, &stories.items[j], operation ? NULL : filter);
+        stories_done(&stories);
         if (!sheet && i > 0)
             buf_add_char(&audit->out->text, '\n');
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/words.h"
 
+#include "audit/model.h"
 #include "control/step.h"
 
 static const char *const operation_kinds[] = {
@@ -13,6 +14,7 @@ static const char *const operation_outcomes[] = {
     OPERATION_OUTCOMES(X)
 #undef X
         "open",
+    MODEL_HANDED_OVER,
 };
 /* Not by control/step.c: it would bring the network's libraries along. */
 static const char *const step_kinds[] = {
@@ -124,5 +126,7 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
                       struct error **err)
 {
     PRE(kind != RECORD_ENTRY);
+    if (kind == RECORD_WAIT) /* reconcilers name their waits freely */
+        return 0;
     return kind == RECORD_OPERATION ? check_operations(audit, filter, err) : check_steps(audit, filter, err);
 }

@@ -8,6 +8,7 @@
     X(SHOW)                                                                                                  \
     X(TIMELINE)                                                                                              \
     X(EXPORT)                                                                                                \
+    X(STATS)                                                                                                 \
     X(IN_DOUBT)                                                                                              \
     X(RUNS)                                                                                                  \
     X(VERIFY)                                                                                                \
@@ -21,7 +22,8 @@ enum {
 };
 
 #define OF(name) (UINT64_C(1) << INDEX_##name)
-#define ROWS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(IN_DOUBT) | OF(TAIL))
+#define ROWS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS) | OF(IN_DOUBT) | OF(TAIL))
+#define OPERATIONS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS))
 #define SHOWN (~OF(BACKUP))
 
 static const struct option_command commands[] = {
@@ -39,7 +41,7 @@ static const struct option_command commands[] = {
                         .arguments_max = 1},
     [INDEX_EXPORT] =
         {.name = "export",
-         .arguments = "[entries|operations|steps]",
+         .arguments = "[entries|operations|steps|outages|waits]",
          .help = "export the history as CSV or JSON lines, oldest first",
          .more = "Text that a spreadsheet could run as a formula gets a leading ' (not with --csv-raw); "
                  "control characters are escaped. Times are RFC 3339, durations are seconds, and missing "
@@ -47,10 +49,20 @@ static const struct option_command commands[] = {
                  "seq, at, kind, run, epoch, mono_us, operation, step, attempt, action, object, namespace, "
                  "name, uid, version, http, audit_id, reason, detail, digest, hash, form, "
                  "journal\noperations: id, begun, ended, kind, object, namespace, name, from, to, outcome, "
-                 "duration_s, steps, attempts, retries, journal\nsteps: step, key, state, operation, run, "
+                 "duration_s, steps, attempts, retries, journal, actor, cause, changes, reason, failures, "
+                 "recreations, outage_s, outage_bound, changed, undo, parts\nsteps: step, key, state, "
+                 "operation, run, "
                  "action, object, namespace, name, uid, version, begun, ended, duration_s, outcome, http, "
-                 "attempts, reason, outcome_reason, version_after, digest, age_s, journal",
+                 "attempts, reason, outcome_reason, version_after, digest, age_s, journal\noutages: pod, "
+                 "namespace, owner, down, up, duration_s, bound, end, ready, replicas, operation, "
+                 "journal\nwaits: wait, operation, for, object, namespace, name, begun, ended, duration_s, "
+                 "outcome, budget_s, spent_s, held, reason, journal",
          .arguments_max = 1},
+    [INDEX_STATS] = {.name = "stats",
+                     .help = "summarize success, duration and outage by object or week",
+                     .more =
+                         "Success is the share of finished operations that completed. Durations are those of "
+                         "completed operations. An operation's outage is the sum over its pods."},
     [INDEX_IN_DOUBT] = {.name = "in-doubt", .help = "list steps that have no outcome yet"},
     [INDEX_RUNS] = {.name = "runs", .help = "list controller runs and how each ended"},
     [INDEX_VERIFY] = {.name = "verify",
@@ -107,7 +119,25 @@ static const struct option_spec specs[] = {
      .value = "OUTCOME",
      .help = "only operations (completed, failed ...) or steps (applied, rejected ...) with this outcome; "
              "open means unfinished; failed includes open operations that have failed",
-     .commands = OF(LIST) | OF(TIMELINE) | OF(EXPORT)},
+     .commands = OPERATIONS},
+    {.name = "troubled",
+     .help =
+         "only operations with a crash or other trouble, a failure or a recreation, whatever their outcome",
+     .commands = OPERATIONS},
+    {.name = "reason",
+     .value = "TEXT",
+     .help = "only operations whose reason contains this text, such as CrashLoopBackOff",
+     .commands = OPERATIONS},
+    {.name = "actor",
+     .value = "TEXT",
+     .help = "only operations whose field manager or user contains this text",
+     .commands = OPERATIONS},
+    {.name = "by",
+     .value = "GROUP",
+     .help = "how to group operations",
+     .fallback = "object",
+     .choices = "object|week",
+     .commands = OF(STATS)},
     {.name = "since",
      .value = "TIME",
      .help = "at or after this time: 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today, yesterday",
@@ -119,7 +149,7 @@ static const struct option_spec specs[] = {
     {.name = "limit",
      .value = "N",
      .help = "print at most N rows; 0 prints all",
-     .commands = (ROWS | OF(RUNS)) & ~OF(TAIL)},
+     .commands = (ROWS | OF(RUNS)) & ~(OF(TAIL) | OF(STATS))},
     {.name = "check", .help = "exit with 5 when a step is in doubt", .commands = OF(IN_DOUBT)},
     {.name = "older-than",
      .value = "AGE",
@@ -164,6 +194,9 @@ static const struct option_example examples[] = {
     {"list", "What happened in the last two hours", "neoset-audit list --journal journal.db --since -2h"},
     {"list", "Failed rollouts of one NeoSet",
      "neoset-audit list --for NeoSet/mysql -n prod --kind rollout --outcome failed"},
+    {"list", "Rollouts that had trouble, even if they completed or were undone",
+     "neoset-audit list --kind rollout --troubled"},
+    {"stats", "Rollouts week by week", "neoset-audit stats --kind rollout --by week"},
     {"show", "Details of one operation", "neoset-audit show 1234"},
     {"timeline", "Timeline of one operation", "neoset-audit timeline 1234"},
     {"timeline", "Timeline of one pod", "neoset-audit timeline --for pod/mysql-3 -n prod"},
@@ -246,6 +279,11 @@ int audit_options_filter(const struct options *options, int64_t now_us, struct a
         ret->operation_kind = option_text(options, "operation-kind");
     if (takes(options, "outcome"))
         ret->outcome = option_text(options, "outcome");
+    if (takes(options, "troubled")) {
+        ret->is_troubled = option_flag(options, "troubled");
+        ret->reason = option_text(options, "reason");
+        ret->actor = option_text(options, "actor");
+    }
     int r = takes(options, "since") ? filter_times(options, now_us, ret, err) : 0;
     if (r == 0 && takes(options, "limit"))
         r = option_number(options, "limit", INT64_C(1000000000), &ret->limit, err);

@@ -101,13 +101,21 @@ static int run_export(struct audit *audit, const struct options *options, const 
                       struct error **err)
 {
     const char *what = option_argument(options, 0);
-    if (!what || str_equal(what, "entries"))
-        return audit_export_entries(audit, filter, err);
     if (str_equal(what, "operations"))
         return audit_export_operations(audit, filter, err);
+    if (filter->is_troubled || filter->reason || filter->actor)
+        return error_set(err, ERROR_USAGE,
+                         "--troubled, --reason and --actor select operations: use `export operations`");
+    if (!what || str_equal(what, "entries"))
+        return audit_export_entries(audit, filter, err);
     if (str_equal(what, "steps"))
         return audit_export_steps(audit, filter, err);
-    return error_set(err, ERROR_USAGE, "export takes entries, operations or steps, not %s", what);
+    if (str_equal(what, "outages"))
+        return audit_export_outages(audit, filter, err);
+    if (str_equal(what, "waits"))
+        return audit_export_waits(audit, filter, err);
+    return error_set(err, ERROR_USAGE, "export takes entries, operations, steps, outages or waits, not %s",
+                     what);
 }
 
 static int run_in_doubt(struct audit *audit, const struct options *options, const struct audit_filter *filter,
@@ -248,6 +256,8 @@ static int run_command(struct audit *audit, const struct options *options, const
         return audit_timeline(audit, option_argument(options, 0), filter, err);
     if (str_equal(command, "export"))
         return run_export(audit, options, filter, err);
+    if (str_equal(command, "stats"))
+        return audit_stats(audit, filter, str_equal(option_text(options, "by"), "week"), err);
     if (str_equal(command, "in-doubt"))
         return run_in_doubt(audit, options, filter, ret_exit, err);
     if (str_equal(command, "runs"))

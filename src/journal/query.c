@@ -143,6 +143,15 @@ int64_t reader_detail_number(const char *detail, const char *key)
 
 /* --- pages ------------------------------------------------------------------------------------ */
 
+struct journal_entry *page_add(struct page *page)
+{
+    if (page->count == page->room) {
+        page->room = page->room ? 2 * page->room : 64;
+        page->entries = xreallocarray(page->entries, page->room, sizeof(*page->entries));
+    }
+    return &page->entries[page->count++];
+}
+
 void page_clear(struct page *page)
 {
     arena_clear(&page->arena);
@@ -185,9 +194,5 @@ void page_visit(void *context, sqlite3_stmt *statement)
         page->unsound = true;
         return;
     }
-    if (page->count == page->room) {
-        page->room = page->room ? 2 * page->room : 64;
-        page->entries = xreallocarray(page->entries, page->room, sizeof(*page->entries));
-    }
-    page->entries[page->count++] = page_copy(&page->arena, &entry);
+    *page_add(page) = page_copy(&page->arena, &entry);
 }

@@ -61,6 +61,8 @@ struct journal_entry_filter {
     const char *object;    /* with name: rows that name this object themselves: begin, intent, wait_begin */
     const char *namespace; /* "" means: only rows without a namespace */
     const char *name;
+    const char *about; /* rows of any kind with this name, or whose detail has about_kind/about as owner */
+    const char *about_kind;
     int64_t limit;
     bool newest_first;
 };
@@ -71,6 +73,12 @@ int journal_read_entries(struct journal_reader *reader, const struct journal_ent
  * one). */
 int journal_read_entry(struct journal_reader *reader, int64_t seq, journal_entry_each *each, void *context,
                        struct error **err);
+
+/* Of one operation: its begin, an end other than `completed`, its notes, the wait_begin entries other than
+ * `ready`, and the intents of applied deletions that retried a failed pod. Sets only seq, kind, run, at_us,
+ * operation, action, object, namespace, name, reason and detail. */
+int journal_read_summary(struct journal_reader *reader, int64_t operation, journal_entry_each *each,
+                         void *context, struct error **err);
 
 /* A row of the list of operations. */
 struct journal_operation_record {
@@ -154,6 +162,7 @@ struct journal_wait_filter {
     const char *name;
     int64_t since_us; /* of its beginning */
     int64_t until_us;
+    int64_t after_seq; /* of its beginning */
     bool open_only;
     int64_t limit;
 };

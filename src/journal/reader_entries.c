@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "journal/history.h"
 #include "journal/reader_parts.h"
 
 #include <stdio.h>
@@ -160,12 +161,27 @@ static void add_kinds(struct query *query, unsigned kinds)
     query_add(query, "')");
 }
 
+static void add_about(struct query *query, const struct journal_entry_filter *filter)
+{
+    query_add_text(query, " AND (+name = ", filter->about);
+    if (filter->about_kind) {
+        query_add_object(query, filter->about_kind);
+        query_add_text(query, " OR instr(detail, '\"" HISTORY_OWNER "\":\"' || ", filter->about_kind);
+        query_add_text(query, " || '/' || ", filter->about);
+        query_add(query, " || '\"')");
+    }
+    query_add(query, ")");
+}
+
 /* The + keeps an index from being chosen: the one that drives is said below. */
 static void add_conditions(struct query *query, const struct entry_cursor *cursor)
 {
     const struct journal_entry_filter *filter = &cursor->filter;
     bool by_operation = filter->operation != 0;
     bool by_name = !by_operation && filter->name;
+    /* First, because it rejects most rows at the least cost. */
+    if (filter->kinds != JOURNAL_KIND_ALL)
+        add_kinds(query, filter->kinds);
     if (by_operation)
         query_add_number(query, " AND operation = ", filter->operation);
     if (filter->name) {
@@ -184,8 +200,8 @@ static void add_conditions(struct query *query, const struct entry_cursor *curso
         query_add_number(query, " AND +at_us >= ", filter->since_us);
     if (filter->until_us)
         query_add_number(query, " AND +at_us < ", filter->until_us);
-    if (filter->kinds != JOURNAL_KIND_ALL)
-        add_kinds(query, filter->kinds);
+    if (filter->about)
+        add_about(query, filter);
 }
 
 int entry_cursor_next(struct journal_reader *reader, struct entry_cursor *cursor, struct page *page,

@@ -97,6 +97,7 @@ int journal_read_waits(struct journal_reader *reader, const struct journal_wait_
                        journal_wait_each *each, void *context, struct error **err)
 {
     struct journal_entry_filter entries = {
+        .after_seq = filter->after_seq,
         .operation = filter->operation,
         .since_us = filter->since_us,
         .until_us = filter->until_us,

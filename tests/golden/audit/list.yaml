@@ -13,6 +13,17 @@
   attempts: 1
   retries: 0
   journal: "88888888888888888888888888888888"
+  actor: null
+  cause: null
+  changes: null
+  reason: null
+  failures: 0
+  recreations: 0
+  outage_s: null
+  outage_bound: null
+  changed: null
+  undo: null
+  parts: null
 - id: 14
   begun: "2026-11-30T07:01:24.120000Z"
   ended: "2026-11-30T07:01:24.150000Z"
@@ -28,6 +39,17 @@
   attempts: 1
   retries: 0
   journal: "88888888888888888888888888888888"
+  actor: null
+  cause: null
+  changes: null
+  reason: "the server refuses the pod"
+  failures: 1
+  recreations: 0
+  outage_s: null
+  outage_bound: null
+  changed: null
+  undo: null
+  parts: null
 - id: 2
   begun: "2026-11-30T07:00:00.000000Z"
   ended: "2026-11-30T07:00:24.120000Z"
@@ -43,3 +65,14 @@
   attempts: 3
   retries: 1
   journal: "88888888888888888888888888888888"
+  actor: null
+  cause: null
+  changes: null
+  reason: null
+  failures: 0
+  recreations: 0
+  outage_s: null
+  outage_bound: null
+  changed: null
+  undo: null
+  parts: null
