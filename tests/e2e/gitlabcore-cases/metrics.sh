@@ -20,7 +20,7 @@ case_metrics() {
     expect 0 metric neoset_watch_errors_total
 
     in_network curl -fsS --noproxy '*' "http://127.0.0.1:$port/metrics" >"$state/metrics"
-    for name in $(grep -ho 'neoset_[a-z_]*' deploy/alerts.yaml tests/golden/released-metrics.txt | sort -u); do
+    grep -ho 'neoset_[a-z_]*' deploy/alerts.yaml tests/golden/released-metrics.txt | while read -r name; do
         expect_match . grep "^${name}[ {]" "$state/metrics"
     done
     # promtool objects to the unit of two released names.
