@@ -7,6 +7,7 @@
     X(LIST)                                                                                                  \
     X(SHOW)                                                                                                  \
     X(TIMELINE)                                                                                              \
+    X(POSTMORTEM)                                                                                            \
     X(EXPORT)                                                                                                \
     X(STATS)                                                                                                 \
     X(IN_DOUBT)                                                                                              \
@@ -24,7 +25,7 @@ enum {
 #define OF(name) (UINT64_C(1) << INDEX_##name)
 #define ROWS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS) | OF(IN_DOUBT) | OF(TAIL))
 #define OPERATIONS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS))
-#define SHOWN (~OF(BACKUP))
+#define SHOWN (~(OF(BACKUP) | OF(POSTMORTEM)))
 
 static const struct option_command commands[] = {
     [INDEX_LIST] = {.name = "list", .help = "list operations, newest first"},
@@ -39,6 +40,12 @@ static const struct option_command commands[] = {
                         .more = "Without OP, draws the ten newest operations that match the filters, oldest "
                                 "first. Without OP or filters, draws the newest operation.",
                         .arguments_max = 1},
+    [INDEX_POSTMORTEM] = {.name = "postmortem",
+                          .arguments = "[OP]",
+                          .help = "report who changed what, why it failed and how long pods were down",
+                          .more = "Covers one operation, or with --for one object over a time range. Writes "
+                                  "one self-contained HTML page to stdout.",
+                          .arguments_max = 1},
     [INDEX_EXPORT] =
         {.name = "export",
          .arguments = "[entries|operations|steps|outages|waits]",
@@ -100,12 +107,31 @@ static const struct option_spec specs[] = {
      .choices = SHEET_FORMATS,
      .fallback_text = "table, export: csv",
      .commands = SHOWN},
+    {.name = "output",
+     .letter = 'o',
+     .value = "FORMAT",
+     .help = "format of the report",
+     .choices = "html|markdown",
+     .fallback_text = "html; markdown on a terminal",
+     .commands = OF(POSTMORTEM)},
+    {.name = "csv",
+     .value = "DIR",
+     .help = "also write the report's tables as CSV files in DIR",
+     .commands = OF(POSTMORTEM),
+     .is_file = true},
     {.name = "for",
      .value = "KIND/NAME",
      .help = "only the history of this object, such as NeoSet/mysql or pod/mysql-3",
-     .commands = ROWS},
-    {.name = "namespace", .letter = 'n', .value = "NS", .help = "only this namespace", .commands = ROWS},
-    {.name = "all-namespaces", .letter = 'A', .help = "all namespaces (the default)", .commands = ROWS},
+     .commands = ROWS | OF(POSTMORTEM)},
+    {.name = "namespace",
+     .letter = 'n',
+     .value = "NS",
+     .help = "only this namespace",
+     .commands = ROWS | OF(POSTMORTEM)},
+    {.name = "all-namespaces",
+     .letter = 'A',
+     .help = "all namespaces (the default)",
+     .commands = ROWS | OF(POSTMORTEM)},
     {.name = "kind",
      .value = "KIND",
      .help = "operations (rollout, scale ...), steps (update-in-place ...) or entries (intent,applied ...) "
@@ -141,11 +167,11 @@ static const struct option_spec specs[] = {
     {.name = "since",
      .value = "TIME",
      .help = "at or after this time: 2026-11-30T07:38:15Z, 2026-11-30 (UTC), -2h, today, yesterday",
-     .commands = (ROWS | OF(RUNS)) & ~OF(IN_DOUBT)},
+     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM)},
     {.name = "until",
      .value = "TIME",
      .help = "before this time",
-     .commands = (ROWS | OF(RUNS)) & ~OF(IN_DOUBT)},
+     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM)},
     {.name = "limit",
      .value = "N",
      .help = "print at most N rows; 0 prints all",
@@ -174,8 +200,10 @@ static const struct option_spec specs[] = {
      .is_file = true},
     {.name = "csv-raw",
      .help = "do not prefix formulas with ' in CSV; unsafe for spreadsheets",
-     .commands = SHOWN},
-    {.name = "local", .help = "print times in the local time zone instead of UTC", .commands = SHOWN},
+     .commands = SHOWN | OF(POSTMORTEM)},
+    {.name = "local",
+     .help = "print times in the local time zone instead of UTC",
+     .commands = SHOWN | OF(POSTMORTEM)},
     {.name = "color",
      .value = "WHEN",
      .help = "when to use colors",
@@ -200,6 +228,9 @@ static const struct option_example examples[] = {
     {"show", "Details of one operation", "neoset-audit show 1234"},
     {"timeline", "Timeline of one operation", "neoset-audit timeline 1234"},
     {"timeline", "Timeline of one pod", "neoset-audit timeline --for pod/mysql-3 -n prod"},
+    {"postmortem", "Report on one operation", "neoset-audit postmortem 1234 > report.html"},
+    {"postmortem", "Report on an incident, with its tables as CSV",
+     "neoset-audit postmortem --for NeoSet/mysql -n prod --since -2h --csv tables > report.html"},
     {"export", "Export operations for a spreadsheet",
      "neoset-audit export operations --since 2026-11-01 > november.csv"},
     {"export", "Export all entries as JSON lines", "neoset-audit export entries -o jsonl > history.jsonl"},
@@ -216,7 +247,8 @@ static const struct option_exit exits[] = {
     {AUDIT_EXIT_DONE, "done", 0},
     {AUDIT_EXIT_FAILED, "cannot read the journal or write the output", 0},
     {AUDIT_EXIT_USAGE, "wrong usage", 0},
-    {AUDIT_EXIT_NOT_FOUND, "operation or object not found (show, timeline)", OF(SHOW) | OF(TIMELINE)},
+    {AUDIT_EXIT_NOT_FOUND, "operation or object not found (show, timeline, postmortem)",
+     OF(POSTMORTEM) | OF(SHOW) | OF(TIMELINE)},
     {AUDIT_EXIT_BROKEN, "verification failed: the journal was modified, truncated or forked", 0},
     {AUDIT_EXIT_IN_DOUBT, "steps are in doubt (in-doubt --check)", OF(IN_DOUBT)},
     {0},

@@ -3,6 +3,7 @@
  * neoset-audit: what the controller did, when, why and how long it took. Reads journals, writes nothing but
  * its output, a cursor and a backup. */
 #include "audit/audit.h"
+#include "audit/postmortem/postmortem.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cli/look.h"
@@ -61,7 +62,9 @@ static int64_t wall_us(void)
 static int look_of(const struct options *options, struct sheet_look *ret, struct error **err)
 {
     bool is_export = str_equal(option_command_name(options), "export");
-    const char *format = option_text(options, "output");
+    /* A postmortem's only sheets are its CSV files. */
+    bool is_postmortem = str_equal(option_command_name(options), "postmortem");
+    const char *format = is_postmortem ? "csv" : option_text(options, "output");
     struct look_wish wish = {
         .format = format ? format : (is_export ? "csv" : "table"),
         .color = option_text(options, "color"),
@@ -116,6 +119,23 @@ static int run_export(struct audit *audit, const struct options *options, const 
         return audit_export_waits(audit, filter, err);
     return error_set(err, ERROR_USAGE, "export takes entries, operations, steps, outages or waits, not %s",
                      what);
+}
+
+static int run_postmortem(struct audit *audit, const struct options *options,
+                          const struct audit_filter *filter, struct error **err)
+{
+    const char *format = option_text(options, "output");
+    bool is_preview = !format && isatty(STDOUT_FILENO);
+    struct postmortem_request request = {.operation = option_argument(options, 0),
+                                         .filter = *filter,
+                                         .is_markdown = is_preview || str_equal(format, "markdown"),
+                                         .csv_directory = option_text(options, "csv")};
+    int r = audit_postmortem(audit, &request, &audit->out->text, err);
+    if (r == 0)
+        r = out_flush(audit->out, err);
+    if (r == 0 && is_preview)
+        say("for the HTML report, add `> report.html`");
+    return r;
 }
 
 static int run_in_doubt(struct audit *audit, const struct options *options, const struct audit_filter *filter,
@@ -254,6 +274,8 @@ static int run_command(struct audit *audit, const struct options *options, const
         return audit_show(audit, option_argument(options, 0), err);
     if (str_equal(command, "timeline"))
         return audit_timeline(audit, option_argument(options, 0), filter, err);
+    if (str_equal(command, "postmortem"))
+        return run_postmortem(audit, options, filter, err);
     if (str_equal(command, "export"))
         return run_export(audit, options, filter, err);
     if (str_equal(command, "stats"))

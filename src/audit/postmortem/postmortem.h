@@ -13,7 +13,7 @@ struct postmortem_request {
     const char *operation;      /* as for audit_find_operation; NULL to use the filter */
     struct audit_filter filter; /* object, name, namespace, since_us and until_us */
     bool is_markdown;
-    const char *csv_directory; /* optional; created if it is missing */
+    const char *csv_directory; /* optional; created if it is missing. audit->look must be CSV */
 };
 
 /* Appends the report to out; audit->out is not used. -ERROR_USAGE unless the request names exactly one

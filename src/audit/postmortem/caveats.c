@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * States what the journals cannot show, so that a missing record is not read as good news. */
+#include "audit/postmortem/phrases.h"
+#include "base/time_text.h"
+
+#include <ctype.h>
+
+enum { GAPS_SHOWN = 5 };
+
+static __attribute__((format(printf, 2, 3))) void say(struct incident *incident, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    CLEANUP_FREE char *text = xvasprintf(format, args);
+    va_end(args);
+    text[0] = (char)toupper((unsigned char)text[0]);
+    APPEND(incident->caveats, incident->caveat_count, arena_copy_text(&incident->arena, text));
+}
+
+static void say_journals(struct incident *incident)
+{
+    for (size_t i = 0; i < MIN(incident->gap_count, GAPS_SHOWN); i++)
+        say(incident, "%s", incident->gaps[i].text);
+    if (incident->gap_count > GAPS_SHOWN)
+        say(incident, "The journals also lack %s",
+            phrase_count(incident->gap_count - GAPS_SHOWN, "more time range").text);
+    int64_t created_us = INT64_MAX;
+    bool is_live = false;
+    for (size_t i = 0; i < incident->audit->count; i++) {
+        const struct journal_meta *meta = incident->audit->journals[i].meta;
+        created_us = MIN(created_us, meta->created_us);
+        is_live |= meta->lives;
+        if (meta->notice)
+            say(incident, "Warning: %s", meta->notice);
+    }
+    const struct audit_filter *scope = &incident->scope;
+    int64_t earliest_us = scope->since_us ? scope->since_us : scope->until_us;
+    if (!incident->is_about_operation && earliest_us && earliest_us < created_us)
+        say(incident, "Nothing is known before %s, when the oldest journal was created",
+            phrase_date(incident, created_us).text);
+    bool asks_more = incident->is_about_operation
+                         ? incident->focus->record.ended_us == 0
+                         : scope->until_us == 0 || scope->until_us > incident->known_until_us;
+    if (asks_more && !is_live)
+        say(incident, "Nothing is known after %s: the journal is a copy, or its writer is not running",
+            phrase_date(incident, incident->known_until_us).text);
+}
+
+static void say_downtime(struct incident *incident)
+{
+    size_t count = 0;
+    int64_t total_us = 0;
+    unsigned bound = BOUND_EXACT;
+    for (size_t i = 0; i < incident->restart_count; i++) {
+        const struct restart *restart = &incident->restarts[i];
+        if (restart->skips_leader)
+            continue;
+        count++;
+        total_us += restart->until_us - restart->since_us;
+        bound |= restart->bound;
+    }
+    if (count > 0)
+        say(incident,
+            "No controller was leading for %s (%s). Edits and pod trouble that came and went in that time "
+            "can be missing",
+            phrase_duration(total_us, (enum model_bound)bound).text, phrase_count(count, "restart").text);
+}
+
+static void say_operations(struct incident *incident)
+{
+    size_t old = 0, unwatched = 0, handed_over = 0;
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        old += !operation->is_recorded;
+        unwatched += !str_equal(operation->record.object, "NeoSet");
+        handed_over += str_equal(operation->record.outcome, MODEL_HANDED_OVER);
+    }
+    if (old > 0)
+        say(incident,
+            "An older version wrote %s. It recorded no actors, changed fields, pod trouble or outages",
+            phrase_count(old, "operation").text);
+    if (unwatched > 0)
+        say(incident, "Outages and Ready replicas are recorded only for the pods of a NeoSet");
+    if (handed_over > 0)
+        say(incident, "Another controller took over %s. Add its journal with --journal to see the outcome",
+            phrase_count(handed_over, "operation").text);
+    if (incident->cut_us == 0)
+        return;
+    char cut[TIME_TEXT_SIZE];
+    time_format_micros(incident->cut_us, cut);
+    say(incident,
+        "Older operations are left out of this report, its totals and its CSV files, at the limit of %d "
+        "operations or %d steps. "
+        "To see them, use --for %s/%s --until %s",
+        INCIDENT_OPERATIONS_MAX, INCIDENT_STEPS_MAX, incident->scope.object, incident->scope.name, cut);
+}
+
+void incident_find_caveats(struct incident *incident)
+{
+    say_operations(incident);
+    say_downtime(incident);
+    say_journals(incident);
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Chooses the time ranges to draw: the whole incident, and close-ups of operations too short to see in it. */
+#include "audit/postmortem/chart.h"
+
+#include "base/time_text.h"
+
+enum { CLOSE_UPS_MAX = 3, CLOSE_UP_ZOOM_MIN = 15 };
+#define CLOSE_UP_RANGE_MIN_US (600 * US_PER_S)
+
+static void draw(struct document *document, const struct incident *incident, int64_t since_us,
+                 int64_t until_us)
+{
+    struct lanes lanes;
+    lanes_make(incident, since_us, MAX(until_us, since_us + US_PER_S), &lanes);
+    (document->is_markdown ? chart_text : chart_svg)(document, incident, &lanes);
+    if (lanes.merged > 0)
+        document_note(
+            document,
+            "The last lane combines %s. Those with errors or the longest outages have their own lanes.",
+            phrase_count(lanes.merged, "more object").text);
+    lanes_done(&lanes);
+}
+
+static void draw_close_up(struct document *document, const struct incident *incident,
+                          const struct model_operation *operation)
+{
+    int64_t since_us = operation->record.begun_us;
+    int64_t until_us = incident_end_us(incident, operation);
+    for (size_t i = 0; i < operation->notes.outage_count; i++)
+        until_us = MAX(until_us, operation->notes.outages[i].up_us);
+    int64_t range_us = incident->last_us - incident->first_us;
+    if (range_us < CLOSE_UP_RANGE_MIN_US || until_us - since_us > range_us / CLOSE_UP_ZOOM_MIN)
+        return;
+    CLEANUP_FREE char *heading =
+        xasprintf("Close-up of %s %s at %s", operation->record.kind,
+                  phrase_id(incident, operation->parts[0]).text, phrase_time(incident, since_us).text);
+    document_heading(document, heading);
+    int64_t margin_us = (until_us - since_us) / 20;
+    draw(document, incident, MAX(since_us - margin_us, incident->first_us),
+         MIN(until_us + margin_us, incident->last_us));
+}
+
+void postmortem_charts(struct document *document, const struct incident *incident)
+{
+    if (incident->first_us == 0)
+        return;
+    document_markup(document, CHART_SVG_PATTERNS, "");
+    document_heading(document, "Timeline");
+    draw(document, incident, incident->first_us, incident->last_us);
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        if (incident_rank(incident, operation) < (model_is_troubled(operation) ? CLOSE_UPS_MAX : 1))
+            draw_close_up(document, incident, operation);
+    }
+}

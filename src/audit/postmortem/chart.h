@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The two ways to draw lanes. */
+#pragma once
+
+#include "audit/postmortem/lanes.h"
+#include "audit/postmortem/sections.h"
+
+/* Once in a document, before chart_svg. */
+#define CHART_SVG_PATTERNS                                                                                   \
+    "<svg class=\"patterns\" width=\"0\" height=\"0\" aria-hidden=\"true\"><pattern id=\"hatch\" "           \
+    "width=\"6\" height=\"6\" "                                                                              \
+    "patternUnits=\"userSpaceOnUse\" patternTransform=\"rotate(45)\"><path d=\"M3 0v6\"/></pattern></svg>\n"
+void chart_svg(struct document *document, const struct incident *incident, const struct lanes *lanes);
+/* A Markdown code block. */
+void chart_text(struct document *document, const struct incident *incident, const struct lanes *lanes);

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Draws each lane as one SVG. Horizontal positions are percentages, so that a narrow screen shortens the
+ * lanes without shrinking their text. */
+#include "audit/postmortem/chart.h"
+
+#include "audit/parts.h"
+#include "base/time_text.h"
+#include "cli/escape.h"
+
+enum {
+    COLUMNS = 1000,
+    LETTER_COLUMNS = 9, /* about the width of a letter on a wide screen */
+    TICKS_MAX = 8,
+    LANE_HEIGHT = 26,
+    READY_HEIGHT = 64,
+    READY_MARGIN = 9,
+};
+
+struct chart {
+    struct document *document;
+    const struct incident *incident;
+    const struct lanes *lanes;
+    int64_t first_tick_us, tick_us;
+};
+
+static const struct {
+    const char *class;
+    const char *sign; /* or else a rectangle */
+    int y, height;
+} shapes[] = {
+    [MARK_GAP] = {"gap", NULL, 0, LANE_HEIGHT}, [MARK_OPERATION] = {"bar", NULL, 4, 18},
+    [MARK_WAIT] = {"wait", NULL, 21, 1},        [MARK_BOUND] = {"bound", NULL, 5, 13},
+    [MARK_DOWN] = {"down", NULL, 5, 13},        [MARK_WRITE] = {"write", NULL, 19, 5},
+    [MARK_EDIT] = {"sign", "◆", 17, 0},         [MARK_WARNING] = {"sign warn", "△", 16, 0},
+    [MARK_ERROR] = {"sign bad", "✕", 16, 0},
+};
+
+static size_t column_of(const struct chart *chart, int64_t at_us)
+{
+    return lanes_column(chart->lanes, at_us, COLUMNS);
+}
+
+static void add_percent(struct buf *out, const char *attribute, size_t columns)
+{
+    buf_addf(out, " %s=\"%zu.%zu%%\"", attribute, columns / 10, columns % 10);
+}
+
+static void add_shape(struct buf *out, enum mark_kind kind, size_t first, size_t last)
+{
+    buf_addf(out, "<%s class=\"%s\" y=\"%d\"", shapes[kind].sign ? "text" : "rect", shapes[kind].class,
+             shapes[kind].y);
+    add_percent(out, "x", first);
+    if (shapes[kind].sign) {
+        buf_addf(out, ">%s</text>", shapes[kind].sign);
+        return;
+    }
+    add_percent(out, "width", last > first ? last - first : 1);
+    buf_addf(out, " height=\"%d\" rx=\"2\"/>", shapes[kind].height);
+}
+
+/* Only if it fits before the column `end`. */
+static bool add_label(const struct chart *chart, size_t first, size_t end, const char *class,
+                      const char *text)
+{
+    if (first + (text_width(text) + 1) * LETTER_COLUMNS > end)
+        return false;
+    struct buf *out = chart->document->out;
+    buf_addf(out, "<text class=\"%s\" y=\"17\" dx=\"7\"", class);
+    add_percent(out, "x", first);
+    buf_add_char(out, '>');
+    document_text(chart->document, "%s", text);
+    buf_add_text(out, "</text>");
+    return true;
+}
+
+static void add_operation(const struct chart *chart, const struct mark *mark, size_t first, size_t last)
+{
+    const struct model_operation *operation = mark->operation;
+    struct buf *out = chart->document->out;
+    const char *outcome = audit_outcome_text(&operation->record);
+    enum sheet_tone tone = model_is_troubled(operation) ? TONE_BAD : audit_tone_of(outcome);
+    struct phrase id = phrase_id(chart->incident, operation->parts[0]);
+    buf_addf(out, "<g class=\"%s\"><title>", document_tone_class(tone));
+    document_text(chart->document, "%s %s %s: %s", mark->text, id.text, operation->record.go_to, outcome);
+    buf_add_text(out, "</title>");
+    add_shape(out, MARK_OPERATION, first, last);
+    CLEANUP_FREE char *brief = xasprintf("%s%s", document_tone_sign(tone), id.text);
+    CLEANUP_FREE char *full =
+        xasprintf("%s%s%s", brief, *operation->record.go_to ? ": " : "", operation->record.go_to);
+    if (add_label(chart, first, last, "minor", full) || add_label(chart, first, last, "minor", brief))
+        add_label(chart, first, last, "narrow", document_tone_sign(tone));
+    else
+        add_label(chart, first, last, "minor", document_tone_sign(tone));
+    buf_add_text(out, "</g>");
+}
+
+/* Draws marks[0], merged with the following ones of its kind that touch it. Returns how many that is. */
+static size_t add_marks(const struct chart *chart, const struct mark *marks, size_t count)
+{
+    struct buf *out = chart->document->out;
+    enum mark_kind kind = marks->kind;
+    size_t first = column_of(chart, marks->since_us);
+    int64_t until_us = marks->until_us;
+    if (kind == MARK_OPERATION) {
+        add_operation(chart, marks, first, column_of(chart, until_us));
+        return 1;
+    }
+    size_t used = 1, next = COLUMNS;
+    for (; used < count && marks[used].kind == kind; used++) {
+        size_t column = column_of(chart, marks[used].since_us);
+        if (column > (shapes[kind].sign ? first + LETTER_COLUMNS : column_of(chart, until_us) + 1)) {
+            next = column;
+            break;
+        }
+        until_us = MAX(until_us, marks[used].until_us);
+    }
+    size_t last = column_of(chart, until_us);
+    buf_addf(out, "<g><title>%s ", phrase_time(chart->incident, marks->since_us).text);
+    document_text(chart->document, "%s", marks->text);
+    if (used > 1)
+        buf_addf(out, " (and %zu more)", used - 1);
+    buf_add_text(out, "</title>");
+    add_shape(out, kind, first, last);
+    if (kind == MARK_EDIT || kind == MARK_GAP)
+        add_label(chart, kind == MARK_GAP && last + 30 * (size_t)LETTER_COLUMNS < next ? last : first, next,
+                  "minor", marks->text);
+    buf_add_text(out, "</g>");
+    return used;
+}
+
+static void begin_lane(const struct chart *chart, const char *name, int height)
+{
+    struct buf *out = chart->document->out;
+    buf_add_text(out, "<div class=\"lane\"><b>");
+    document_text(chart->document, "%s", name);
+    buf_addf(out, "</b><svg height=\"%d\">", height);
+    for (int64_t at_us = chart->first_tick_us; at_us <= chart->lanes->until_us; at_us += chart->tick_us) {
+        buf_add_text(out, "<rect class=\"grid\" width=\"1\" height=\"100%\"");
+        add_percent(out, "x", column_of(chart, at_us));
+        buf_add_text(out, "/>");
+    }
+}
+
+static void add_lane(const struct chart *chart, const struct lane *lane)
+{
+    struct buf *out = chart->document->out;
+    begin_lane(chart, lane->name, LANE_HEIGHT);
+    for (size_t i = 0; i < lane->mark_count;)
+        i += add_marks(chart, &lane->marks[i], lane->mark_count - i);
+    buf_add_text(out, "</svg><span>");
+    if (lane->outage_count > 0)
+        buf_addf(out, "down %s", phrase_duration(lane->outage_us, lane->bound).text);
+    buf_add_text(out, "</span></div>\n");
+}
+
+/* A step line in which y is the number of pods below the highest count. Unknown columns interrupt it. */
+static void add_ready_path(struct buf *out, const struct ready_columns *ready, int depth, bool is_area)
+{
+    buf_addf(out, "<path class=\"%s\" d=\"", is_area ? "area" : "ready");
+    int previous = MODEL_UNKNOWN;
+    for (size_t x = 0; x <= COLUMNS; x++) {
+        int value = x < COLUMNS ? ready->values[x] : MODEL_UNKNOWN;
+        if (value == previous)
+            continue;
+        if (previous == MODEL_UNKNOWN)
+            buf_addf(out, "M%zu %d", x, is_area ? depth : ready->highest - value);
+        else
+            buf_addf(out, "H%zu", x);
+        if (value != MODEL_UNKNOWN || is_area)
+            buf_addf(out, "V%d", value == MODEL_UNKNOWN ? depth : ready->highest - value);
+        previous = value;
+    }
+    buf_add_text(out, "\"/>");
+}
+
+static void add_ready(const struct chart *chart)
+{
+    struct buf *out = chart->document->out;
+    struct ready_columns ready;
+    lanes_sample_ready(chart->incident, chart->lanes, COLUMNS, &ready);
+    if (ready.lowest > ready.highest)
+        return;
+    /* The axis ends at zero, unless that would hide a dip of a few pods in thousands. */
+    int depth = (int)MIN(MAX(ready.highest, 1), MAX(10, 2 * (int64_t)(ready.highest - ready.lowest)));
+    begin_lane(chart, "Ready replicas", READY_HEIGHT);
+    buf_addf(out,
+             "<svg class=\"plot\" y=\"%d\" height=\"%d\" viewBox=\"0 0 %d %d\" preserveAspectRatio=\"none\">",
+             READY_MARGIN, READY_HEIGHT - 2 * READY_MARGIN, COLUMNS, depth);
+    add_ready_path(out, &ready, depth, true);
+    add_ready_path(out, &ready, depth, false);
+    buf_addf(out, "</svg><text class=\"scale\" y=\"%d\">%d</text><text class=\"scale\" y=\"%d\">%d</text>",
+             READY_MARGIN + 4, ready.highest, READY_HEIGHT - READY_MARGIN + 2, MAX(ready.highest - depth, 0));
+    buf_addf(out, "</svg><span>fewest %d</span></div>\n", ready.lowest);
+}
+
+static void choose_ticks(struct chart *chart)
+{
+    static const int64_t steps_s[] = {1,   2,   5,    10,   15,   30,    60,    120,   300,
+                                      600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400};
+    const struct lanes *lanes = chart->lanes;
+    for (size_t i = 0; chart->tick_us * TICKS_MAX < lanes->until_us - lanes->since_us || i == 0; i++)
+        chart->tick_us = i < ARRAY_SIZE(steps_s) ? steps_s[i] * US_PER_S : 2 * chart->tick_us;
+    const struct sheet_look *look = &chart->incident->audit->look;
+    int64_t offset_us =
+        look->local_offset_s ? look->local_offset_s(lanes->since_us / US_PER_S) * US_PER_S : 0;
+    chart->first_tick_us =
+        (lanes->since_us + offset_us + chart->tick_us - 1) / chart->tick_us * chart->tick_us - offset_us;
+}
+
+static void add_axis(const struct chart *chart)
+{
+    struct buf *out = chart->document->out;
+    bool has_days = chart->tick_us >= 10800 * US_PER_S;
+    bool is_minor = false;
+    buf_add_text(out, "<div class=\"lane\"><b></b><svg height=\"20\" text-anchor=\"middle\">");
+    for (int64_t at_us = chart->first_tick_us; at_us <= chart->lanes->until_us; at_us += chart->tick_us) {
+        struct phrase date = phrase_date(chart->incident, at_us);
+        buf_addf(out, "<text y=\"13\"%s", is_minor ? " class=\"minor\"" : "");
+        add_percent(out, "x", column_of(chart, at_us));
+        if (has_days && str_starts_with(date.text + 11, "00:00"))
+            buf_addf(out, ">%.5s</text>", date.text + 5);
+        else
+            buf_addf(out, ">%.*s</text>", chart->tick_us < 60 * US_PER_S ? 8 : 5,
+                     date.text + (chart->tick_us < 86400 * US_PER_S ? 11 : 5));
+        is_minor = !is_minor;
+    }
+    buf_add_text(out, "</svg></div>\n");
+}
+
+static void add_legend(const struct chart *chart)
+{
+    struct buf *out = chart->document->out;
+    buf_add_text(out, "<figcaption>");
+    for (enum mark_kind kind = 0; kind < MARK_KIND_COUNT; kind++) {
+        const char *legend = lanes_legend(chart->lanes, kind);
+        if (!legend || kind == MARK_OPERATION)
+            continue;
+        bool is_point = shapes[kind].sign || kind == MARK_WRITE;
+        buf_addf(out, "<span><svg width=\"20\" height=\"16\" viewBox=\"0 %d 20 16\">",
+                 shapes[kind].sign ? 4 : shapes[kind].y + shapes[kind].height / 2 - 8);
+        add_shape(out, kind, is_point ? COLUMNS / 2 : 50, is_point ? COLUMNS / 2 + 40 : COLUMNS - 50);
+        buf_addf(out, "</svg>%s</span>", legend);
+    }
+    buf_add_text(out, "</figcaption>");
+}
+
+void chart_svg(struct document *document, const struct incident *incident, const struct lanes *lanes)
+{
+    struct chart chart = {.document = document, .incident = incident, .lanes = lanes};
+    choose_ticks(&chart);
+    buf_add_text(document->out, "<figure>\n");
+    add_axis(&chart);
+    add_ready(&chart);
+    for (size_t i = 0; i < lanes->count; i++)
+        add_lane(&chart, &lanes->items[i]);
+    add_legend(&chart);
+    buf_add_text(document->out, "</figure>\n");
+}

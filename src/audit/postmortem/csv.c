@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A postmortem's tables as CSV files, with every row. Those that `export` also has use its columns. */
+#include "audit/parts.h"
+#include "audit/postmortem/sections.h"
+#include "env/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define COLUMN(text, kind)                                                                                   \
+    {                                                                                                        \
+        .name = (text), .type = (kind), .where = IN_DATA                                                     \
+    }
+
+static const struct sheet_column error_columns[] = {
+    COLUMN("at", SHEET_TIME),       COLUMN("object", SHEET_TEXT), COLUMN("name", SHEET_TEXT),
+    COLUMN("severity", SHEET_TEXT), COLUMN("error", SHEET_TEXT),  COLUMN("detail", SHEET_TEXT),
+};
+static const struct sheet_column restart_columns[] = {
+    COLUMN("last_entry", SHEET_TIME), COLUMN("leader", SHEET_TEXT),      COLUMN("end", SHEET_TEXT),
+    COLUMN("resumed", SHEET_TIME),    COLUMN("next_leader", SHEET_TEXT), COLUMN("duration_s", SHEET_DURATION),
+    COLUMN("bound", SHEET_TEXT),
+};
+static const struct sheet_column gap_columns[] = {COLUMN("gap", SHEET_TEXT)};
+
+/* Each fills the row for item i, and returns false if the item is not in this table. */
+static bool operation_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    audit_row_of_operation(incident->audit, &incident->operations[i], row);
+    return true;
+}
+
+static bool outage_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    audit_row_of_outage(incident->audit, &incident->notes.outages[i], row);
+    return true;
+}
+
+static bool step_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    const struct activity *activity = &incident->activities[i];
+    if (activity->step)
+        audit_row_of_step(incident->audit, activity->journal, activity->step, row);
+    return activity->step != NULL;
+}
+
+static bool wait_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    const struct activity *activity = &incident->activities[i];
+    if (activity->wait)
+        audit_row_of_wait(incident->audit, activity->journal, activity->wait, row);
+    return activity->wait != NULL;
+}
+
+static bool error_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    const struct problem *problem = &incident->problems[i];
+    *row = (struct audit_row){.cells = {cell_number(problem->at_us), cell_text(problem->object),
+                                        cell_text(problem->name),
+                                        cell_text(problem->tone == TONE_BAD ? "error" : "warning"),
+                                        cell_text(problem->label), cell_text(problem->text)}};
+    return true;
+}
+
+static bool restart_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    const struct restart *restart = &incident->restarts[i];
+    bool is_known = !restart->skips_leader;
+    *row = (struct audit_row){
+        .cells = {cell_number(restart->since_us), cell_text(restart->previous), cell_text(restart->how),
+                  cell_number(restart->until_us), cell_text(restart->next),
+                  is_known ? cell_number(restart->until_us - restart->since_us) : cell_null(),
+                  is_known ? cell_text(model_bound_name(restart->bound)) : cell_null()}};
+    return true;
+}
+
+static bool gap_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    row->cells[0] = cell_text(incident->caveats[i]);
+    return true;
+}
+
+struct table {
+    const char *name;
+    struct audit_sheet sheet;
+    size_t count;
+    bool (*fill)(const struct incident *incident, size_t i, struct audit_row *row);
+};
+
+static int write_rows(const struct incident *incident, const struct table *table, int fd, struct error **err)
+{
+    struct out out;
+    out_init(&out, fd);
+    struct sheet *sheet = sheet_begin(&out, &incident->audit->look, table->sheet.columns, table->sheet.count);
+    for (size_t i = 0; i < table->count; i++) {
+        struct audit_row row = {0};
+        if (table->fill(incident, i, &row))
+            (void)sheet_row(sheet, row.cells);
+        audit_row_done(&row);
+    }
+    sheet_end(sheet);
+    int r = out_flush(&out, err);
+    out_done(&out);
+    return r;
+}
+
+/* An existing file is replaced only by a complete one. */
+static int write_table(const struct incident *incident, const struct table *table, const char *directory,
+                       struct error **err)
+{
+    CLEANUP_FREE char *path = xasprintf("%s/%s.csv", directory, table->name);
+    CLEANUP_FREE char *temporary = xasprintf("%s.XXXXXX", path);
+    CLEANUP_CLOSE int fd = mkostemp(temporary, O_CLOEXEC);
+    if (fd < 0)
+        return error_set_errno(err, errno, "cannot create %s", path);
+    int r = write_rows(incident, table, fd, err);
+    if (r == 0 && rename(temporary, path) < 0)
+        r = error_set_errno(err, errno, "cannot replace %s", path);
+    if (r < 0)
+        unlink(temporary);
+    return r;
+}
+
+int postmortem_csv(const struct incident *incident, const char *directory, struct error **err)
+{
+    PRE(incident->audit->look.format == SHEET_CSV);
+    const struct table tables[] = {
+        {"operations", audit_operation_sheet, incident->operation_count, operation_row},
+        {"outages", audit_outage_sheet, incident->notes.outage_count, outage_row},
+        {"steps", audit_step_sheet, incident->activity_count, step_row},
+        {"waits", audit_wait_sheet, incident->activity_count, wait_row},
+        {"errors", {error_columns, ARRAY_SIZE(error_columns)}, incident->problem_count, error_row},
+        {"restarts", {restart_columns, ARRAY_SIZE(restart_columns)}, incident->restart_count, restart_row},
+        {"gaps", {gap_columns, ARRAY_SIZE(gap_columns)}, incident->caveat_count, gap_row},
+    };
+    if (!*directory)
+        return error_set(err, ERROR_USAGE, "--csv needs a directory: check for an unset shell variable");
+    int r = real_make_directory(NULL, directory, NULL, err);
+    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(tables); i++)
+        r = write_table(incident, &tables[i], directory, err);
+    return r < 0 ? error_wrap(err, -ERROR_FAILED, "--csv needs a writable directory") : 0;
+}

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/postmortem/incident.h"
+
+#include "audit/records.h"
+#include "base/time_text.h"
+
+/* The edit that starts or ends an operation is recorded a moment before or after it. */
+#define MARGIN_US (50 * US_PER_MS)
+
+struct reading {
+    struct incident *incident;
+    struct model_part asked;             /* first part of the operation that was asked for */
+    const struct audit_journal *journal; /* being read */
+    int64_t operation;                   /* being read */
+    int64_t steps;
+};
+
+static bool is_asked(const struct reading *reading, const struct model_operation *operation)
+{
+    return operation->journal == reading->asked.journal && operation->record.id == reading->asked.id;
+}
+
+/* The scope is the operation's object, from the start to the end of both the operation and its outages. */
+static int read_asked(struct reading *reading, const char *text, struct error **err)
+{
+    struct incident *incident = reading->incident;
+    struct audit_journal *journal = NULL;
+    int64_t id = 0;
+    int r = audit_find_operation(incident->audit, text, &journal, &id, err);
+    if (r < 0)
+        return r;
+    struct model_operation operation = {0};
+    r = model_read_operation(incident->audit, (struct model_part){journal, id}, &operation, err);
+    APPEND(incident->operations, incident->operation_count, operation);
+    if (r < 0)
+        return r;
+    reading->asked = operation.parts[0];
+    int64_t since_us = operation.record.begun_us;
+    int64_t until_us = incident_end_us(incident, &operation);
+    for (size_t i = 0; i < operation.notes.outage_count; i++) {
+        since_us = MIN(since_us, operation.notes.outages[i].down_us);
+        until_us = MAX(until_us, operation.notes.outages[i].up_us);
+    }
+    incident->scope = (struct audit_filter){.object = operation.record.object,
+                                            .namespace = operation.record.namespace,
+                                            .name = operation.record.name,
+                                            .since_us = since_us - MARGIN_US,
+                                            .until_us = until_us + MARGIN_US};
+    return 0;
+}
+
+static bool keep_operation(void *context, struct model_operation *operation)
+{
+    struct reading *reading = context;
+    struct incident *incident = reading->incident;
+    if (is_asked(reading, operation))
+        return true;
+    if (incident->operation_count >= INCIDENT_OPERATIONS_MAX || reading->steps >= INCIDENT_STEPS_MAX) {
+        incident->cut_us = operation->record.begun_us + 1;
+        return false;
+    }
+    reading->steps += operation->record.steps;
+    APPEND(incident->operations, incident->operation_count, *operation);
+    *operation = (struct model_operation){0};
+    return true;
+}
+
+static int compare_operations(const void *a, const void *b)
+{
+    const struct model_operation *left = a, *right = b;
+    int order = COMPARE(left->record.begun_us, right->record.begun_us);
+    return order ? order : COMPARE(left->record.id, right->record.id);
+}
+
+static int severity_class(const struct model_operation *operation)
+{
+    if (model_is_troubled(operation))
+        return operation->is_undo ? 3 : 4;
+    /* Hooks and cleanups accompany the operation that a reader asks about. */
+    bool is_secondary =
+        str_equal(operation->record.kind, "hooks") || str_equal(operation->record.kind, "cleanup");
+    return operation->is_edit ? 0 : 2 - is_secondary;
+}
+
+static int compare_severity(const struct model_operation *a, const struct model_operation *b)
+{
+    int order = severity_class(a) - severity_class(b);
+    if (order == 0)
+        order = COMPARE(a->outage_us, b->outage_us);
+    return order ? order : compare_operations(a, b);
+}
+
+size_t incident_rank(const struct incident *incident, const struct model_operation *operation)
+{
+    size_t rank = 0;
+    for (size_t i = 0; i < incident->operation_count; i++)
+        rank += compare_severity(&incident->operations[i], operation) > 0;
+    return rank;
+}
+
+static int read_operations(struct reading *reading, struct error **err)
+{
+    struct incident *incident = reading->incident;
+    incident->scope.overlaps = true;
+    int r = model_each_operation(incident->audit, &incident->scope, true, keep_operation, reading, err);
+    SORT(incident->operations, incident->operation_count, compare_operations);
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        bool is_worst = !incident->focus || compare_severity(operation, incident->focus) > 0;
+        if (incident->is_about_operation ? is_asked(reading, operation) : is_worst)
+            incident->focus = operation;
+    }
+    if (!incident->is_about_operation)
+        incident->scope.since_us = MAX(incident->scope.since_us, incident->cut_us);
+    return r;
+}
+
+static int take_namespace(struct audit_filter *scope, const char *namespace, struct error **err)
+{
+    if (!scope->namespace)
+        scope->namespace = namespace;
+    if (!namespace || str_equal(scope->namespace, namespace))
+        return 0;
+    return error_set(err, ERROR_USAGE, "%s/%s is in the namespaces %s and %s: choose one with -n",
+                     scope->object, scope->name, scope->namespace, namespace);
+}
+
+/* Objects with the same name in two namespaces have nothing to do with each other. */
+static int find_namespace(struct incident *incident, struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < incident->operation_count; i++)
+        r = take_namespace(&incident->scope, incident->operations[i].record.namespace, err);
+    for (size_t i = 0; r == 0 && i < incident->notes.outage_count; i++)
+        r = take_namespace(&incident->scope, incident->notes.outages[i].namespace, err);
+    for (size_t i = 0; r == 0 && i < incident->notes.trouble_count; i++)
+        r = take_namespace(&incident->scope, incident->notes.troubles[i].namespace, err);
+    return r;
+}
+
+static bool note_found(void *context, const struct journal_entry *entry)
+{
+    *(bool *)context = entry != NULL;
+    return false;
+}
+
+/* A mistyped name must not look like a quiet week. */
+static int check_known(const struct incident *incident, struct error **err)
+{
+    const struct audit_filter *scope = &incident->scope;
+    struct journal_entry_filter any = {
+        .object = scope->object, .namespace = scope->namespace, .name = scope->name, .limit = 1};
+    bool is_known =
+        incident->operation_count + incident->notes.outage_count + incident->notes.trouble_count > 0;
+    int r = 0;
+    for (size_t i = 0; r == 0 && !is_known && i < incident->audit->count; i++)
+        r = journal_read_entries(incident->audit->journals[i].reader, &any, note_found, &is_known, err);
+    if (r < 0 || is_known)
+        return r;
+    return error_set(err, ERROR_NOT_FOUND,
+                     "no history of %s/%s%s%s: run `neoset-audit list` to see all operations%s%s",
+                     scope->object, scope->name, scope->namespace ? " in namespace " : "",
+                     scope->namespace ? scope->namespace : "", incident->gap_count ? "; " : "",
+                     incident->gap_count ? incident->gaps[0].text : "");
+}
+
+static int64_t known_until_us(const struct audit *audit, const struct audit_journal *journal)
+{
+    return journal->meta->lives ? audit->now_us : journal->meta->head_at_us;
+}
+
+static bool keep_step(void *context, const struct journal_step_record *step)
+{
+    const struct reading *reading = context;
+    struct incident *incident = reading->incident;
+    if (incident_overlaps(incident, step->intent.at_us, step->last_at_us)) {
+        struct journal_step_record *copy = record_copy_step(step);
+        APPEND(incident->activities, incident->activity_count,
+               (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us});
+    }
+    return true;
+}
+
+static bool keep_wait(void *context, const struct journal_wait_record *wait)
+{
+    const struct reading *reading = context;
+    struct incident *incident = reading->incident;
+    int64_t end_us = wait->has_end ? wait->end.at_us : known_until_us(incident->audit, reading->journal);
+    end_us = MAX(end_us, wait->begin.at_us);
+    if (wait->begin.operation == reading->operation &&
+        incident_overlaps(incident, wait->begin.at_us, end_us)) {
+        struct journal_wait_record *copy = record_copy_wait(wait);
+        APPEND(incident->activities, incident->activity_count,
+               (struct activity){reading->journal, NULL, copy, &copy->begin, end_us});
+    }
+    return true;
+}
+
+static int read_parts(struct reading *reading, const struct model_operation *operation, struct error **err)
+{
+    const struct audit_filter *scope = &reading->incident->scope;
+    /* A report on a pod leaves out what its operations did to other pods. */
+    bool is_owner = str_equal(scope->name, operation->record.name) &&
+                    journal_object_matches(scope->object, operation->record.object);
+    const char *name = is_owner ? NULL : scope->name;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
+        reading->journal = operation->parts[i].journal;
+        reading->operation = operation->parts[i].id;
+        struct journal_step_filter steps = {.operation = reading->operation, .name = name};
+        struct journal_wait_filter waits = {.operation = reading->operation, .name = name};
+        r = journal_read_steps(reading->journal->reader, &steps, keep_step, reading, err);
+        if (r == 0)
+            r = journal_read_waits(reading->journal->reader, &waits, keep_wait, reading, err);
+    }
+    return r;
+}
+
+static int compare_activities(const void *a, const void *b)
+{
+    const struct activity *left = a, *right = b;
+    int order = COMPARE(left->begin->at_us, right->begin->at_us);
+    return order ? order : COMPARE(left->begin->seq, right->begin->seq);
+}
+
+static int read_activities(struct reading *reading, struct error **err)
+{
+    struct incident *incident = reading->incident;
+    const struct audit_filter *scope = &incident->scope;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < incident->operation_count; i++)
+        r = read_parts(reading, &incident->operations[i], err);
+    /* Some waits, such as a NeoSet's for its storage, belong to no operation. */
+    struct journal_wait_filter own = {.object = scope->object,
+                                      .namespace = scope->namespace,
+                                      .name = scope->name,
+                                      .since_us = scope->since_us,
+                                      .until_us = scope->until_us};
+    reading->operation = 0;
+    for (size_t i = 0; r == 0 && i < incident->audit->count; i++) {
+        reading->journal = &incident->audit->journals[i];
+        r = journal_read_waits(reading->journal->reader, &own, keep_wait, reading, err);
+    }
+    SORT(incident->activities, incident->activity_count, compare_activities);
+    return r;
+}
+
+static void keep_gap(void *context, const struct model_gap *gap)
+{
+    struct incident *incident = context;
+    struct model_gap copy = *gap;
+    copy.text = arena_copy_text(&incident->arena, gap->text);
+    APPEND(incident->gaps, incident->gap_count, copy);
+}
+
+static void extend(struct incident *incident, int64_t since_us, int64_t until_us)
+{
+    since_us = MAX(since_us, incident->scope.since_us);
+    if (incident->scope.until_us)
+        until_us = MIN(until_us, incident->scope.until_us);
+    if (incident->first_us == 0 || since_us < incident->first_us)
+        incident->first_us = since_us;
+    incident->last_us = MAX(incident->last_us, MAX(since_us, until_us));
+}
+
+static void find_extent(struct incident *incident)
+{
+    const struct model_notes *notes = &incident->notes;
+    for (size_t i = 0; i < incident->operation_count; i++)
+        extend(incident, incident->operations[i].record.begun_us,
+               incident_end_us(incident, &incident->operations[i]));
+    for (size_t i = 0; i < notes->outage_count; i++)
+        extend(incident, notes->outages[i].down_us, notes->outages[i].up_us);
+    for (size_t i = 0; i < notes->trouble_count; i++)
+        extend(incident, notes->troubles[i].at_us, notes->troubles[i].at_us);
+}
+
+int incident_read(struct audit *audit, const struct postmortem_request *request, struct incident *ret,
+                  struct error **err)
+{
+    *ret = (struct incident){
+        .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
+    for (size_t i = 0; i < audit->count; i++)
+        ret->known_until_us = MAX(ret->known_until_us, known_until_us(audit, &audit->journals[i]));
+    struct reading reading = {.incident = ret};
+    int r = request->operation ? read_asked(&reading, request->operation, err) : 0;
+    if (r == 0)
+        r = read_operations(&reading, err);
+    if (r == 0)
+        r = model_read_notes(audit, &ret->scope, &ret->notes, err);
+    if (r == 0)
+        r = model_each_gap(audit, ret->scope.since_us, ret->scope.until_us, keep_gap, ret, err);
+    if (r == 0 && !ret->scope.namespace)
+        r = find_namespace(ret, err);
+    if (r == 0)
+        r = check_known(ret, err);
+    if (r == 0)
+        r = read_activities(&reading, err);
+    if (r == 0)
+        r = incident_read_restarts(ret, err);
+    if (r < 0)
+        return r;
+    find_extent(ret);
+    incident_find_problems(ret);
+    incident_count_ready(ret);
+    incident_find_caveats(ret);
+    return 0;
+}
+
+void incident_done(struct incident *incident)
+{
+    for (size_t i = 0; i < incident->operation_count; i++)
+        model_operation_done(&incident->operations[i]);
+    for (size_t i = 0; i < incident->activity_count; i++) {
+        free(incident->activities[i].step);
+        free(incident->activities[i].wait);
+    }
+    for (size_t i = 0; i < incident->problem_count; i++)
+        free(incident->problems[i].text);
+    free(incident->operations);
+    free(incident->activities);
+    free(incident->problems);
+    free(incident->restarts);
+    free(incident->gaps);
+    free(incident->levels);
+    free(incident->caveats);
+    model_notes_done(&incident->notes);
+    arena_done(&incident->arena);
+}

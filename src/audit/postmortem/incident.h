@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Everything that one postmortem shows, read from the journals. Lists are oldest first, times are wall-clock
+ * microseconds, and no text is escaped. */
+#pragma once
+
+#include "audit/model.h"
+#include "audit/postmortem/postmortem.h"
+#include "audit/records.h"
+
+/* Reading stops after the operation that reaches either limit, newest first. */
+enum { INCIDENT_OPERATIONS_MAX = 200, INCIDENT_STEPS_MAX = 20000 };
+
+/* A step or a wait. */
+struct activity {
+    const struct audit_journal *journal;
+    struct journal_step_record *step; /* one of the two */
+    struct journal_wait_record *wait;
+    const struct journal_entry *begin;
+    int64_t end_us; /* of an open one: the last time at which it is known to be open */
+};
+
+/* A trouble, a failure, a recreation, or a write that did not succeed at once. */
+struct problem {
+    int64_t at_us;
+    const char *object, *name;
+    const char *label; /* "CrashLoopBackOff", "write rejected" */
+    char *text;
+    enum sheet_tone tone; /* TONE_BAD, or TONE_WARN if it needs no action by itself */
+};
+
+/* A change of leader. A restart is one too. */
+struct restart {
+    int64_t since_us; /* the last entry of the previous leader */
+    int64_t until_us; /* the next leader took over */
+    const char *previous, *next;
+    const char *how;        /* the previous term ended, such as "stopped" or "died" */
+    enum model_bound bound; /* an idle controller writes nothing, so only a clean stop is exact */
+    bool skips_leader;      /* a controller whose journal was not read led in between */
+};
+
+/* The number of Ready pods during a time. Times that no level covers are unknown. */
+struct ready_level {
+    int64_t since_us, until_us;
+    int ready, replicas;
+};
+
+struct incident {
+    struct audit *audit;
+    struct audit_filter scope; /* the object and the time range; 0 leaves an end open */
+    int64_t first_us, last_us; /* the part of the range in which something happened; 0 if nothing did */
+    int64_t known_until_us;    /* now if a journal is in use, else the newest entry */
+    int64_t cut_us;            /* operations that began before this were left out at a limit; else 0 */
+    bool is_about_operation;
+    /* The operation that was asked for, or else the worst one. NULL without operations. */
+    const struct model_operation *focus;
+    struct model_notes notes;
+
+    struct model_operation *operations;
+    struct activity *activities;
+    struct problem *problems;
+    struct restart *restarts;
+    struct model_gap *gaps;
+    struct ready_level *levels;
+    const char **caveats; /* sentences on what the journals do not cover */
+    size_t operation_count, activity_count, problem_count, restart_count, gap_count, level_count,
+        caveat_count;
+    struct arena arena;
+};
+
+/* Errors: as audit_postmortem. Call incident_done in any case. */
+int incident_read(struct audit *audit, const struct postmortem_request *request, struct incident *ret,
+                  struct error **err);
+void incident_done(struct incident *incident);
+
+/* The steps of incident_read that have their own files. */
+int incident_read_restarts(struct incident *incident, struct error **err);
+void incident_find_problems(struct incident *incident);
+void incident_count_ready(struct incident *incident);
+void incident_find_caveats(struct incident *incident);
+
+static inline bool incident_overlaps(const struct incident *incident, int64_t since_us, int64_t until_us)
+{
+    return until_us >= incident->scope.since_us &&
+           (incident->scope.until_us == 0 || since_us < incident->scope.until_us);
+}
+
+static inline int64_t incident_end_us(const struct incident *incident,
+                                      const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    return MAX(record->begun_us, record->ended_us ? record->ended_us : incident->known_until_us);
+}
+
+/* How many operations matter more to a review: by trouble, then by outage, then the newer. */
+size_t incident_rank(const struct incident *incident, const struct model_operation *operation);
+
+/* A fingerprint begins with the purpose of its step, such as "retry/". */
+bool entry_has_fingerprint(const struct journal_entry *intent, const char *prefix);
+
+/* Not one of the waits that only store a failure or a retry count. */
+static inline bool activity_is_waiting(const struct activity *activity)
+{
+    return activity->wait && !str_equal(activity->begin->action, JOURNAL_WAIT_FAILED) &&
+           !str_starts_with(activity->begin->action, "retried-");
+}
+
+#define APPEND(list, count, ...)                                                                             \
+    do {                                                                                                     \
+        (list) = GROW(list, count);                                                                          \
+        (list)[(count)++] = (__VA_ARGS__);                                                                   \
+    } while (0)
+#define SORT(list, count, compare) ((count) > 1 ? qsort((list), (count), sizeof *(list), (compare)) : (void)0)

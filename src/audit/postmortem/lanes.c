@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/postmortem/lanes.h"
+
+enum { OBJECT_LANES_MAX = 24 };
+
+struct lane_key {
+    enum lane_group group;
+    const char *kind, *name; /* kind is "" unless it is part of the label */
+};
+static const struct lane_key others = {LANE_OTHERS, "", "Other objects"};
+
+struct placed_mark {
+    struct lane_key key;
+    struct mark mark;
+    enum model_bound bound;
+};
+
+struct layout {
+    const struct lanes *lanes;
+    struct placed_mark *marks;
+    size_t count;
+};
+
+static void place(struct layout *layout, struct lane_key key, struct mark mark, enum model_bound bound)
+{
+    if (mark.until_us >= layout->lanes->since_us && mark.since_us <= layout->lanes->until_us)
+        APPEND(layout->marks, layout->count, (struct placed_mark){key, mark, bound});
+}
+
+static struct lane_key object_key(const char *kind, const char *name)
+{
+    if (str_equal(kind, "Pod"))
+        return (struct lane_key){LANE_OBJECT, "", name};
+    return (struct lane_key){LANE_OBJECT, str_equal(kind, "PersistentVolumeClaim") ? "PVC" : kind, name};
+}
+
+static bool is_workload(const char *kind)
+{
+    static const char *const kinds[] = {"Pod", "Job", "Deployment", "StatefulSet", "DaemonSet"};
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        if (journal_object_matches(kinds[i], kind))
+            return true;
+    return false;
+}
+
+static void place_objects(struct layout *layout, const struct incident *incident)
+{
+    for (size_t i = 0; i < incident->activity_count; i++) {
+        const struct activity *activity = &incident->activities[i];
+        const struct journal_entry *begin = activity->begin;
+        bool is_prefetch = str_equal(begin->action, "prefetch") || entry_has_fingerprint(begin, "prefetch/");
+        bool has_lane =
+            (is_workload(begin->object) && !is_prefetch) || str_equal(begin->action, "grow-claim");
+        struct lane_key key = has_lane ? object_key(begin->object, begin->name) : others;
+        const char *text = begin->reason ? begin->reason : begin->action;
+        if (activity->step)
+            place(layout, key, (struct mark){MARK_WRITE, begin->at_us, begin->at_us, text, NULL},
+                  BOUND_EXACT);
+        else if (activity_is_waiting(activity))
+            place(layout, key, (struct mark){MARK_WAIT, begin->at_us, activity->end_us, text, NULL},
+                  BOUND_EXACT);
+    }
+    for (size_t i = 0; i < incident->notes.outage_count; i++) {
+        const struct model_outage *outage = &incident->notes.outages[i];
+        struct mark mark = {outage->bound == BOUND_EXACT ? MARK_DOWN : MARK_BOUND, outage->down_us,
+                            outage->up_us, "not Ready", NULL};
+        place(layout, object_key("Pod", outage->pod), mark, outage->bound);
+    }
+    for (size_t i = 0; i < incident->problem_count; i++) {
+        const struct problem *problem = &incident->problems[i];
+        bool is_error = problem->tone == TONE_BAD;
+        struct mark mark = {is_error ? MARK_ERROR : MARK_WARNING, problem->at_us, problem->at_us,
+                            problem->label, NULL};
+        place(layout,
+              is_error || is_workload(problem->object) ? object_key(problem->object, problem->name) : others,
+              mark, BOUND_EXACT);
+    }
+}
+
+static void place_context(struct layout *layout, const struct incident *incident)
+{
+    static const struct lane_key edits = {LANE_EDITS, "", "Edits"},
+                                 controller = {LANE_CONTROLLER, "", "Controller"};
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        const struct journal_operation_record *record = &operation->record;
+        struct mark mark = {operation->is_edit ? MARK_EDIT : MARK_OPERATION, record->begun_us,
+                            incident_end_us(incident, operation), record->kind, operation};
+        place(layout, operation->is_edit ? edits : (struct lane_key){LANE_OPERATIONS, "", record->kind}, mark,
+              BOUND_EXACT);
+    }
+    for (size_t i = 0; i < incident->restart_count; i++) {
+        const struct restart *restart = &incident->restarts[i];
+        if (!restart->skips_leader)
+            place(layout, controller,
+                  (struct mark){MARK_GAP, restart->since_us, restart->until_us, restart->how, NULL},
+                  BOUND_EXACT);
+    }
+    for (size_t i = 0; i < incident->gap_count; i++) {
+        const struct model_gap *gap = &incident->gaps[i];
+        struct mark mark = {MARK_GAP, MAX(gap->since_us, layout->lanes->since_us),
+                            gap->until_us ? gap->until_us : layout->lanes->until_us,
+                            gap->is_pruned ? "pruned" : "journal missing", NULL};
+        place(layout, controller, mark, BOUND_EXACT);
+    }
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    const struct lane_key *left = &((const struct placed_mark *)a)->key,
+                          *right = &((const struct placed_mark *)b)->key;
+    int order = COMPARE(left->group, right->group);
+    if (order == 0)
+        order = strcmp(left->name, right->name);
+    return order ? order : strcmp(left->kind, right->kind);
+}
+
+static int compare_marks(const void *a, const void *b)
+{
+    const struct mark *left = a, *right = b;
+    int order = COMPARE(left->kind, right->kind);
+    return order ? order : COMPARE(left->since_us, right->since_us);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    const struct lane *left = a, *right = b;
+    int order = COMPARE(left->group, right->group);
+    return order ? order : strverscmp(left->name, right->name);
+}
+
+static int compare_importance(const void *a, const void *b)
+{
+    const struct lane *left = a, *right = b;
+    const int orders[] = {COMPARE(left->group, right->group), right->has_error - left->has_error,
+                          COMPARE(right->outage_us, left->outage_us), COMPARE(right->wait_us, left->wait_us)};
+    for (size_t i = 0; i < ARRAY_SIZE(orders); i++)
+        if (orders[i] != 0)
+            return orders[i];
+    return compare_names(a, b);
+}
+
+static void add_mark(struct lane *lane, struct mark mark, enum model_bound bound)
+{
+    APPEND(lane->marks, lane->mark_count, mark);
+    lane->has_error |= mark.kind == MARK_ERROR;
+    lane->bound |= bound;
+    if (mark.kind == MARK_WAIT)
+        lane->wait_us += mark.until_us - mark.since_us;
+    if (mark.kind == MARK_DOWN || mark.kind == MARK_BOUND) {
+        lane->outage_us += mark.until_us - mark.since_us;
+        lane->outage_count++;
+    }
+}
+
+static void merge_surplus(struct lanes *lanes)
+{
+    SORT(lanes->items, lanes->count, compare_importance);
+    size_t kept = OBJECT_LANES_MAX;
+    for (size_t i = 0; i < lanes->count; i++)
+        kept += lanes->items[i].group < LANE_OBJECT;
+    if (lanes->count <= kept + 1)
+        return;
+    struct lane rest = {.group = LANE_OTHERS, .name = xstrdup(others.name)};
+    for (size_t i = kept; i < lanes->count; i++) {
+        struct lane *lane = &lanes->items[i];
+        lanes->merged += lane->group == LANE_OBJECT;
+        for (size_t j = 0; j < lane->mark_count; j++)
+            add_mark(&rest, lane->marks[j], lane->bound);
+        free(lane->marks);
+        free(lane->name);
+    }
+    lanes->items[kept] = rest;
+    lanes->count = kept + 1;
+}
+
+void lanes_make(const struct incident *incident, int64_t since_us, int64_t until_us, struct lanes *ret)
+{
+    *ret = (struct lanes){.since_us = since_us, .until_us = until_us};
+    struct layout layout = {.lanes = ret};
+    place_context(&layout, incident);
+    place_objects(&layout, incident);
+    SORT(layout.marks, layout.count, compare_keys);
+    for (size_t first = 0, i = 0; first < layout.count; first = i) {
+        const struct lane_key *key = &layout.marks[first].key;
+        struct lane lane = {.group = key->group,
+                            .name = xasprintf("%s%s%s", key->kind, *key->kind ? "/" : "", key->name)};
+        for (; i < layout.count && compare_keys(&layout.marks[first], &layout.marks[i]) == 0; i++)
+            add_mark(&lane, layout.marks[i].mark, layout.marks[i].bound);
+        APPEND(ret->items, ret->count, lane);
+    }
+    free(layout.marks);
+    merge_surplus(ret);
+    SORT(ret->items, ret->count, compare_names);
+    for (size_t i = 0; i < ret->count; i++)
+        SORT(ret->items[i].marks, ret->items[i].mark_count, compare_marks);
+}
+
+void lanes_done(struct lanes *lanes)
+{
+    for (size_t i = 0; i < lanes->count; i++) {
+        free(lanes->items[i].marks);
+        free(lanes->items[i].name);
+    }
+    free(lanes->items);
+}
+
+size_t lanes_column(const struct lanes *lanes, int64_t at_us, size_t count)
+{
+    if (at_us >= lanes->until_us)
+        return count - 1;
+    double share = (double)MAX(at_us - lanes->since_us, 0) / (double)(lanes->until_us - lanes->since_us);
+    return MIN((size_t)(share * (double)count), count - 1);
+}
+
+void lanes_sample_ready(const struct incident *incident, const struct lanes *lanes, size_t count,
+                        struct ready_columns *ret)
+{
+    PRE(count <= ARRAY_SIZE(ret->values));
+    *ret = (struct ready_columns){.lowest = INT32_MAX};
+    for (size_t i = 0; i < count; i++)
+        ret->values[i] = MODEL_UNKNOWN;
+    for (size_t i = 0; i < incident->level_count; i++) {
+        const struct ready_level *level = &incident->levels[i];
+        if (level->until_us < lanes->since_us || level->since_us > lanes->until_us)
+            continue;
+        ret->lowest = MIN(ret->lowest, level->ready);
+        ret->highest = MAX(ret->highest, MAX(level->ready, level->replicas));
+        size_t last = lanes_column(lanes, level->until_us, count);
+        for (size_t column = lanes_column(lanes, level->since_us, count); column <= last; column++)
+            if (ret->values[column] == MODEL_UNKNOWN || level->ready < ret->values[column])
+                ret->values[column] = level->ready;
+    }
+}
+
+const char *lanes_legend(const struct lanes *lanes, enum mark_kind kind)
+{
+    static const char *const texts[] = {
+        [MARK_GAP] = "no leader or no record",
+        [MARK_OPERATION] = "operation",
+        [MARK_WAIT] = "wait",
+        [MARK_BOUND] = "not Ready, length is a bound",
+        [MARK_DOWN] = "not Ready",
+        [MARK_WRITE] = "write",
+        [MARK_EDIT] = "edit",
+        [MARK_WARNING] = "warning",
+        [MARK_ERROR] = "error",
+    };
+    for (size_t i = 0; i < lanes->count; i++)
+        for (size_t j = 0; j < lanes->items[i].mark_count; j++)
+            if (lanes->items[i].marks[j].kind == kind)
+                return texts[kind];
+    return NULL;
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Lays out a time range of an incident as lanes of marks. The number of lanes is limited. */
+#pragma once
+
+#include "audit/postmortem/incident.h"
+
+/* In drawing order. */
+enum mark_kind {
+    MARK_GAP,
+    MARK_OPERATION,
+    MARK_WAIT,
+    MARK_BOUND,
+    MARK_DOWN,
+    MARK_WRITE,
+    MARK_EDIT,
+    MARK_WARNING,
+    MARK_ERROR,
+    MARK_KIND_COUNT,
+};
+
+struct mark {
+    enum mark_kind kind;
+    int64_t since_us, until_us; /* can reach beyond the range */
+    const char *text;
+    const struct model_operation *operation; /* of MARK_OPERATION and MARK_EDIT */
+};
+
+enum lane_group { LANE_EDITS, LANE_OPERATIONS, LANE_CONTROLLER, LANE_OBJECT, LANE_OTHERS };
+
+struct lane {
+    enum lane_group group;
+    char *name;
+    struct mark *marks; /* by kind, then by time */
+    size_t mark_count, outage_count;
+    int64_t outage_us, wait_us;
+    enum model_bound bound;
+    bool has_error;
+};
+
+struct lanes {
+    int64_t since_us, until_us;
+    struct lane *items;
+    size_t count;
+    size_t merged; /* lanes that were merged into the last one at the limit */
+};
+
+void lanes_make(const struct incident *incident, int64_t since_us, int64_t until_us, struct lanes *ret);
+void lanes_done(struct lanes *lanes);
+
+/* The Ready replicas in equal columns of time. */
+struct ready_columns {
+    int values[1000];    /* the lowest count in each column, so that no dip is lost; or MODEL_UNKNOWN */
+    int lowest, highest; /* lowest > highest if no column is known */
+};
+void lanes_sample_ready(const struct incident *incident, const struct lanes *lanes, size_t count,
+                        struct ready_columns *ret);
+/* From 0 to count - 1. */
+size_t lanes_column(const struct lanes *lanes, int64_t at_us, size_t count);
+/* What a kind of mark means; NULL if no lane has one. */
+const char *lanes_legend(const struct lanes *lanes, enum mark_kind kind);

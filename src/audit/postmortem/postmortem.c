@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/postmortem/sections.h"
+
+int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
+                     struct error **err)
+{
+    const struct audit_filter *filter = &request->filter;
+    if (!request->operation && !filter->object)
+        return error_set(err, ERROR_USAGE,
+                         "postmortem needs an operation id from `neoset-audit list`, or --for KIND/NAME");
+    if (request->operation && (filter->object || filter->namespace || filter->since_us || filter->until_us))
+        return error_set(err, ERROR_USAGE,
+                         "give either an operation id, or --for with -n, --since and --until");
+    struct incident incident;
+    int r = incident_read(audit, request, &incident, err);
+    if (r == 0 && request->csv_directory)
+        r = postmortem_csv(&incident, request->csv_directory, err);
+    if (r == 0) {
+        struct document document = {.out = out, .is_markdown = request->is_markdown};
+        postmortem_summary(&document, &incident);
+        postmortem_charts(&document, &incident);
+        postmortem_tables(&document, &incident);
+        document_end(&document);
+    }
+    incident_done(&incident);
+    if (r == 0 && out->overflowed)
+        return error_set(err, ERROR_TOO_LARGE, "the report is too large: choose a shorter time range");
+    return r;
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Ready replicas over time. The journal has the count only at each start and end of an outage. It holds until
+ * the next one, except across a time in which it could change without a record. */
+#include "audit/postmortem/incident.h"
+
+struct transition {
+    int64_t at_us;
+    int change; /* -1, 1, or 0 for a pod that was removed */
+    int ready, replicas;
+};
+
+static int compare_transitions(const void *a, const void *b)
+{
+    const struct transition *left = a, *right = b;
+    int order = COMPARE(left->at_us, right->at_us);
+    if (order == 0)
+        order = COMPARE(right->change, left->change);
+    return order ? order : left->change * COMPARE(left->ready, right->ready);
+}
+
+/* Shortens the levels at both ends of a time range, so that neither enters a time without records. */
+static void exclude(struct ready_level *head, struct ready_level *tail, int64_t since_us, int64_t until_us)
+{
+    if (since_us >= tail->until_us || until_us <= head->since_us)
+        return;
+    head->until_us = MIN(head->until_us, since_us);
+    tail->since_us = MAX(tail->since_us, until_us);
+}
+
+/* Either transition can be NULL, at an end of the incident. */
+static void add_between(struct incident *incident, const struct transition *from, const struct transition *to)
+{
+    struct ready_level head = {.since_us = from ? from->at_us : incident->first_us,
+                               .until_us = to ? to->at_us : incident->last_us};
+    struct ready_level tail = head;
+    for (size_t i = 0; i < incident->gap_count; i++) {
+        const struct model_gap *gap = &incident->gaps[i];
+        exclude(&head, &tail, gap->since_us, gap->until_us ? gap->until_us : INT64_MAX);
+    }
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        if (!operation->is_recorded || str_equal(operation->record.kind, "scale"))
+            exclude(&head, &tail, operation->record.begun_us, incident_end_us(incident, operation));
+    }
+    if (from)
+        APPEND(incident->levels, incident->level_count,
+               (struct ready_level){head.since_us, MAX(head.since_us, head.until_us), from->ready,
+                                    from->replicas});
+    if (to && tail.since_us < tail.until_us && (!from || tail.since_us > head.since_us))
+        APPEND(
+            incident->levels, incident->level_count,
+            (struct ready_level){tail.since_us, tail.until_us, MAX(to->ready - to->change, 0), to->replicas});
+}
+
+/* Kubernetes stores whole seconds, so the order within a group of equal times is unknown. The last transition
+ * is the one whose count follows from the previous count and the group's net change. */
+static const struct transition *last_of(const struct transition *group, size_t count,
+                                        const struct transition *previous)
+{
+    int change = 0;
+    for (size_t i = 0; i < count; i++)
+        change += group[i].change;
+    for (size_t i = 0; i < count; i++)
+        if (group[i].ready == (previous ? previous->ready : group[i].replicas) + change)
+            return &group[i];
+    return &group[count - 1];
+}
+
+void incident_count_ready(struct incident *incident)
+{
+    if (!str_equal(incident->scope.object, "NeoSet"))
+        return;
+    CLEANUP_FREE struct transition *all = xcalloc(2 * incident->notes.outage_count + 1, sizeof *all);
+    size_t count = 0;
+    for (size_t i = 0; i < incident->notes.outage_count; i++) {
+        const struct model_outage *outage = &incident->notes.outages[i];
+        if (outage->ready_down >= 0)
+            all[count++] = (struct transition){outage->down_us, -1, outage->ready_down, outage->replicas};
+        if (!outage->is_open && outage->ready_up >= 0)
+            all[count++] =
+                (struct transition){outage->up_us, !outage->is_removed, outage->ready_up, outage->replicas};
+    }
+    SORT(all, count, compare_transitions);
+    const struct transition *previous = NULL;
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        while (end < count && all[end].at_us == all[first].at_us)
+            end++;
+        add_between(incident, previous, &all[first]);
+        previous = last_of(&all[first], end - first, previous);
+    }
+    add_between(incident, previous, NULL);
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The first screen of a postmortem. */
+#include "audit/parts.h"
+#include "audit/postmortem/sections.h"
+#include "journal/history.h"
+
+enum { CHANGES_SHOWN = 3 };
+
+/* One of the four answers. Its first line is the headline. */
+struct answer {
+    struct document *document;
+    bool has_headline;
+};
+
+static DOCUMENT_FORMAT(2) void say(struct answer *answer, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    CLEANUP_FREE char *text = xvasprintf(format, args);
+    va_end(args);
+    document_markup(answer->document, "<dd>", answer->has_headline ? "  - " : " ");
+    document_text(answer->document, "%s", text);
+    document_markup(answer->document, "</dd>", "\n");
+    answer->has_headline = true;
+}
+
+/* The undo that took the focus back before any other rollout began, or NULL. */
+static const struct model_operation *find_undo(const struct incident *incident)
+{
+    if (!str_equal(incident->focus->record.kind, "rollout") || incident->focus->is_undo)
+        return NULL;
+    const struct model_operation *end = incident->operations + incident->operation_count;
+    for (const struct model_operation *later = incident->focus + 1; later < end; later++) {
+        if (later->is_undo || str_equal(later->record.kind, HISTORY_KIND_UNDO))
+            return later;
+        if (str_equal(later->record.kind, "rollout"))
+            break;
+    }
+    return NULL;
+}
+
+static void answer_who(struct answer *answer, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    say(answer, "%s", text_or(focus ? focus->actor : NULL, "Not recorded"));
+    if (!focus)
+        return;
+    if (focus->changed_us)
+        say(answer, "Changed at %s", phrase_time(incident, focus->changed_us).text);
+    if (focus->cause)
+        say(answer, "Change cause: %s", focus->cause);
+    const struct model_operation *undo = find_undo(incident);
+    if (undo)
+        say(answer, "Undone at %s%s%s", phrase_time(incident, undo->record.begun_us).text,
+            undo->actor ? " by " : "", text_or(undo->actor, ""));
+}
+
+static void answer_what(struct answer *answer, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    if (!focus) {
+        say(answer, "No operation recorded");
+        return;
+    }
+    CLEANUP_FREE char *change = phrase_change(focus->record.come_from, focus->record.go_to);
+    say(answer, "%s%s%s%s", focus->record.kind, focus->is_undo && !focus->is_edit ? " (undo)" : "",
+        *change ? ": " : "", change);
+    int64_t more = json_int64_or(focus->detail, HISTORY_MORE_CHANGES, 0);
+    int shown = 0;
+    const cJSON *field = NULL;
+    const cJSON *fields = json_get(focus->detail, HISTORY_CHANGES);
+    cJSON_ArrayForEach (field, fields) {
+        CLEANUP_FREE char *values = phrase_change(json_str(field, HISTORY_FROM), json_str(field, HISTORY_TO));
+        bool has_news = *values && !str_equal(values, change);
+        if (shown++ < CHANGES_SHOWN)
+            say(answer, "Field %s%s%s", text_or(json_str(field, HISTORY_PATH), "unknown"),
+                has_news ? ": " : "", has_news ? values : "");
+        else
+            more++;
+    }
+    if (more > 0)
+        say(answer, "And %s", phrase_count((size_t)more, "more field").text);
+}
+
+static const struct problem *first_error(const struct incident *incident, int64_t since_us, int64_t until_us)
+{
+    for (size_t i = 0; i < incident->problem_count; i++) {
+        const struct problem *problem = &incident->problems[i];
+        if (problem->tone == TONE_BAD && problem->at_us >= since_us && problem->at_us <= until_us)
+            return problem;
+    }
+    return NULL;
+}
+
+static void answer_why(struct answer *answer, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    bool is_troubled = focus && model_is_troubled(focus);
+    const struct problem *first =
+        is_troubled ? first_error(incident, focus->record.begun_us, incident_end_us(incident, focus))
+                    : first_error(incident, 0, INT64_MAX);
+    if (is_troubled)
+        say(answer, "%s", text_or(focus->reason, "No reason recorded"));
+    else if (first)
+        say(answer, "%s%s%s", first->label, *first->text ? ": " : "", first->text);
+    else
+        say(answer, "%s", focus && !focus->is_recorded ? "Pod trouble not recorded" : "No failure recorded");
+    if (first)
+        say(answer, "First seen at %s on %s/%s", phrase_time(incident, first->at_us).text, first->object,
+            first->name);
+    if (first && focus && !is_troubled)
+        say(answer, "The journal does not attribute it to operation %s",
+            phrase_id(incident, focus->parts[0]).text);
+    if (is_troubled && focus->failure && !str_equal(focus->failure, focus->reason))
+        say(answer, "Failure: %s", focus->failure);
+    if (is_troubled && focus->failures + focus->recreations > 0)
+        say(answer, "%s, %s", phrase_count((size_t)focus->failures, "failure").text,
+            phrase_count((size_t)focus->recreations, "pod recreation").text);
+}
+
+static void say_outages(struct answer *answer, const struct incident *incident,
+                        const struct model_notes *notes)
+{
+    unsigned bound = incident->gap_count > 0 ? BOUND_AT_LEAST : BOUND_EXACT;
+    for (size_t i = 0; i < incident->operation_count; i++)
+        bound |= incident->operations[i].is_recorded ? BOUND_EXACT : BOUND_AT_LEAST;
+    int64_t total_us = 0;
+    size_t open = 0;
+    const struct model_outage *longest = &notes->outages[0], *lowest = NULL;
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        const struct model_outage *outage = &notes->outages[i];
+        total_us += outage->up_us - outage->down_us;
+        bound |= outage->bound;
+        open += outage->is_open;
+        if (outage->up_us - outage->down_us > longest->up_us - longest->down_us)
+            longest = outage;
+        if (outage->ready_down >= 0 && outage->replicas >= 0 &&
+            (!lowest || outage->ready_down < lowest->ready_down))
+            lowest = outage;
+    }
+    say(answer, "%s in %s", phrase_duration(total_us, (enum model_bound)bound).text,
+        phrase_count(notes->outage_count, "pod outage").text);
+    say(answer, "Longest: %s, %s", longest->pod,
+        phrase_duration(longest->up_us - longest->down_us, longest->bound).text);
+    if (open > 0)
+        say(answer, "No recovery recorded for %s", phrase_count(open, "outage").text);
+    if (lowest)
+        say(answer, "Fewest Ready pods: %d of %d", lowest->ready_down, lowest->replicas);
+}
+
+static void answer_how_long(struct answer *answer, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    const struct model_notes *notes =
+        focus && incident->is_about_operation ? &focus->notes : &incident->notes;
+    if (notes->outage_count > 0)
+        say_outages(answer, incident, notes);
+    if (focus)
+        say(answer, "Duration of the %s: %s", focus->record.kind, phrase_took(incident, focus).text);
+    if (incident->notes.outage_count > notes->outage_count)
+        say(answer, "Also during this time: %s",
+            phrase_count(incident->notes.outage_count - notes->outage_count, "other outage").text);
+    else if (notes->outage_count == 0)
+        say(answer, "%s",
+            incident->gap_count > 0 || (focus && focus->outage_us == MODEL_UNKNOWN)
+                ? "Pod outages unknown"
+                : "No pod outage recorded");
+}
+
+static void add_subtitle(struct document *document, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    const struct audit_filter *scope = &incident->scope;
+    int64_t since_us = scope->since_us ? scope->since_us : incident->first_us;
+    document_markup(document, "<p class=\"note\">", "\n");
+    document_text(document, "From %s to %s.",
+                  since_us ? phrase_date(incident, since_us).text : "the first entry",
+                  phrase_date(incident, scope->until_us ? scope->until_us : incident->audit->now_us).text);
+    if (focus) {
+        size_t troubled = 0;
+        for (size_t i = 0; i < incident->operation_count; i++)
+            troubled += model_is_troubled(&incident->operations[i]);
+        if (!incident->is_about_operation)
+            document_text(document, " %s, %zu with recorded trouble. The summary is about %s %s.",
+                          phrase_count(incident->operation_count, "operation").text, troubled,
+                          focus->record.kind, phrase_id(incident, focus->parts[0]).text);
+        document_text(document, " Outcome: ");
+        const char *outcome = audit_outcome_text(&focus->record);
+        document_badge(document, audit_tone_of(outcome), outcome);
+    }
+    document_markup(document, "</p>\n", "\n");
+}
+
+static void add_caveats(struct document *document, const struct incident *incident)
+{
+    if (incident->caveat_count == 0)
+        return;
+    document_markup(document, "<aside>", "");
+    document_heading(document, "Gaps in the record");
+    document_markup(document, "<ul>\n", "\n");
+    for (size_t i = 0; i < incident->caveat_count; i++) {
+        document_markup(document, "<li>", "- ");
+        document_text(document, "%s.", incident->caveats[i]);
+        document_markup(document, "</li>\n", "\n");
+    }
+    document_markup(document, "</ul></aside>\n", "");
+}
+
+void postmortem_summary(struct document *document, const struct incident *incident)
+{
+    static const struct {
+        const char *title;
+        void (*write)(struct answer *answer, const struct incident *incident);
+    } questions[] = {
+        {"Who", answer_who}, {"What", answer_what}, {"Why", answer_why}, {"How long", answer_how_long}};
+    const struct audit_filter *scope = &incident->scope;
+    CLEANUP_BUF struct buf title = BUF_INIT(4096);
+    if (incident->is_about_operation)
+        buf_addf(&title, "%s %s of ", incident->focus->record.kind,
+                 phrase_id(incident, incident->focus->parts[0]).text);
+    buf_addf(&title, "%s/%s", scope->object, scope->name);
+    if (scope->namespace && *scope->namespace)
+        buf_addf(&title, " in %s", scope->namespace);
+    document_begin(document, buf_text(&title));
+    add_subtitle(document, incident);
+    document_markup(document, "<dl>\n", "\n");
+    for (size_t i = 0; i < ARRAY_SIZE(questions); i++) {
+        document_markup(document, "<div><dt>", "- **");
+        document_text(document, "%s", questions[i].title);
+        document_markup(document, "</dt>", ":**");
+        questions[i].write(&(struct answer){.document = document}, incident);
+        document_markup(document, "</div>\n", "");
+    }
+    document_markup(document, "</dl>\n", "");
+    add_caveats(document, incident);
+}

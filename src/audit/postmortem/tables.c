@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The tables of a postmortem. Each keeps its most important rows and counts the rest. */
+#include "audit/parts.h"
+#include "audit/postmortem/sections.h"
+
+#include <inttypes.h>
+
+enum {
+    OPERATIONS_SHOWN = 30,
+    ERRORS_SHOWN = 40,
+    ERRORS_SHOWN_PER_LABEL = 8,
+    WARNINGS_SHOWN_PER_LABEL = 3,
+    OUTAGES_SHOWN = 20,
+    WAITS_SHOWN = 10,
+    RESTARTS_SHOWN = 10,
+};
+
+static bool begin_table(struct document *document, const char *heading, size_t count,
+                        const char *const *titles)
+{
+    document_heading(document, heading);
+    if (count == 0)
+        document_note(document, "None recorded.");
+    else
+        document_table(document, titles);
+    return count > 0;
+}
+
+static void end_table(struct document *document, size_t shown, size_t count, const char *which,
+                      const char *file)
+{
+    document_table_end(document);
+    if (shown < count)
+        document_note(document, "Showing %zu of %zu: %s. With --csv DIR, %s has all of them.", shown, count,
+                      which, file);
+}
+
+static void add_operation(struct document *document, const struct incident *incident,
+                          const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    CLEANUP_FREE char *change = phrase_change(record->come_from, record->go_to);
+    const char *outcome = audit_outcome_text(record);
+    document_cell(document, "%s", phrase_time(incident, record->begun_us).text);
+    document_cell(document, "%s %s%s", record->kind, phrase_id(incident, operation->parts[0]).text,
+                  operation->is_undo && !operation->is_edit ? " (undo)" : "");
+    document_cell(document, "%s", text_or(operation->actor, "not recorded"));
+    document_cell(document, "%s", text_or(operation->changes, change));
+    document_cell(document, "%s", text_or(operation->cause, ""));
+    if (operation->is_edit) {
+        while (document->column > 0)
+            document_cell(document, "%s", "");
+        return;
+    }
+    bool hides_trouble = model_is_troubled(operation) && audit_tone_of(outcome) != TONE_BAD;
+    CLEANUP_FREE char *verdict = xasprintf("%s%s", outcome, hides_trouble ? ", trouble" : "");
+    document_badge_cell(document, hides_trouble ? TONE_BAD : audit_tone_of(outcome), verdict);
+    document_cell(document, "%s", phrase_took(incident, operation).text);
+    if (operation->notes.outage_count > 0)
+        document_cell(document, "%s", phrase_duration(operation->outage_us, operation->outage_bound).text);
+    else
+        document_cell(document, "%s", operation->outage_us == MODEL_UNKNOWN ? "unknown" : "none seen");
+}
+
+static void add_operations(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Started", "Operation", "Who",    "Change", "Cause",
+                                         "Outcome", "Took",      "Outage", NULL};
+    if (!begin_table(document, "Operations and edits", incident->operation_count, titles))
+        return;
+    size_t shown = 0;
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        if (operation == incident->focus || incident_rank(incident, operation) < OPERATIONS_SHOWN) {
+            add_operation(document, incident, operation);
+            shown++;
+        }
+    }
+    end_table(document, shown, incident->operation_count,
+              "those with trouble, then those with the longest outages", "operations.csv");
+}
+
+static void add_errors(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Time", "Object", "Error", "Detail", NULL};
+    if (!begin_table(document, "Errors", incident->problem_count, titles))
+        return;
+    const char *labels[ERRORS_SHOWN];
+    size_t shown = 0;
+    for (size_t i = 0; i < incident->problem_count && shown < ERRORS_SHOWN; i++) {
+        const struct problem *problem = &incident->problems[i];
+        size_t alike = 0;
+        for (size_t j = 0; j < shown; j++)
+            alike += str_equal(labels[j], problem->label);
+        if (alike >= (problem->tone == TONE_BAD ? ERRORS_SHOWN_PER_LABEL : WARNINGS_SHOWN_PER_LABEL))
+            continue;
+        labels[shown++] = problem->label;
+        document_cell(document, "%s", phrase_time(incident, problem->at_us).text);
+        document_cell(document, "%s/%s", problem->object, problem->name);
+        document_badge_cell(document, problem->tone, problem->label);
+        document_cell(document, "%s", problem->text);
+    }
+    end_table(document, shown, incident->problem_count, "the first of each kind", "errors.csv");
+}
+
+/* A row and how long it lasted. */
+struct ranked {
+    int64_t duration_us;
+    size_t index;
+};
+
+static int longest_first(const void *a, const void *b)
+{
+    const struct ranked *left = a, *right = b;
+    int order = COMPARE(right->duration_us, left->duration_us);
+    return order ? order : COMPARE(left->index, right->index);
+}
+
+static void add_outages(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Pod", "Down for", "From", "Until", "Ready pods", "Operation", NULL};
+    const struct model_notes *notes = &incident->notes;
+    if (!begin_table(document, "Longest outages", notes->outage_count, titles))
+        return;
+    CLEANUP_FREE struct ranked *rows = xcalloc(notes->outage_count, sizeof *rows);
+    for (size_t i = 0; i < notes->outage_count; i++)
+        rows[i] = (struct ranked){notes->outages[i].up_us - notes->outages[i].down_us, i};
+    SORT(rows, notes->outage_count, longest_first);
+    for (size_t i = 0; i < MIN(notes->outage_count, OUTAGES_SHOWN); i++) {
+        const struct model_outage *outage = &notes->outages[rows[i].index];
+        document_cell(document, "%s", outage->pod);
+        document_cell(document, "%s", phrase_duration(rows[i].duration_us, outage->bound).text);
+        document_cell(document, "%s", phrase_time(incident, outage->down_us).text);
+        document_cell(document, "%s%s",
+                      outage->is_open ? "no recovery recorded" : phrase_time(incident, outage->up_us).text,
+                      outage->is_removed ? " (removed)" : "");
+        if (outage->ready_down >= 0 && outage->replicas >= 0)
+            document_cell(document, "%d of %d", outage->ready_down, outage->replicas);
+        else
+            document_cell(document, "unknown");
+        document_cell(document, "%s", text_or(phrase_id(incident, outage->operation).text, "none"));
+    }
+    end_table(document, OUTAGES_SHOWN, notes->outage_count, "the longest", "outages.csv");
+}
+
+static void add_waits(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Object", "Waited", "From", "For", "Outcome", NULL};
+    CLEANUP_FREE struct ranked *rows = xcalloc(incident->activity_count + 1, sizeof *rows);
+    size_t count = 0;
+    for (size_t i = 0; i < incident->activity_count; i++) {
+        const struct activity *activity = &incident->activities[i];
+        if (activity_is_waiting(activity))
+            rows[count++] = (struct ranked){activity->end_us - activity->begin->at_us, i};
+    }
+    if (!begin_table(document, "Longest waits", count, titles))
+        return;
+    SORT(rows, count, longest_first);
+    for (size_t i = 0; i < MIN(count, WAITS_SHOWN); i++) {
+        const struct journal_wait_record *wait = incident->activities[rows[i].index].wait;
+        document_cell(document, "%s/%s", wait->begin.object, wait->begin.name);
+        document_cell(
+            document, "%s",
+            phrase_duration(rows[i].duration_us, wait->has_end ? BOUND_EXACT : BOUND_AT_LEAST).text);
+        document_cell(document, "%s", phrase_time(incident, wait->begin.at_us).text);
+        document_cell(document, "%s%s%s", wait->begin.action, wait->begin.reason ? ": " : "",
+                      text_or(wait->begin.reason, ""));
+        document_badge_cell(document, audit_tone_of(wait->outcome), text_or(wait->outcome, "open"));
+    }
+    end_table(document, WAITS_SHOWN, count, "the longest", "waits.csv");
+}
+
+static void add_restarts(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Last entry",  "Leader",        "Resumed",
+                                         "Next leader", "No leader for", NULL};
+    size_t count = incident->restart_count;
+    if (!begin_table(document, "Controller restarts and failovers", count, titles))
+        return;
+    for (size_t i = count - MIN(count, RESTARTS_SHOWN); i < count; i++) {
+        const struct restart *restart = &incident->restarts[i];
+        document_cell(document, "%s", phrase_time(incident, restart->since_us).text);
+        document_cell(document, "%s %s", restart->previous, restart->how);
+        document_cell(document, "%s", phrase_time(incident, restart->until_us).text);
+        document_cell(document, "%s", restart->next);
+        document_cell(document, "%s",
+                      restart->skips_leader
+                          ? "unknown: another controller led in between"
+                          : phrase_duration(restart->until_us - restart->since_us, restart->bound).text);
+    }
+    end_table(document, RESTARTS_SHOWN, count, "the newest", "restarts.csv");
+}
+
+static void add_sources(struct document *document, const struct incident *incident)
+{
+    document_heading(document, "Sources");
+    for (size_t i = 0; i < incident->audit->count; i++) {
+        const struct journal_meta *meta = incident->audit->journals[i].meta;
+        document_note(document, "Journal %s, entries %" PRId64 " to %" PRId64 ", read at %s.",
+                      meta->journal_id, meta->pruned_seq + 1, meta->head_seq,
+                      phrase_date(incident, incident->audit->now_us).text);
+    }
+    document_note(
+        document,
+        "Who is a field manager, which a client names itself, or the user of neosetctl. The API server's "
+        "audit log has "
+        "the authenticated user. This report does not check the hash chain; neoset-audit verify does.");
+}
+
+void postmortem_tables(struct document *document, const struct incident *incident)
+{
+    add_operations(document, incident);
+    add_errors(document, incident);
+    add_outages(document, incident);
+    add_waits(document, incident);
+    add_restarts(document, incident);
+    add_sources(document, incident);
+}

@@ -1,0 +1,335 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Postmortems of journals written in virtual time. postmortem.sh tests the command and its CSV files. */
+#include "history.h"
+
+#include "audit/postmortem/postmortem.h"
+
+#include <inttypes.h>
+
+static const struct audit_filter whole_set = {.object = "NeoSet", .name = "db"};
+
+static void lead(struct history *history, int64_t epoch)
+{
+    journal_set_epoch(history->fixture.journal, epoch);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_EPOCH, .reason = "leader"});
+}
+
+static int setup(void **state)
+{
+    struct history *history = xcalloc(1, sizeof *history);
+    journal_fixture_setup(&history->fixture);
+    journal_fixture_open(&history->fixture);
+    history_catch(history);
+    lead(history, 1);
+    *state = history;
+    return 0;
+}
+
+static void pass(struct history *history, int64_t seconds)
+{
+    history_pass(history, seconds * US_PER_S);
+}
+
+static int64_t now(const struct history *history)
+{
+    return env_wall_us(history->fixture.env);
+}
+
+static int64_t begin(struct history *history, const char *kind, const char *actor, const char *image)
+{
+    CLEANUP_FREE char *detail =
+        xasprintf("{\"from\":\"db:1\",\"to\":\"%s\",\"actor\":\"%s\",\"cause\":\"release\",\"replicas\":3,"
+                  "\"identity\":\"%s\","
+                  "\"changes\":[{\"path\":\"spec.template.spec.containers[db].env[MODE]\"}]}",
+                  image, actor, image);
+    return history_begin(history, kind, "db", detail);
+}
+
+static void note(struct history *history, int64_t operation, const char *action, const char *pod,
+                 const char *members)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/db\",%s}", members);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                           .operation = operation,
+                                           .action = action,
+                                           .object = "Pod",
+                                           .namespace = "prod",
+                                           .name = pod,
+                                           .detail = detail,
+                                           .reason = str_equal(action, "trouble") ? "OOMKilled" : NULL});
+}
+
+static int64_t down(struct history *history, int64_t operation, const char *pod)
+{
+    CLEANUP_FREE char *members =
+        xasprintf("\"down_us\":%" PRId64 ",\"ready\":2,\"replicas\":3", now(history));
+    note(history, operation, "down", pod, members);
+    return now(history);
+}
+
+static void up(struct history *history, int64_t operation, const char *pod, int64_t down_us, int64_t seconds)
+{
+    CLEANUP_FREE char *members =
+        xasprintf("\"down_us\":%" PRId64 ",\"up_us\":%" PRId64 ",\"ready\":3,\"replicas\":3", down_us,
+                  (int64_t)(down_us + seconds * US_PER_S));
+    note(history, operation, "up", pod, members);
+}
+
+static void crash_pod(struct history *history, int64_t operation, const char *pod)
+{
+    note(history, operation, "trouble", pod,
+         "\"reason\":\"OOMKilled\",\"container\":\"db\",\"exit_code\":137");
+}
+
+static void update(struct history *history, int64_t operation, const char *pod, int64_t seconds)
+{
+    int64_t step = history_intent(history, operation, "update-in-place", pod, "new image");
+    history_answer(history, JOURNAL_APPLIED, operation, step, 1, 200, NULL);
+    int64_t down_us = down(history, operation, pod);
+    int64_t wait =
+        journal_wait_begin(history->fixture.journal, operation, "ready", "Pod", "prod", pod, 0, NULL);
+    env_sim_run_for(history->fixture.env, seconds * US_PER_S);
+    journal_wait_end(history->fixture.journal, wait, "done");
+    up(history, operation, pod, down_us, seconds);
+}
+
+/* Two good updates of 4 s and 6 s; then a crash that is undone after 30 s, with the pod back 5 s later. */
+static void write_incident(struct history *history)
+{
+    int64_t good = begin(history, "rollout", "helm", "db:2");
+    pass(history, 5);
+    update(history, good, "db-2", 4);
+    update(history, good, "db-1", 6);
+    history_end(history, good, "completed", NULL);
+    pass(history, 5);
+    history->failed = begin(history, "rollout", "flux", "db:3");
+    int64_t down_us = down(history, history->failed, "db-2");
+    crash_pod(history, history->failed, "db-2");
+    pass(history, 30);
+    history_end(history, history->failed, "superseded", NULL);
+    history_end(history, begin(history, "undo", "kubectl-patch", "db:2"), "completed", NULL);
+    pass(history, 5);
+    up(history, 0, "db-2", down_us, 35);
+}
+
+static void open_for_reading(struct history *history, const char *other_path)
+{
+    pass(history, 0);
+    journal_fixture_crash(&history->fixture);
+    const char *paths[] = {history->fixture.path, other_path};
+    history->audit.now_us = now(history);
+    assert_int_equal(audit_open(&history->audit, paths, other_path ? 2 : 1, NULL), 0);
+}
+
+static char *report(struct history *history, struct postmortem_request request)
+{
+    if (history->audit.count == 0)
+        open_for_reading(history, NULL);
+    CLEANUP_BUF struct buf out = BUF_INIT((size_t)1 << 20);
+    CLEANUP_ERROR struct error *err = NULL;
+    if (audit_postmortem(&history->audit, &request, &out, &err) < 0)
+        return xasprintf("%s: %s", error_code_text(err->code), error_text(err));
+    return buf_take(&out);
+}
+
+static char *markdown(struct history *history, struct audit_filter filter)
+{
+    return report(history, (struct postmortem_request){.filter = filter, .is_markdown = true});
+}
+
+static char *html(struct history *history)
+{
+    return report(history, (struct postmortem_request){.filter = whole_set});
+}
+
+/* Frees text. A part that begins with ! must be absent. */
+static void expect_parts(char *text, const char *const *parts)
+{
+    for (; *parts; parts++) {
+        bool is_unwanted = **parts == '!';
+        if ((strstr(text, *parts + is_unwanted) == NULL) != is_unwanted) {
+            fputs(text, stderr);
+            fail_msg("expected: %s", *parts);
+        }
+    }
+    free(text);
+}
+#define EXPECT(text, ...) expect_parts(text, (const char *const[]){__VA_ARGS__, NULL})
+
+static void a_range_is_summarized_by_its_worst_operation(void **state)
+{
+    write_incident(*state);
+    EXPECT(markdown(*state, whole_set), "**Who:** flux\n", "Change cause: release", "by kubectl-patch",
+           "**What:** rollout: db:1 → db:3", "env[MODE]", "**Why:** OOMKilled", "exit code 137",
+           "**How long:** 45.0s in 3 pod outages", "Longest: db-2, 35.0s", "Fewest Ready pods: 2 of 3",
+           "|33333222222222222333322222", "| db-2, down 39.0s", "| Pod/db-1 | 6.0s |", "!older version",
+           "!Close-up");
+    EXPECT(html(*state), "<b>db-1</b>", "<b>Ready replicas</b>", "!<script", "!://");
+}
+
+static void an_operation_includes_the_recovery_after_its_end(void **state)
+{
+    struct history *history = *state;
+    write_incident(history);
+    CLEANUP_FREE char *id = xasprintf("%" PRId64, history->failed);
+    EXPECT(report(history, (struct postmortem_request){.operation = id, .is_markdown = true}),
+           "Outcome: superseded", "**How long:** 35.0s in 1 pod outage\n", "by kubectl-patch", "!helm",
+           "!Gaps in the record");
+}
+
+static void a_pod_or_a_time_range_narrows_the_report(void **state)
+{
+    struct audit_filter range = whole_set;
+    range.since_us = now(*state) + 30 * US_PER_S;
+    write_incident(*state);
+    EXPECT(markdown(*state, (struct audit_filter){.object = "Pod", .name = "db-1"}), "6.0s in 1 pod outage",
+           "!db-2");
+    EXPECT(markdown(*state, range), "35.0s in 1 pod outage", "**Who:** flux", "!helm");
+    range.since_us += 3600 * US_PER_S;
+    EXPECT(markdown(*state, range), "No operation recorded", "Nothing is known after", "!Timeline");
+}
+
+static void downtime_and_an_open_outage_are_bounds(void **state)
+{
+    struct history *history = *state;
+    int64_t rollout = begin(history, "rollout", "helm", "db:2");
+    down(history, rollout, "db-2");
+    pass(history, 20);
+    journal_fixture_crash(&history->fixture);
+    journal_fixture_open(&history->fixture);
+    lead(history, 2);
+    pass(history, 5);
+    journal_fixture_stop(&history->fixture);
+    env_sim_run_for(history->fixture.env, 7 * US_PER_S);
+    journal_fixture_open(&history->fixture);
+    lead(history, 3);
+    EXPECT(markdown(history, whole_set), "No controller was leading for at most 27.", "| at most 20.",
+           "| 7.0s |", "**How long:** at least", "No recovery recorded for 1 outage");
+}
+
+static void a_failover_needs_both_journals(void **state)
+{
+    struct history *first = *state;
+    struct history second = {.fixture = first->fixture};
+    CLEANUP_FREE char *path = xasprintf("%s/second.db", first->fixture.folder);
+    second.fixture.path = path;
+    second.fixture.options.path = path;
+    second.fixture.journal = NULL;
+    journal_fixture_open(&second.fixture);
+    update(first, begin(first, "rollout", "helm", "db:2"), "db-2", 4);
+    pass(first, 15);
+    lead(&second, 2);
+    int64_t rest = begin(&second, "rollout", "helm", "db:2");
+    update(&second, rest, "db-1", 6);
+    history_end(&second, rest, "completed", NULL);
+    journal_fixture_stop(&second.fixture);
+    pass(first, 2);
+    lead(first, 3);
+    open_for_reading(first, path);
+    EXPECT(markdown(first, whole_set), "1 operation,", ": completed", "**How long:** 10.0s in 2 pod outages",
+           "| at most 15.", "!led in between");
+    audit_close(&first->audit);
+    const char *alone = first->fixture.path;
+    assert_int_equal(audit_open(&first->audit, &alone, 1, NULL), 0);
+    EXPECT(markdown(first, whole_set), "**How long:** at least 4.0s", "another controller led in between",
+           "--journal", "!No controller was leading");
+}
+
+static void a_pruned_range_is_stated(void **state)
+{
+    struct history *history = *state;
+    write_incident(history);
+    pass(history, 1);
+    journal_fixture_crash(&history->fixture);
+    CLEANUP_FREE char *prune = xasprintf("UPDATE meta SET pruned_seq = %" PRId64, history->failed - 1);
+    const char *path = history->fixture.path;
+    journal_fixture_sql(path, prune);
+    journal_fixture_sql(path, "DELETE FROM entry WHERE seq <= (SELECT pruned_seq FROM meta)");
+    journal_fixture_sql(path, "DELETE FROM operation WHERE id <= (SELECT pruned_seq FROM meta)");
+    assert_int_equal(audit_open(&history->audit, &path, 1, NULL), 0);
+    EXPECT(markdown(history, whole_set), "etention", "**How long:** at least 35.0s");
+}
+
+static void cluster_text_stays_text(void **state)
+{
+    const char *text = "</title><img src='x'> a|b [c](d) `e` @all www.example.com\\n# f\\u202e";
+    int64_t rollout = begin(*state, "rollout", text, text);
+    update(*state, rollout, "</svg><img>\n```", 4);
+    EXPECT(html(*state), "&#60;/title&#62;&#60;img src=&#39;x&#39;&#62;", "f\\u202e", "!<img");
+    EXPECT(markdown(*state, whole_set),
+           "`</title><img` `src='x'>` a\\|b `[c](d)` `` `e` `` `@all` `www.example.com\\n#` `f\\u202e`",
+           "| </svg><img>\\n```, down", "!\n# f");
+}
+
+static void two_thousand_pods_keep_the_worst_lanes(void **state)
+{
+    int64_t rollout = begin(*state, "rollout", "helm", "db:2");
+    for (int i = 0; i < 2000; i++) {
+        CLEANUP_FREE char *pod = xasprintf("db-%d", i);
+        update(*state, rollout, pod, i == 1500 ? 61 : 1);
+        if (i % 100 == 77)
+            crash_pod(*state, rollout, pod);
+        pass(*state, 0);
+    }
+    char *page = html(*state);
+    assert_in_range(strlen(page), 1, 200000);
+    EXPECT(page, "34m20s in 2000 pod outages", "<b>db-1500</b>", "<b>db-1977</b>",
+           "combines 1976 more objects", "Showing 20 of 2000", "Showing 8 of 20:");
+}
+
+static void a_busy_week_has_close_ups_and_says_what_it_left_out(void **state)
+{
+    for (int i = 0; i < 210; i++) {
+        CLEANUP_FREE char *image = xasprintf("db:1.%d", i);
+        int64_t rollout = begin(*state, "rollout", "helm", image);
+        update(*state, rollout, "db-0", 3);
+        history_end(*state, rollout, "completed", NULL);
+        pass(*state, 2900);
+        if (i == 50)
+            write_incident(*state);
+    }
+    char *text = markdown(*state, whole_set);
+    const char *until = strstr(text, "--until ");
+    assert_non_null(until);
+    CLEANUP_FREE char *time = xstrndup(until + strlen("--until "), strlen("2026-11-30T07:38:15.123456Z"));
+    EXPECT(text, "200 operations, 1 with", "Close-up of rollout", "Showing 30 of 200", "| flux |",
+           "Older operations are left out");
+    struct audit_filter older = whole_set;
+    assert_int_equal(time_parse_rfc3339(time, &older.until_us, NULL), 0);
+    EXPECT(markdown(*state, older), " 13 operations, 0 with", "!left out");
+}
+
+static void a_name_in_two_namespaces_needs_one(void **state)
+{
+    struct history *history = *state;
+    write_incident(history);
+    journal_append(
+        history->fixture.journal,
+        &(struct journal_entry){
+            .kind = JOURNAL_BEGIN, .action = "scale", .object = "NeoSet", .namespace = "test", .name = "db"});
+    EXPECT(markdown(history, whole_set), "wrong usage", "prod and test: choose one with -n");
+    EXPECT(markdown(history, (struct audit_filter){.object = "NeoSet", .name = "db", .namespace = "test"}),
+           "1 operation,", "!db-2");
+}
+
+int main(void)
+{
+    journal_fixture_use_memory();
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, history_free)
+    const struct CMUnitTest tests[] = {
+        TEST(a_range_is_summarized_by_its_worst_operation),
+        TEST(an_operation_includes_the_recovery_after_its_end),
+        TEST(a_pod_or_a_time_range_narrows_the_report),
+        TEST(downtime_and_an_open_outage_are_bounds),
+        TEST(a_failover_needs_both_journals),
+        TEST(a_pruned_range_is_stated),
+        TEST(cluster_text_stays_text),
+        TEST(two_thousand_pods_keep_the_worst_lanes),
+        TEST(a_busy_week_has_close_ups_and_says_what_it_left_out),
+        TEST(a_name_in_two_namespaces_needs_one),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
