@@ -2,6 +2,7 @@
 #include "bridge/server.h"
 
 #include "base/hex.h"
+#include "base/time_text.h"
 #include "bridge/state.h"
 #include "bridge_page.h"
 
@@ -29,15 +30,19 @@ struct bridge {
 static const char content_policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri "
     "'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+/* A report has an inline style sheet and no scripts. The sandbox also takes it out of Bridge's origin. */
+static const char report_policy[] =
+    "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 /* clang-format off */
-static const char *const headers[] = {
-    "Content-Security-Policy", content_policy,
-    "X-Content-Type-Options", "nosniff",
-    "Referrer-Policy", "same-origin",
-    "Cross-Origin-Resource-Policy", "same-origin",
-    "Cache-Control", "no-store",
-    NULL,
-};
+#define HEADERS(policy) {                          \
+    "Content-Security-Policy", policy,             \
+    "X-Content-Type-Options", "nosniff",           \
+    "Referrer-Policy", "same-origin",              \
+    "Cross-Origin-Resource-Policy", "same-origin", \
+    "Cache-Control", "no-store",                   \
+    NULL}
+static const char *const headers[] = HEADERS(content_policy);
+static const char *const report_headers[] = HEADERS(report_policy);
 /* clang-format on */
 
 static int reply(struct listen_response *response, int status, const char *text)
@@ -108,6 +113,39 @@ static int post_upgrade(struct bridge *bridge, const struct listen_request *requ
     return reply(response, result->status, result->text);
 }
 
+/* route is KIND/NAMESPACE/NAME, optionally followed by /AGE. */
+static int get_postmortem(const struct bridge *bridge, const char *route, struct listen_response *response)
+{
+    if (!bridge->options.postmortem)
+        return reply(response, 404, "Bridge has no journal. Run `neosetctl bridge --journal FILE`.");
+    CLEANUP_FREE char *copy = xstrdup(route);
+    char *rest = copy;
+    struct bridge_subject subject = {0};
+    subject.kind = strsep(&rest, "/");
+    subject.namespace = strsep(&rest, "/");
+    subject.name = strsep(&rest, "/");
+    /* A journal covers the whole cluster. Bridge shows only what it can list. */
+    const struct bridge_cache *cache =
+        str_equal(subject.kind, "NeoSet") ? &bridge->state.sets : &bridge->state.releases;
+    if (!subject.name || !str_equal(subject.kind, kube_resource_info(cache->resource)->kind) ||
+        !json_path(cache->groups, subject.namespace, subject.name, NULL))
+        return reply(response, 404, "This object is not in Bridge's list. Use `neoset-audit postmortem`.");
+    if (rest && duration_parse(rest, &subject.age_us, NULL) < 0)
+        return reply(response, 400, "End the URL with a duration such as 1h or 7d.");
+    /* A process must not read a journal that it is writing, and neosetctl's own can be among those given. */
+    if (bridge->pending)
+        return reply(response, 503, "An upgrade request is being written. Reload in a moment.");
+    CLEANUP_ERROR struct error *err = NULL;
+    int r = bridge->options.postmortem(bridge->options.context, &subject, response->body, &err);
+    if (r < 0) {
+        buf_clear(response->body);
+        return reply(response, r == -ERROR_NOT_FOUND ? 404 : 500, error_text(err));
+    }
+    response->content_type = "text/html; charset=utf-8";
+    response->headers = report_headers;
+    return 200;
+}
+
 static int handle(void *context, const struct listen_request *request, struct listen_response *response)
 {
     struct bridge *bridge = context;
@@ -121,6 +159,8 @@ static int handle(void *context, const struct listen_request *request, struct li
                                                 : reply(response, 405, "Only api/upgrades accepts POST.");
     if (str_equal(route, "api/state"))
         return get_state(&bridge->state, request, response);
+    if (str_starts_with(route, "postmortem/"))
+        return get_postmortem(bridge, route + strlen("postmortem/"), response);
     for (size_t i = 0; i < RESULTS_KEPT; i++)
         if (str_equal(route, bridge->results[i].route))
             return reply(response, bridge->results[i].status, bridge->results[i].text);
@@ -146,6 +186,7 @@ int bridge_start(const struct bridge_options *options, struct bridge **ret, stru
     bridge->token = hex_encode(token, sizeof(token));
     bridge->options = *options;
     bridge_state_start(&bridge->state, options->env, options->client, options->namespace);
+    bridge->state.has_journal = options->postmortem != NULL;
     *ret = STEAL(bridge);
     return 0;
 }

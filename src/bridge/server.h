@@ -8,12 +8,21 @@
 
 struct bridge;
 
+struct bridge_subject {
+    const char *kind, *namespace, *name;
+    int64_t age_us; /* how far back the report goes; 0 means the whole journal */
+};
+/* Appends the subject's report to html. */
+typedef int bridge_postmortem(void *context, const struct bridge_subject *subject, struct buf *html,
+                              struct error **err);
+
 struct bridge_options {
     struct env *env;
     struct kube_client *client;
-    const char *namespace;    /* borrowed; NULL means all */
-    unsigned port;            /* 0 takes a free one */
-    env_callback *on_upgrade; /* an upgrade is now pending */
+    const char *namespace;         /* borrowed; NULL means all */
+    unsigned port;                 /* 0 takes a free one */
+    env_callback *on_upgrade;      /* an upgrade is now pending */
+    bridge_postmortem *postmortem; /* NULL without a journal */
     void *context;
 };
 

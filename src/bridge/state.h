@@ -8,6 +8,7 @@
 struct bridge_state {
     struct env *env;
     const char *cluster, *namespace;
+    bool has_journal; /* rows link to their postmortems */
     struct bridge_cache releases, sets, pods;
     char *document, *etag; /* as of the last refresh */
     uint64_t changes, revision;

@@ -71,8 +71,8 @@ export class List {
    */
   #draw(entry, row) {
     const { body } = entry;
-    const buttons = () => [...body.querySelectorAll('button')];
-    const focused = buttons().findIndex((button) => button === document.activeElement);
+    const controls = () => [...body.querySelectorAll('button'), ...body.querySelectorAll('a')];
+    const focused = controls().findIndex((control) => control === document.activeElement);
     const toggle = element('button', 'toggle', row.name);
     toggle.setAttribute('aria-expanded', String(entry.expanded));
     const cells = [[toggle, note(row.namespace)], ...this.layout.cells(row)].map((cell) => element('td', '', ...cell));
@@ -89,6 +89,6 @@ export class List {
       details.setAttribute('colspan', String(cells.length));
       body.append(element('tr', 'details', details));
     }
-    if (focused >= 0) (buttons()[focused] ?? toggle).focus({ preventScroll: true });
+    if (focused >= 0) (controls()[focused] ?? toggle).focus({ preventScroll: true });
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A row of the GitLab instances tab.
 import { callout, element, note, phaseBadge } from './dom.js';
+import { postmortemLinks } from './postmortem.js';
 import { openUpgrade } from './upgrade.js';
 
 /** @import {Release} from './types.js' */
@@ -53,6 +54,7 @@ export function details(release) {
     callout(failed ? 'bad' : '', release.reason, release.message),
     callout('warn', 'Cannot list newer versions', release.versions_problem),
     element('dl', '', ...facts.map(([term, value]) => element('div', '', element('dt', 'muted', term), element('dd', '', value)))),
+    postmortemLinks('GitLabCore', release),
     element('code', '', `neosetctl why gitlabcore/${release.name} -n ${release.namespace}`),
   ];
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A row of the NeoSets tab.
 import { callout, element, note, phaseBadge } from './dom.js';
+import { postmortemLinks } from './postmortem.js';
 
 /** @import {NeoSet, Pod} from './types.js' */
 
@@ -65,6 +66,7 @@ export function details(set) {
   return [
     callout(set.phase === 'Failed' ? 'bad' : '', '', set.message),
     element('ul', 'pod-list', ...set.pods.map(podLine)),
+    postmortemLinks('NeoSet', set),
     element('code', '', `neosetctl why ${set.name} -n ${set.namespace}`),
   ];
 }

@@ -2,7 +2,7 @@
 // The document at api/state. A text that does not apply is ''.
 
 /**
- * @typedef {{namespace: string, name: string, phase: string, message: string, observed: boolean}} Row
+ * @typedef {{namespace: string, name: string, phase: string, message: string, observed: boolean, has_postmortem: boolean}} Row
  * @typedef {{version: string, hops: string[], problem: string}} Offer
  * @typedef {{type: string, status: string, reason?: string}} Condition
  * @typedef {Row & {

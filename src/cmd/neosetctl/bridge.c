@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/bridge.h"
 
+#include "audit/postmortem/postmortem.h"
 #include "bridge/server.h"
 #include "cmd/neosetctl/write.h"
 #include "kube/object.h"
@@ -64,9 +65,51 @@ static void write_upgrade(struct ctl_server *server, struct bridge *bridge, stru
     bridge_finish_upgrade(bridge, err);
 }
 
+struct owner {
+    struct env *env;
+    const struct options *options;
+};
+
 static void on_upgrade(void *context)
 {
-    env_stop(context);
+    const struct owner *owner = context;
+    env_stop(owner->env);
+}
+
+static int open_journals(const struct options *options, struct audit *audit, struct error **err)
+{
+    int count = option_count(options, "journal");
+    CLEANUP_FREE const char **paths = xcalloc((size_t)count, sizeof *paths);
+    for (int i = 0; i < count; i++)
+        paths[i] = option_text_at(options, "journal", i);
+    return audit_open(audit, paths, (size_t)count, err) < 0 ? -ERROR_FAILED : 0;
+}
+
+/* Only files named by --journal must be readable at the start: NEOSET_JOURNAL may be set for other uses. */
+static int check_journals(const struct options *options, struct error **err)
+{
+    struct audit audit = {0};
+    int r = option_is_given(options, "journal") ? open_journals(options, &audit, err) : 0;
+    audit_close(&audit);
+    return r;
+}
+
+/* Opens the journals for each report, so that it has their newest entries even if a copy was replaced. */
+static int write_postmortem(void *context, const struct bridge_subject *subject, struct buf *html,
+                            struct error **err)
+{
+    const struct owner *owner = context;
+    struct audit audit = {.now_us = env_wall_us(owner->env)};
+    struct postmortem_request request = {
+        .filter = {.object = subject->kind,
+                   .namespace = subject->namespace,
+                   .name = subject->name,
+                   .since_us = subject->age_us ? MAX(audit.now_us - subject->age_us, 0) : 0}};
+    int r = open_journals(owner->options, &audit, err);
+    if (r == 0)
+        r = audit_postmortem(&audit, &request, html, err);
+    audit_close(&audit);
+    return r;
 }
 
 static void on_signal(void *context)
@@ -80,15 +123,20 @@ int ctl_bridge(struct ctl_server *server, const struct options *options, struct 
 {
     int64_t port = 0;
     int r = option_number(options, "port", UINT16_MAX, &port, err);
+    if (r == 0)
+        r = check_journals(options, err);
     if (r < 0)
         return r;
     CLEANUP_FREE char *namespace = server->all_namespaces ? NULL : xstrdup(server->namespace);
+    struct owner owner = {.env = server->env, .options = options};
     struct bridge_options wanted = {.env = server->env,
                                     .client = server->client,
                                     .namespace = namespace,
                                     .port = (unsigned)port,
                                     .on_upgrade = on_upgrade,
-                                    .context = server->env};
+                                    .postmortem =
+                                        option_count(options, "journal") > 0 ? write_postmortem : NULL,
+                                    .context = &owner};
     struct bridge *bridge = NULL;
     r = bridge_start(&wanted, &bridge, err);
     if (r < 0)
