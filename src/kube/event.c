@@ -40,10 +40,12 @@ bool kube_event_guess_version(const char *line, size_t length, char *version, si
     return true;
 }
 
-int kube_event_parse(const char *line, size_t length, struct kube_event *ret, struct error **err)
+int kube_event_parse(const char *line, size_t length, bool keeps_managed_fields, struct kube_event *ret,
+                     struct error **err)
 {
     CLEANUP_JSON cJSON *tree = NULL;
-    int result = kube_object_parse_unmanaged(line, length, 2, &tree, err);
+    int result = keeps_managed_fields ? kube_object_parse(line, length, &tree, err)
+                                      : kube_object_parse_unmanaged(line, length, 2, &tree, err);
     if (result < 0)
         return result;
     const char *type = json_str(tree, "type");

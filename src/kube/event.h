@@ -28,5 +28,6 @@ cJSON *kube_event_peek(const char *line, size_t length);
  * escaped, so that no string looks like it. False: none is found, or it does not fit into version. */
 bool kube_event_guess_version(const char *line, size_t length, char *version, size_t room);
 /* -ERROR_INVALID with a sentence that repeats nothing of the line. kube_event_done frees *ret. */
-int kube_event_parse(const char *line, size_t length, struct kube_event *ret, struct error **err);
+int kube_event_parse(const char *line, size_t length, bool keeps_managed_fields, struct kube_event *ret,
+                     struct error **err);
 void kube_event_done(struct kube_event *event);

@@ -205,6 +205,7 @@ struct kube_watch *kube_watch_start(struct kube_client *client, const struct kub
     watch->label_selector = xstrdup_or_null(spec->label_selector);
     watch->field_selector = xstrdup_or_null(spec->field_selector);
     watch->page_limit = spec->page_limit ? spec->page_limit : PAGE_LIMIT;
+    watch->keeps_managed_fields = spec->keeps_managed_fields;
     watch->metadata_only = spec->metadata_only;
     watch->callbacks = *callbacks;
     watch->context = context;

@@ -24,6 +24,7 @@ struct kube_watch_spec {
     const char *label_selector; /* NULL: none */
     const char *field_selector; /* NULL: none */
     unsigned page_limit;        /* objects a list page; 0: 500 */
+    bool keeps_managed_fields;  /* otherwise the parser skips them */
     bool metadata_only;         /* objects come as PartialObjectMetadata: without spec and status */
 };
 

@@ -24,6 +24,7 @@ struct kube_watch {
     char *label_selector;
     char *field_selector;
     unsigned page_limit;
+    bool keeps_managed_fields;
     bool metadata_only;
     struct kube_watch_callbacks callbacks;
     void *context;

@@ -2,8 +2,10 @@
 #include "secrets/pass.h"
 
 #include "base/time_text.h"
+#include "control/change.h"
 #include "control/preconditions.h"
 #include "control/resolve.h"
+#include "journal/history.h"
 #include "kube/list.h"
 #include "kube/object.h"
 #include "secrets/fill.h"
@@ -109,6 +111,20 @@ static void end_operation(const struct secrets_pass *pass, const char *outcome, 
                           pass->options.name, outcome, reason);
 }
 
+/* NULL unless the pass follows an edit: a Secret that was deleted is restored at nobody's request. */
+static cJSON *operation_detail(const cJSON *resource)
+{
+    int64_t generation = kube_object_generation(resource);
+    if (generation <= 0 || json_int64_or(json_get(resource, "status"), "observedGeneration", 0) >= generation)
+        return NULL;
+    struct change *change = change_observe(&(struct change_observer){0}, resource, false, 0);
+    cJSON *detail = change_describe_whole(change);
+    change_free(change);
+    CLEANUP_FREE char *identity = xasprintf("%s/%lld", kube_object_uid(resource), (long long)generation);
+    json_add_str(detail, HISTORY_IDENTITY, identity);
+    return detail;
+}
+
 /* existing gives the preconditions; it is NULL for a create. */
 static int submit(struct secrets_pass *pass, struct step_request *request, const cJSON *existing,
                   step_done *done)
@@ -117,6 +133,7 @@ static int submit(struct secrets_pass *pass, struct step_request *request, const
     request->version = xstrdup_or_null(kube_object_version(existing));
     request->fingerprint = xstrdup(request->reason);
     request->field_manager = xstrdup("gitlabsecrets-controller");
+    request->operation_detail = operation_detail(pass->resource);
     request->operation_kind = xstrdup(OPERATION);
     request->operation_resource = KUBE_GITLABSECRETS;
     request->operation_namespace = xstrdup(pass->options.namespace);

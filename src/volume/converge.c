@@ -3,6 +3,8 @@
 
 #include "base/plant.h"
 #include "base/time_text.h"
+#include "control/change.h"
+#include "journal/history.h"
 #include "volume/goal.h"
 
 /* A server that cannot say now is asked again after so long. */
@@ -235,6 +237,25 @@ static const char *const fingerprints[CONVERGE_STAGE_COUNT] = {
     [CONVERGE_CLEAN] = "takes its own mark off",
 };
 
+static cJSON *operation_detail(const struct converge *converge)
+{
+    cJSON *detail = converge->options.origin ? json_copy(converge->options.origin) : json_new_object();
+    json_remove(detail, HISTORY_CHANGES);
+    json_remove(detail, HISTORY_MORE_CHANGES);
+    for (size_t i = 0; converge->is_decided && i < converge->decision.grown.count; i++) {
+        const struct volume_item *template = &converge->decision.grown.items[i];
+        CLEANUP_FREE char *path =
+            xasprintf("spec.volumeClaimTemplates[%s].spec.resources.requests.storage", template->name);
+        change_add_path(detail, path, template->from, template->to);
+    }
+    /* The uid of the StatefulSet that is replaced. */
+    const char *uid =
+        converge->kept ? kube_object_label(converge->kept, KEEP_LABEL) : kube_object_uid(converge->look->set);
+    if (uid)
+        json_add_str(detail, HISTORY_IDENTITY, uid);
+    return detail;
+}
+
 struct step_request *converge_step(const struct converge *converge, enum step_kind kind,
                                    enum kube_resource resource, const char *name, const cJSON *object,
                                    char *reason)
@@ -250,6 +271,7 @@ struct step_request *converge_step(const struct converge *converge, enum step_ki
     request->operation_resource = KUBE_STATEFULSET;
     request->operation_namespace = xstrdup(converge->namespace);
     request->operation_name = xstrdup(converge->name);
+    request->operation_detail = operation_detail(converge);
     request->come_from = xstrdup(converge->made_of ? converge->made_of : "");
     request->go_to =
         converge_goal_text(&(struct converge_goal){.sizes = converge->sizes,

@@ -60,6 +60,7 @@ struct converge_options {
     const char *namespace;
     const char *name;
     const cJSON *desired;      /* the manifest, with its namespace; NULL: what was begun is finished */
+    const cJSON *origin;       /* actor, time and cause for the journal, or NULL; borrowed, not copied */
     const char *sizes;         /* without a manifest: what the set is to be brought to, "data=2Gi", or NULL */
     const char *field_manager; /* of the ordinary apply; NULL: whoever applied the live claim templates */
     bool is_forced;            /* the ordinary apply takes fields of other managers over */

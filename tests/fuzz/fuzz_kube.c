@@ -99,7 +99,7 @@ static void fuzz_line(const char *text, size_t length)
 {
     struct kube_event event;
     CLEANUP_ERROR struct error *err = NULL;
-    int result = kube_event_parse(text, length, &event, &err);
+    int result = kube_event_parse(text, length, false, &event, &err);
     check_error(result, err);
     if (result < 0)
         return;

@@ -4,6 +4,7 @@
 #include "cmd/own_journal.h"
 #include "cmd/state_path.h"
 #include "kube/answer.h"
+#include "kube/manifest.h"
 #include "version.h"
 
 #include <errno.h>
@@ -12,6 +13,7 @@
 
 enum { HOST_NAME_MAX_BYTES = 256 };
 #define REFUSED_POLL_US (250 * US_PER_MS)
+#define USER_REVIEW_US (2 * US_PER_S)
 #define STOP_WAIT_US (1 * US_PER_S)
 #define RETENTION_US (400LL * 86400 * US_PER_S)
 #define RETENTION_BYTES (64LL * 1024 * 1024)
@@ -178,6 +180,7 @@ static void open_gateway(struct ctl_session *session)
                                       .client = session->server->client,
                                       .journal = session->journal,
                                       .field_manager = "neosetctl",
+                                      .actor = session->user,
                                       .wake = wake,
                                       .context = session};
     session->gateway = gateway_make(&options);
@@ -191,6 +194,27 @@ static void open_exempt(struct ctl_session *session)
 {
     session->exempt = exempt_make(&(struct exempt_options){
         .env = session->server->env, .client = session->server->client, .field_manager = "neosetctl"});
+}
+
+static void user_reviewed(void *context, const struct kube_answer *answer)
+{
+    struct ctl_session *session = context;
+    if (answer->outcome == KUBE_OK)
+        str_replace(&session->user, json_path_str(answer->body, "status", "userInfo", "username", NULL));
+}
+
+/* As `kubectl auth whoami`. If the server does not say, the operation has no actor. */
+static void find_user(struct ctl_session *session, int64_t limit_us)
+{
+    CLEANUP_JSON cJSON *body = json_new_object();
+    kube_add_type(body, KUBE_USER_REVIEW);
+    struct exempt_request request = {.kind = EXEMPT_REVIEW,
+                                     .method = "POST",
+                                     .resource = KUBE_USER_REVIEW,
+                                     .content_type = KUBE_JSON,
+                                     .body = body,
+                                     .timeout_us = MIN(USER_REVIEW_US, limit_us / 4 + 1)};
+    ctl_session_ask(session, &request, user_reviewed, session);
 }
 
 void ctl_session_open_dry(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
@@ -211,6 +235,7 @@ int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const s
     if (r < 0)
         return r;
     open_exempt(ret);
+    find_user(ret, limit.us);
     open_gateway(ret);
     return ctl_session_is_over(ret) ? ctl_session_over(ret, err) : 0;
 }
@@ -235,6 +260,7 @@ void ctl_session_close(struct ctl_session *session, const char *kind, const char
         journal_close(session->journal, session->is_interrupted   ? "interrupted"
                                         : session->is_out_of_time ? "out of time"
                                                                   : "done");
+    free(session->user);
     free(session->summary);
     json_delete(session->answer);
 }

@@ -11,6 +11,7 @@
 struct ctl_session {
     struct ctl_server *server;
     struct journal *journal;
+    char *user; /* as the API server authenticates us; NULL: unknown */
     struct gateway *gateway;
     struct exempt *exempt;
     struct kube_ref object; /* of its operation; borrowed */

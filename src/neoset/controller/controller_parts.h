@@ -9,6 +9,7 @@
 #include "control/loop.h"
 #include "kube/watch.h"
 #include "neoset/controller/controller.h"
+#include "neoset/controller/controller_history.h"
 #include "neoset/model/fact_store.h"
 #include "neoset/plan/plan.h"
 
@@ -22,6 +23,7 @@ struct watched {
     struct kube_watch *watch;
     uint32_t mark; /* of the newest list */
     bool listed;   /* a full list ended in this run */
+    bool is_listing;
     bool fresh;
     int64_t went_back; /* times */
     char *trouble;     /* why it is not fresh, or NULL */
@@ -85,6 +87,7 @@ struct turn {
     int64_t probe_not_before_boot_us;
     unsigned orphans_tried; /* pods that fetched for a set that is gone: attempts to delete them */
     int64_t orphans_not_before_boot_us;
+    struct set_history *history;
     struct after_event *after;
     struct known_wait *waits;
     char **said; /* events of the turn before that were emitted at once */

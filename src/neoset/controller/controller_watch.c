@@ -51,6 +51,8 @@ void controller_take_answer(struct controller *controller, enum kube_resource re
             version = kube_watch_version(controller->watched[i].watch);
     fact_store_take_answer(controller->store, resource, object, version, env_wall_us(controller->env),
                            env_boot_us(controller->env));
+    if (resource == KUBE_NEOSET)
+        history_observe(controller, object, false);
 }
 
 static void check_listed(struct controller *controller)
@@ -70,6 +72,7 @@ static void list_begin(void *context)
 {
     struct watched *watched = context;
     watched->mark++;
+    watched->is_listing = true;
 }
 
 static void list_end(void *context)
@@ -80,6 +83,7 @@ static void list_end(void *context)
     if (watched->resource == KUBE_REVISION)
         abandoned_sweep(watched->controller->abandoned, watched->mark);
     watched->listed = true;
+    watched->is_listing = false;
     check_listed(watched->controller);
 }
 
@@ -127,6 +131,8 @@ static void watch_object(void *context, const cJSON *object)
                     env_boot_us(controller->env));
     if (watched->resource == KUBE_REVISION)
         abandoned_seen(controller->abandoned, object, watched->mark);
+    if (watched->resource == KUBE_NEOSET)
+        history_observe(controller, object, !watched->is_listing);
     observe_key(watched, object);
 }
 
@@ -174,6 +180,7 @@ void controller_start_watches(struct controller *controller)
         watched->watch = kube_watch_start(
             controller->client,
             &(struct kube_watch_spec){.resource = watched->resource,
+                                      .keeps_managed_fields = watched->resource == KUBE_NEOSET,
                                       .namespace = manager_services(controller->manager)->namespace},
             &callbacks, watched);
     }

@@ -3,6 +3,8 @@
  * Groups a release's writes into the operations that neoset-audit lists. */
 #include "release/controller/pass.h"
 
+#include "journal/history.h"
+
 #include <inttypes.h>
 
 static const char *kind_of(const struct pass *pass, enum pass_operation operation)
@@ -19,6 +21,45 @@ static const char *kind_of(const struct pass *pass, enum pass_operation operatio
     return json_str(pass_status(pass), "version") ? "apply" : "install";
 }
 
+static void observe_edit(struct pass *pass)
+{
+    struct last_edit *edit = &pass->release->edit;
+    struct change *change =
+        change_observe(&edit->observer, pass->core, false, env_wall_us(pass->services->env));
+    if (!change)
+        return;
+    json_delete(STEAL(edit->detail));
+    free(STEAL(edit->goal));
+    if (edit->spec)
+        edit->detail = change_describe(change, edit->spec, change->spec);
+    else if (json_int64_or(pass_status(pass), "observedGeneration", 0) < change->generation)
+        edit->detail = change_describe_whole(change);
+    json_delete(edit->spec);
+    edit->spec = STEAL(change->spec);
+    change_free(change);
+}
+
+/* An upgrade can also follow from a ConfigMap or a new chart in the repository. */
+static bool explains_upgrade(const struct pass *pass, const cJSON *detail)
+{
+    const cJSON *changes = json_get(detail, HISTORY_CHANGES), *item = NULL;
+    cJSON_ArrayForEach (item, changes)
+        if (str_starts_with(json_str(item, HISTORY_PATH), "spec.version."))
+            return true;
+    return !changes &&
+           str_equal(json_path_str(pass->core, "spec", "version", "version", NULL), pass->target.goal.text);
+}
+
+cJSON *operation_origin(const struct pass *pass)
+{
+    struct last_edit *edit = &pass->release->edit;
+    if (!edit->goal && *pass->target.goal.text)
+        edit->goal = xstrdup(pass->target.goal.text);
+    bool applies = edit->detail && (!edit->goal || str_equal(edit->goal, pass->target.goal.text)) &&
+                   (!pass->is_hop || explains_upgrade(pass, edit->detail));
+    return applies ? json_copy(edit->detail) : json_new_object();
+}
+
 void operation_describe(const struct pass *pass, enum pass_operation operation, struct step_request *request)
 {
     const char *kind = kind_of(pass, operation);
@@ -33,7 +74,13 @@ void operation_describe(const struct pass *pass, enum pass_operation operation, 
         request->go_to = xasprintf("%s, generation %" PRId64,
                                    pass->chart ? pass->chart->version : pass->target.running.text,
                                    kube_object_generation(pass->core));
+    } else if (operation != OPERATION_UNINSTALL) {
+        return;
     }
+    CLEANUP_FREE char *identity =
+        xasprintf("%s/%s", pass->release->uid, request->go_to ? request->go_to : kind);
+    request->operation_detail = request->go_to ? operation_origin(pass) : json_new_object();
+    json_add_str(request->operation_detail, HISTORY_IDENTITY, identity);
 }
 
 void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason)
@@ -52,6 +99,7 @@ static bool has_reached(const struct pass *pass, const char *kind)
 
 void operations_follow_status(struct pass *pass)
 {
+    observe_edit(pass);
     if (json_str(pass_status(pass), "version"))
         operations_end(pass, "install", has_reached(pass, "install") ? "completed" : "superseded", NULL);
     if (has_reached(pass, "upgrade"))

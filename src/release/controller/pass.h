@@ -190,6 +190,8 @@ void status_set_text(cJSON *fields, const char *key, const char *text);
 void writing_clear(struct pass *pass);
 
 /* operations.c */
+/* The edit behind the work of this pass, as members of journal/history.h. The caller frees it. */
+cJSON *operation_origin(const struct pass *pass);
 void operation_describe(const struct pass *pass, enum pass_operation operation, struct step_request *request);
 void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason);
 /* Ends the operations that the status shows to be over. */

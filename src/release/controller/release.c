@@ -24,6 +24,10 @@ void release_forget_state(struct release *release)
     release_expire_attempts(release, INT64_MAX);
     free(STEAL(release->preflight.render_key));
     free(STEAL(release->preflight.refusal));
+    json_delete(release->edit.spec);
+    json_delete(release->edit.detail);
+    free(release->edit.goal);
+    release->edit = (struct last_edit){0};
     release->observed = (struct observed){0};
 }
 

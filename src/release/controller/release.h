@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/time_text.h"
+#include "control/change.h"
 #include "control/loop.h"
 #include "kube/catalog.h"
 #include "kube/watch.h"
@@ -71,6 +72,14 @@ struct observed {
     struct replica_counts replicas;
 };
 
+/* The newest edit of the spec, for the journal. */
+struct last_edit {
+    struct change_observer observer;
+    cJSON *spec;
+    cJSON *detail; /* NULL: it was made before this process led */
+    char *goal;    /* the chart version that it led to; a later unattended upgrade has no actor */
+};
+
 struct release {
     struct release_reconciler *reconciler;
     const struct manager_services *services;
@@ -98,6 +107,7 @@ struct release {
     struct attempt *attempts;
     struct resize *resizes;
     struct preflight preflight;
+    struct last_edit edit;
     struct observed observed;
     UT_hash_handle hh;
 };

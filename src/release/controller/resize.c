@@ -15,6 +15,7 @@ struct resize {
     struct release *release;
     char *namespace;
     char *name;
+    cJSON *origin;
     cJSON *desired; /* NULL: only finish what was begun */
     char *digest;
     struct drive *drive; /* NULL: it has ended */
@@ -36,6 +37,7 @@ static struct resize *find(const struct release *release, const struct kube_ref 
 static void resize_free(struct resize *resize)
 {
     drive_free(resize->drive);
+    json_delete(resize->origin);
     json_delete(resize->desired);
     char *const texts[] = {resize->namespace, resize->name, resize->digest, resize->activity,
                            resize->failure};
@@ -156,6 +158,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize->name = xstrdup(ref->name);
     resize->digest = xstrdup_or_null(digest);
     resize->desired = object ? release_object_tree(object) : NULL;
+    resize->origin = object ? operation_origin(pass) : NULL;
     LL_PREPEND(release->resizes, resize);
     resize->drive = drive_start(
         &(struct drive_options){.env = pass->services->env,
@@ -165,6 +168,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
                                 .converge = {.namespace = resize->namespace,
                                              .name = resize->name,
                                              .desired = resize->desired,
+                                             .origin = resize->origin,
                                              .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
                                              .is_forced = true,
                                              .unready_will_do = true,

@@ -25,7 +25,7 @@ static void a_line_has_type_object_and_version(void **state)
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct kube_event event;
-        assert_int_equal(kube_event_parse(cases[i].line, strlen(cases[i].line), &event, NULL), 0);
+        assert_int_equal(kube_event_parse(cases[i].line, strlen(cases[i].line), false, &event, NULL), 0);
         assert_int_equal(event.type, cases[i].type);
         assert_true(str_equal(event.version, cases[i].version));
         kube_event_done(&event);
@@ -73,7 +73,7 @@ static void a_malformed_line_is_refused_and_not_repeated(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
         struct kube_event event;
         CLEANUP_ERROR struct error *err = NULL;
-        assert_int_equal(kube_event_parse(lines[i], strlen(lines[i]), &event, &err), -ERROR_INVALID);
+        assert_int_equal(kube_event_parse(lines[i], strlen(lines[i]), false, &event, &err), -ERROR_INVALID);
         assert_null(strstr(error_text(err), "hunter2"));
     }
 }

@@ -499,6 +499,9 @@ static void a_volume_that_cannot_grow_is_one_event(void **state)
     pass(scene, 60 * US_PER_S);
     assert_true(set_condition_is(scene, "VolumesConverged", "False"));
     assert_int_equal(count_events(scene, "VolumeGrowthFailed"), 1);
+    assert_string_equal(
+        sql(scene, "SELECT come_from || ' -> ' || go_to FROM operation WHERE kind = 'resize'"),
+        "data 1Gi -> data 10Gi");
     for (int i = 0; i < 60; i++) {
         CLEANUP_FREE char *label = xasprintf("{\"metadata\":{\"labels\":{\"i\":\"%d\"}}}", i);
         patch_set(scene, label);

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "kube/diff.h"
+
+#include "kube/object.h"
+
+/* Matching takes quadratic time, so a larger list or map is one field. So is a field with a longer path. */
+enum { CHILDREN_MAX = 500, PATH_LENGTH_MAX = 512 };
+
+struct walk {
+    kube_difference_found *found;
+    void *context;
+};
+
+static const char *name_of(const cJSON *item)
+{
+    const char *name = json_str(item, "name");
+    return name ? name : kube_object_name(item);
+}
+
+static const cJSON *find_item(const cJSON *list, const char *name)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, list)
+        if (str_equal(name_of(item), name))
+            return item;
+    return NULL;
+}
+
+static bool is_absent_or(const cJSON *node, int type)
+{
+    return !node || (json_is(node, type) && cJSON_GetArraySize(node) <= CHILDREN_MAX);
+}
+
+static bool is_named_list(const cJSON *list)
+{
+    if (!is_absent_or(list, cJSON_Array))
+        return false;
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, list)
+        if (!name_of(item) || find_item(list, name_of(item)) != item)
+            return false;
+    return true;
+}
+
+static void compare(const struct walk *walk, const struct kube_difference *field);
+
+/* key NULL: the children are list items. Returns whether they differ. */
+static bool compare_child(const struct walk *walk, const struct kube_difference *parent, const char *key,
+                          const cJSON *before, const cJSON *after)
+{
+    before = cJSON_IsNull(before) ? NULL : before;
+    after = cJSON_IsNull(after) ? NULL : after;
+    if (before && after ? json_equal(before, after) : before == after)
+        return false;
+    const char *name = key ? key : name_of(after ? after : before);
+    bool is_plain = key && !strpbrk(key, "./[]");
+    CLEANUP_FREE char *path = xasprintf(is_plain ? "%s.%s" : "%s[%s]", parent->path, name);
+    CLEANUP_FREE char *pattern =
+        is_plain ? xasprintf("%s.%s", parent->pattern, key) : xasprintf("%s[]", parent->pattern);
+    const struct kube_difference child = {path, pattern, before, after, key, parent};
+    if ((!key && (!before || !after)) || strlen(path) > PATH_LENGTH_MAX)
+        walk->found(walk->context, &child);
+    else
+        compare(walk, &child);
+    return true;
+}
+
+static void compare_members(const struct walk *walk, const struct kube_difference *field)
+{
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, field->after)
+        compare_child(walk, field, member->string, json_get(field->before, member->string), member);
+    cJSON_ArrayForEach (member, field->before)
+        if (!json_get(field->after, member->string))
+            compare_child(walk, field, member->string, member, NULL);
+}
+
+/* False if at most their order differs. */
+static bool compare_items(const struct walk *walk, const struct kube_difference *field)
+{
+    bool differs = false;
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, field->after)
+        differs |= compare_child(walk, field, NULL, find_item(field->before, name_of(item)), item);
+    cJSON_ArrayForEach (item, field->before)
+        if (!find_item(field->after, name_of(item)))
+            differs |= compare_child(walk, field, NULL, item, NULL);
+    return differs;
+}
+
+static void compare(const struct walk *walk, const struct kube_difference *field)
+{
+    if (is_absent_or(field->before, cJSON_Object) && is_absent_or(field->after, cJSON_Object)) {
+        compare_members(walk, field);
+        return;
+    }
+    bool is_in_template = str_starts_with(field->pattern, "spec.template.") ||
+                          str_equal(field->pattern, "spec.volumeClaimTemplates");
+    if (!is_in_template || !is_named_list(field->before) || !is_named_list(field->after) ||
+        !compare_items(walk, field))
+        walk->found(walk->context, field);
+}
+
+void kube_diff_specs(const cJSON *before, const cJSON *after, kube_difference_found *found, void *context)
+{
+    if (!before || !after || !json_equal(before, after))
+        compare(&(struct walk){found, context},
+                &(struct kube_difference){"spec", "spec", before, after, "spec", NULL});
+}
+
+/* --- owners --------------------------------------------------------------------------------------------- */
+
+/* key is like k:{"name":"db"}. The item may lack a member that has its default value. */
+static bool is_key_of(const char *key, const cJSON *item)
+{
+    CLEANUP_JSON cJSON *members = NULL;
+    if (!key || !str_starts_with(key, "k:") || json_parse(key + 2, strlen(key + 2), &members, NULL) < 0)
+        return false;
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, members)
+        if (json_get(item, member->string) && !json_equal(json_get(item, member->string), member))
+            return false;
+    return true;
+}
+
+/* The field's node in a fieldsV1 set, or that of the atomic list around it, or NULL. A map without children
+ * does not count as atomic: it may have been applied empty and filled by another manager. */
+static const cJSON *find_in_set(const cJSON *set, const struct kube_difference *field, bool *is_atomic)
+{
+    const cJSON *parent = field->parent ? find_in_set(set, field->parent, is_atomic) : set;
+    *is_atomic |= parent && !parent->child && !field->key;
+    if (!parent || *is_atomic)
+        return parent;
+    if (field->key) {
+        CLEANUP_FREE char *key = xasprintf("f:%s", field->key);
+        return json_get(parent, key);
+    }
+    const cJSON *node = NULL;
+    cJSON_ArrayForEach (node, parent)
+        if (is_key_of(node->string, field->after ? field->after : field->before))
+            return node;
+    return NULL;
+}
+
+const cJSON *kube_difference_owner(const struct kube_difference *difference, const cJSON *entries)
+{
+    const cJSON *entry = NULL, *owner = NULL;
+    int owners = 0;
+    cJSON_ArrayForEach (entry, entries) {
+        bool is_atomic = false;
+        if (find_in_set(json_get(entry, "fieldsV1"), difference, &is_atomic))
+            owner = owners++ == 0 ? entry : NULL;
+    }
+    return owner;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Turns edits of a NeoSet into history: details for the operations that they start, and operations and Events
+ * of their own for the rest. No decision depends on any of this. */
+#pragma once
+
+#include "neoset/plan/plan.h"
+
+struct controller;
+struct set_group;
+struct set_history;
+
+/* After the cache took a NeoSet. is_next: it came from a watch stream, which skips no write. */
+void history_observe(struct controller *controller, const cJSON *object, bool is_next);
+/* Before the decision is carried out: records the edits since the last reconcile, and adds to the decision's
+ * steps and status. */
+void history_follow(struct controller *controller, struct set_group *group, struct neoset_decision *decision);
+void history_free(struct set_history *history);

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "control/change.h"
+
+#include "base/time_text.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+/* JSON in this file has ' for ". Times are minutes and seconds after the epoch. */
+#define ENTRY(manager, time, fields)                                                                         \
+    "{'manager':'" manager "','time':'1970-01-01T00:" time "Z','fieldsV1':" fields "}"
+#define REPLICAS "{'f:spec':{'f:replicas':{}}}"
+#define CAUSE "{'f:metadata':{'f:annotations':{'f:kubernetes.io/change-cause':{}}}}"
+#define DB(members) "{'template':{'spec':{'containers':[{'name':'db'," members "}]}}}"
+
+static cJSON *parse(const char *text)
+{
+    CLEANUP_FREE char *json = xstrdup(text);
+    for (char *quote = strchr(json, '\''); quote; quote = strchr(quote, '\''))
+        *quote = '"';
+    cJSON *tree = NULL;
+    assert_int_equal(json_parse(json, strlen(json), &tree, NULL), 0);
+    return tree;
+}
+
+struct version {
+    int generation;
+    int watched_s; /* 0: it was listed */
+    const char *cause;
+    const char *entries;
+};
+
+/* The actor or cause of the last version, in which replicas changed; "" if there is none. */
+static void assert_member(const char *key, const char *expected, const struct version *versions)
+{
+    struct change_observer observer = {0};
+    struct change *change = NULL;
+    for (const struct version *at = versions; at->generation; at++) {
+        CLEANUP_FREE char *text =
+            xasprintf("{'metadata':{'generation':%d,'annotations':{'%s':'%s'},'managedFields':[%s]}}",
+                      at->generation, CHANGE_CAUSE_ANNOTATION, at->cause, at->entries);
+        CLEANUP_JSON cJSON *object = parse(text);
+        change_free(change);
+        change = change_observe(&observer, object, at->watched_s > 0, at->watched_s * US_PER_S);
+    }
+    CLEANUP_JSON cJSON *before = parse("{'replicas':1}");
+    CLEANUP_JSON cJSON *after = parse("{'replicas':2}");
+    CLEANUP_JSON cJSON *detail = change_describe(change, before, after);
+    change_free(change);
+    assert_string_equal(json_str(detail, key) ? json_str(detail, key) : "", expected);
+}
+#define EXPECT(key, expected, ...) assert_member(key, expected, (const struct version[]){__VA_ARGS__, {0}})
+
+static void the_actor_owns_the_field(void **state)
+{
+    (void)state;
+    EXPECT("actor", "a", {2, 0, "", ENTRY("a", "01:00", REPLICAS) "," ENTRY("b", "02:00", "{'f:spec':{}}")});
+    EXPECT("actor", "", {2, 0, "", ENTRY("a", "01:00", REPLICAS) "," ENTRY("b", "02:00", REPLICAS)});
+    /* The owner last wrote before the status of the previous generation. */
+    EXPECT("actor", "",
+           {2, 0, "",
+            ENTRY("a", "01:00", REPLICAS) "," ENTRY("neoset", "02:00",
+                                                    "{'f:status':{'f:observedGeneration':{}}}")});
+}
+
+static void a_field_without_owner_needs_a_watched_write(void **state)
+{
+    (void)state;
+    const struct version first = {1, 60, "", ENTRY("a", "01:00", REPLICAS)};
+    EXPECT("actor", "a", first, {2, 120, "", ENTRY("a", "02:00", CAUSE)});
+    EXPECT("actor", "", first, {2, 0, "", ENTRY("a", "02:00", CAUSE)});
+    EXPECT("actor", "", first, {2, 120, "", ENTRY("a", "01:00", CAUSE)});
+}
+
+static void a_cause_belongs_to_one_edit(void **state)
+{
+    (void)state;
+    const struct version first = {1, 100, "old", ""};
+    EXPECT("cause", "new", first, {2, 200, "new", ""});
+    EXPECT("cause", "", first, {2, 101, "old", ""});
+    EXPECT("cause", "before", first, {1, 200, "before", ""}, {2, 205, "before", ""});
+    EXPECT("cause", "", first, {1, 200, "long before", ""}, {2, 300, "long before", ""});
+    EXPECT("cause", "", first, {2, 200, "old", ""}, {2, 201, "after", ""}, {3, 210, "after", ""});
+    EXPECT("cause", "new", first,
+           {3, 0, "new", ENTRY("a", "05:00", CAUSE) "," ENTRY("b", "05:10", REPLICAS)});
+    EXPECT("cause", "", first, {3, 0, "new", ENTRY("a", "05:00", CAUSE) "," ENTRY("b", "09:00", REPLICAS)});
+    EXPECT("cause", "", {7, 0, "of any age", ENTRY("a", "05:00", CAUSE) "," ENTRY("a", "05:00", REPLICAS)});
+}
+
+static void a_cause_holds_no_values(void **state)
+{
+    (void)state;
+    EXPECT("cause", "kubectl set env db K=[redacted]", {1, 1, "kubectl set env db K=two words", ""});
+    EXPECT("cause", "patch -p [redacted]", {1, 1, "patch -p {value: secret}", ""});
+}
+
+static void assert_changes(const char *old_spec, const char *new_spec, const char *changes)
+{
+    CLEANUP_JSON cJSON *before = parse(old_spec);
+    CLEANUP_JSON cJSON *after = parse(new_spec);
+    CLEANUP_JSON cJSON *expected = parse(changes);
+    CLEANUP_JSON cJSON *detail = change_describe(&(struct change){0}, before, after);
+    CLEANUP_FREE char *wanted = json_print(expected);
+    CLEANUP_FREE char *found = json_print(json_get(detail, "changes"));
+    assert_string_equal(found, wanted);
+}
+
+static void only_listed_fields_have_values(void **state)
+{
+    (void)state;
+    assert_changes(DB("'image':'a','args':['x']"), DB("'image':'b','env':[{'name':'K','value':'secret'}]"),
+                   "[{'path':'spec.template.spec.containers[db].image','from':'a','to':'b'},"
+                   "{'path':'spec.template.spec.containers[db].env[K]'},"
+                   "{'path':'spec.template.spec.containers[db].args'}]");
+    assert_changes("{}", "{'chart':{'values':{'image':'secret','users':[{'name':'secret'}]}}}",
+                   "[{'path':'spec.chart.values.image'},{'path':'spec.chart.values.users'}]");
+    assert_changes("{}", "{'replicas.x':'secret','replicasX':'secret'}",
+                   "[{'path':'spec[replicas.x]'},{'path':'spec.replicasX'}]");
+    assert_changes(DB("'env':[{'name':'A'},{'name':'B'}]"), DB("'env':[{'name':'B'},{'name':'A'}]"),
+                   "[{'path':'spec.template.spec.containers[db].env'}]");
+}
+
+static void paths_past_the_limit_are_counted(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *detail = json_new_object();
+    for (int i = 0; i < 40; i++)
+        change_add_path(detail, "spec.x", NULL, NULL);
+    assert_int_equal(cJSON_GetArraySize(json_get(detail, "changes")), 32);
+    assert_int_equal(json_int64_or(detail, "more_changes", 0), 8);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_actor_owns_the_field),
+        cmocka_unit_test(a_field_without_owner_needs_a_watched_write),
+        cmocka_unit_test(a_cause_belongs_to_one_edit),
+        cmocka_unit_test(a_cause_holds_no_values),
+        cmocka_unit_test(only_listed_fields_have_values),
+        cmocka_unit_test(paths_past_the_limit_are_counted),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

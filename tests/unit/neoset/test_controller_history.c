@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Edits in history: once each, across restarts and failovers. tests/e2e/changes checks the actors. */
+#include "controller_scene.h"
+
+#define STRATEGY(members) "{\"spec\":{\"updateStrategy\":{" members "}}}"
+#define OPERATIONS "SELECT group_concat(kind || ':' || coalesce(outcome, 'open'), ' ') FROM operation"
+#define NEWEST(kind, member)                                                                                 \
+    "SELECT detail ->> '$." member "' FROM entry WHERE kind = 'begin' AND action = '" kind                   \
+    "' ORDER BY seq DESC"
+
+static void assert_edits(struct scene *scene, const char *kinds)
+{
+    pass(scene, 60 * US_PER_S);
+    assert_string_equal(
+        sql(scene,
+            "SELECT coalesce(group_concat(kind, ' '), '') FROM operation WHERE steps = 0 AND ended_us"),
+        kinds);
+}
+
+static int64_t count_events(struct scene *scene, const char *reason)
+{
+    CLEANUP_JSON cJSON *list = sim_server_get(scene->server, "/api/v1/namespaces/default/events");
+    int64_t count = 0;
+    const cJSON *event = NULL;
+    cJSON_ArrayForEach (event, json_get(list, "items"))
+        if (str_equal(json_str(event, "reason"), reason))
+            count += json_int64_or(event, "count", 1);
+    return count;
+}
+
+static void start_settled(struct scene *scene)
+{
+    start_idle_set(scene, 3, 1);
+    assert_edits(scene, "");
+}
+
+static void restart(struct scene *scene)
+{
+    kill_program(&scene->program);
+    start(scene);
+}
+
+static void quick_edits_are_recorded_once_each(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    patch_set(scene, STRATEGY("\"pause\":true"));
+    patch_set(scene, STRATEGY("\"pause\":false"));
+    patch_set(scene, STRATEGY("\"pause\":true,\"rollingUpdate\":{\"partition\":2},\"maxUnavailable\":2"));
+    assert_edits(scene, "pause resume pause partition edit");
+    restart(scene);
+    assert_edits(scene, "pause resume pause partition edit");
+    assert_int_equal(count_events(scene, "Paused"), 2);
+    assert_int_equal(count_events(scene, "Resumed"), 1);
+    assert_int_equal(count_events(scene, "PartitionChanged"), 1);
+}
+
+static void an_edit_that_is_found_again_keeps_its_identity_and_event(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    fault(scene, "403,verb=patch,resource=neosets/status,times=0");
+    patch_set(scene, STRATEGY("\"pause\":true"));
+    assert_edits(scene, "pause");
+    restart(scene);
+    pass(scene, 60 * US_PER_S);
+    assert_string_equal(
+        sql(scene, "SELECT count(DISTINCT detail ->> 'identity') FROM entry WHERE action = 'pause'"), "1");
+    assert_int_equal(count_events(scene, "Paused"), 1);
+}
+
+static void edits_without_a_controller_are_found(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    set_image(scene, "mysql:8.1");
+    assert_edits(scene, "");
+    CLEANUP_FREE char *first = xstrdup(sql(scene, NEWEST("rollout", "identity")));
+    kill_program(&scene->program);
+    patch_set(scene, STRATEGY("\"partition\":1"));
+    set_image(scene, "mysql:8.0");
+    start(scene);
+    assert_edits(scene, "partition undo");
+    assert_string_equal(sql(scene, NEWEST("rollout", "undo")), "1");
+    assert_string_equal(sql(scene, NEWEST("rollout", "changes[0].from")), "mysql:8.1");
+    assert_int_equal(count_events(scene, "RolledBack"), 1);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 60 * US_PER_S);
+    assert_string_not_equal(sql(scene, NEWEST("rollout", "identity")), first);
+}
+
+static void the_status_of_an_older_controller_yields_no_false_edit(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    patch_set(scene, STRATEGY("\"pause\":true,\"partition\":1"));
+    assert_edits(scene, "pause partition");
+    kill_program(&scene->program);
+    merge(scene, SET_PATH "/status", "{\"status\":{\"observedSpec\":null}}");
+    size_t writes = sim_server_write_count(scene->server);
+    start(scene);
+    assert_edits(scene, "pause partition");
+    assert_int_equal(sim_server_write_count(scene->server), writes);
+    kill_program(&scene->program);
+    patch_set(scene, STRATEGY("\"pause\":false"));
+    start(scene);
+    assert_edits(scene, "pause partition resume");
+}
+
+static void an_edit_that_joins_a_rollout_is_recorded(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    patch_set(scene, STRATEGY("\"partition\":2"));
+    set_image(scene, "mysql:8.1");
+    assert_edits(scene, "partition");
+    patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"subdomain\":\"x\"}}}}");
+    assert_edits(scene, "partition edit");
+    assert_string_equal(sql(scene, NEWEST("edit", "to")), "spec.template.spec.subdomain");
+}
+
+/* The leader dies in the middle of an operation, another journal finishes it, and the first leads again. */
+static void assert_failover(struct scene *scene, const char *identity_sql, const char *finished)
+{
+    pass(scene, 100 * US_PER_MS);
+    kill_program(&scene->program);
+    CLEANUP_FREE char *identity = xstrdup(sql(scene, identity_sql));
+    assert_non_null(strstr(identity, "/2"));
+    CLEANUP_FREE char *path = xasprintf("%s-other", scene->files.path);
+    start_program(scene, &scene->program, path, "pod-1");
+    pass(scene, 180 * US_PER_S);
+    assert_string_equal(journal_fixture_sql(path, identity_sql), identity);
+    assert_string_equal(journal_fixture_sql(path, OPERATIONS), finished);
+    restart(scene);
+    pass(scene, 180 * US_PER_S);
+    assert_nothing_is_open(scene);
+    assert_string_equal(
+        sql(scene, "SELECT group_concat(action || coalesce(detail, ''), ' ') FROM entry WHERE kind = 'end'"),
+        "completed superseded{\"handed_over\":true}");
+}
+
+static void a_rollout_keeps_its_identity_across_a_failover(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_settled(scene);
+    set_image(scene, "mysql:8.1");
+    assert_failover(scene, NEWEST("rollout", "identity"), "rollout:completed");
+}
+
+static void a_new_leader_ends_an_operation_without_a_step(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_settled(scene);
+    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
+    assert_failover(scene, NEWEST("scale", "identity"), "scale:completed");
+    CLEANUP_FREE char *other = xasprintf("%s-other", scene->files.path);
+    assert_string_equal(journal_fixture_sql(other, "SELECT steps FROM operation"), "0");
+}
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        scene_test(quick_edits_are_recorded_once_each),
+        scene_test(an_edit_that_is_found_again_keeps_its_identity_and_event),
+        scene_test(edits_without_a_controller_are_found),
+        scene_test(the_status_of_an_older_controller_yields_no_false_edit),
+        scene_test(an_edit_that_joins_a_rollout_is_recorded),
+        scene_test(a_rollout_keeps_its_identity_across_a_failover),
+        scene_test(a_new_leader_ends_an_operation_without_a_step),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
