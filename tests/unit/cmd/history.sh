@@ -1,0 +1,54 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# neoset-history with a mock kubectl: replica 0 has a journal, and $SECOND says how replica 1 behaves.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+mkdir "$scratch/tmp"
+PATH=$scratch:$(realpath "${NEOSET_BUILD:-build/gcc}"):$PATH
+export SAMPLE=$scratch/journal.db TMPDIR=$scratch/tmp SECOND=healthy
+cp tests/golden/journal-v1/journal.db "$SAMPLE"
+cat >"$scratch/kubectl" <<'END'
+#!/bin/bash
+[ "$1" = --namespace=neoset-system ] || exit 0
+case "$2 $3 $SECOND" in
+'get pods '*) echo c-0 ;;
+'get statefulsets '*) echo c 2 ;;
+'get pod '*) echo "--journal=$SAMPLE" ;;
+'exec c-1 unreachable') exit 1 ;;
+'exec c-1 cut:'*) head -c "${SECOND#cut:}" <("${@:7}") ;;
+exec*) "${@:7}" ;;
+esac
+END
+chmod +x "$scratch/kubectl"
+passed=0 failed=0
+
+check() { # WHAT COMMAND...
+    if "${@:2}"; then
+        passed=$((passed + 1))
+    else
+        echo "FAIL $1"
+        failed=$((failed + 1))
+    fi
+}
+gives() { # EXIT-CODE REGEX ARGUMENT...
+    local output
+    output=$(tools/neoset-history "${@:3}" 2>&1)
+    [[ $? = "$1" && $output =~ $2 ]] || ! echo "$output"
+}
+
+check "list is the default" gives 0 rollout
+check "copies are kept" gives 0 '594 entries' --dir "$scratch/a b" -- verify
+check "one for each replica" test -s "$scratch/a b/c-0.db" -a -s "$scratch/a b/c-1.db"
+check "and never overwritten" gives 1 'c-0.db exists' --dir="$scratch/a b"
+for behavior in unreachable cut:0 cut:8192 cut:-4096 cut:-1; do
+    SECOND=$behavior check "$behavior" gives 69 'INCOMPLETE: cannot copy the journal of c-1.*rollout'
+done
+check "no controller" gives 1 'no pod in namespace other' -n other
+check "a missing value" gives 2 'needs a value' --dir
+check "a misplaced option" gives 2 'go after its command' --since 1h
+check "neoset-audit's exit code" gives 3 99999 show 99999
+check "no temporary file remains" rmdir "$TMPDIR"
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]
