@@ -302,6 +302,11 @@ e2e-charts: chart-programs ## (real) pull, verify and render charts with real He
 bench-charts: chart-programs ## (measure) event-loop stalls and memory while rendering a chart and reading a 4 MB index
 	@NEOSET_BUILD=$(BUILD) tests/bench/charts
 
+.PHONY: bench-failover
+bench-failover: ## (measure) time the standby's first write after SIGTERM, SIGKILL and SIGSTOP (ROUNDS=3)
+	$(call with_deps,charts,all)
+	@NEOSET_BUILD=$(BUILD) tests/bench/failover
+
 .PHONY: bench-gitlab bench-real
 bench-gitlab: bench-charts ## (measure) compare an unchanged GitLabCore pass with helm and kubectl (part of bench-real)
 	$(call with_deps,build,$(BUILD)/tests/bench/secrets_bench)

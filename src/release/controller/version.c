@@ -134,7 +134,8 @@ static void rendered(void *context, const struct chart_result *result)
         release_event(
             pass->release, true, "UnstableRender",
             "These objects differ on every render, so they change with the values, with the cluster's "
-            "version or CRDs, and when the render cache is lost. Set their generated values yourself: %s",
+            "version or CRDs, at a failover, and when the render cache is lost. Set their generated values "
+            "yourself: %s",
             result->unstable);
     if (result->render) {
         prepare(rendering, result->render);
