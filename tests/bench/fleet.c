@@ -9,9 +9,8 @@
 
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
 
-enum { UNDER_WAY_MAX = 32, PIDS_MAX = 8, PATH_BYTES_MAX = 64, EXIT_USAGE = 64 };
+enum { UNDER_WAY_MAX = 32, PIDS_MAX = 8, EXIT_USAGE = 64 };
 #define REQUEST_TIMEOUT_US (60 * US_PER_S)
 #define WAIT_US (1800 * US_PER_S)
 
@@ -40,18 +39,13 @@ struct fleet {
 /* What a process spent, user and system, in seconds. */
 static double cpu_s_of(int pid)
 {
-    char path[PATH_BYTES_MAX];
-    snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-    FILE *file = fopen(path, "re");
-    unsigned long user = 0;
-    unsigned long system = 0;
-    if (!file || fscanf(file, "%*d (%*[^)]) %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user,
-                        &system) != 2) {
+    clockid_t clock = 0;
+    struct timespec spent;
+    if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &spent) != 0) {
         fprintf(stderr, "fleet: there is no process %d\n", pid);
         exit(1);
     }
-    fclose(file);
-    return (double)(user + system) / (double)sysconf(_SC_CLK_TCK);
+    return (double)spent.tv_sec + (double)spent.tv_nsec / 1e9;
 }
 
 _Noreturn static void fail(const char *what)
@@ -283,7 +277,7 @@ int main(int count, char **arguments)
     run(&fleet);
     printf("%.3f", (double)(fleet.ended_us - fleet.begun_us) / (double)US_PER_S);
     for (int i = FIRST_PID; i < count; i++)
-        printf(" %.2f", cpu_s_of((int)strtol(arguments[i], NULL, 10)) - cpu_s[i - FIRST_PID]);
+        printf(" %.3f", cpu_s_of((int)strtol(arguments[i], NULL, 10)) - cpu_s[i - FIRST_PID]);
     printf("\n");
     return 0;
 }
