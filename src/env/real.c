@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <malloc.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/random.h>
 #include <time.h>
@@ -13,6 +14,8 @@ enum { TRIM_THRESHOLD_BYTES = 8 << 20 };
 
 /* A long list, or a thousand steps at once, leave free pages all over the heap: they go back so often. */
 enum { TRIM_EVERY_MS = 10000 };
+
+enum { GATHER_MS = 20 };
 
 static void on_trim(uv_timer_t *timer)
 {
@@ -182,6 +185,22 @@ static void on_stop_signal(struct env *env, env_callback *stop, void *context)
             ENSURE(uv_signal_start(&real->signals[i], on_signal, numbers[i]) == 0);
 }
 
+/* Each wake-up makes libcurl visit every request on the connection, and usually costs a journal commit.
+ * While requests queue up for a busy server, an idle loop sleeps briefly and handles the responses together.
+ */
+static void gather_events(uv_prepare_t *prepare)
+{
+    struct real *real = prepare->data;
+    int timeout_ms = uv_backend_timeout(&real->loop);
+    if (timeout_ms == 0 || !real_http_is_saturated(real->http))
+        return;
+    struct pollfd events = {.fd = uv_backend_fd(&real->loop), .events = POLLIN};
+    if (poll(&events, 1, 0) != 0)
+        return;
+    uv_sleep((unsigned)(timeout_ms < 0 ? GATHER_MS : MIN(timeout_ms, GATHER_MS)));
+    uv_update_time(&real->loop);
+}
+
 static void run(struct env *env)
 {
     struct real *real = real_of(env);
@@ -213,6 +232,7 @@ static void free_real(struct env *env)
         forget_timer(real->timers); // NOLINT(clang-analyzer-unix.Malloc)
     uv_close((uv_handle_t *)&real->idle, NULL);
     uv_close((uv_handle_t *)&real->trim, NULL);
+    uv_close((uv_handle_t *)&real->gather, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(real->signals); i++)
         uv_close((uv_handle_t *)&real->signals[i], NULL);
     while (uv_loop_close(&real->loop) == UV_EBUSY)
@@ -268,5 +288,9 @@ struct env *env_real_make(void)
     }
     real->worker = real_worker_make(real);
     real->http = real_http_make(real);
+    ENSURE(uv_prepare_init(&real->loop, &real->gather) == 0);
+    real->gather.data = real;
+    ENSURE(uv_prepare_start(&real->gather, gather_events) == 0);
+    uv_unref((uv_handle_t *)&real->gather);
     return &real->env;
 }

@@ -32,6 +32,7 @@ struct real {
     uv_loop_t loop;
     bool stopped;
     uv_idle_t idle;              /* runs while there are immediate timers */
+    uv_prepare_t gather;         /* batches events under load */
     uv_timer_t trim;             /* gives back what a burst has left */
     struct env_timer *immediate; /* fire in the next turn, in the order given */
     uint64_t turn;
@@ -70,6 +71,8 @@ void real_http_free(struct real_http *http);
 struct env_http *real_http_submit(struct env *env, const struct http_request *request,
                                   const struct http_callbacks *callbacks, void *context);
 void real_http_cancel(struct env_http *http);
+/* At least half of the HTTP/2 streams for API requests are in use. */
+bool real_http_is_saturated(const struct real_http *http);
 
 struct env_child *real_child_start(struct env *env, const struct child_spec *spec, env_child_done *done,
                                    void *context);

@@ -275,6 +275,11 @@ void real_http_cancel(struct env_http *http)
         settle(set);
 }
 
+bool real_http_is_saturated(const struct real_http *http)
+{
+    return http->current[HTTP_POOL_REQUEST]->running_count >= STREAMS_MAX / 2;
+}
+
 struct real_http *real_http_make(struct real *real)
 {
     ENSURE(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);

@@ -13,6 +13,10 @@
 /* Between writes that only bring counts and words up to date. A new phase, or a new generation seen, does not
  * wait. */
 #define STATUS_EVERY_US (2 * US_PER_S)
+/* The same while this many steps are open, unless a condition changes. Otherwise a slow API server would get
+ * more writes the slower it is. */
+#define STATUS_BACKLOG_US (15 * US_PER_S)
+enum { BACKLOG_STEPS = 16 };
 /* After a conflict: until the watch has told of the newer version. */
 #define STATUS_CONFLICT_US (100 * US_PER_MS)
 enum { CONFLICTS_IN_SILENCE = 5 };
@@ -143,6 +147,13 @@ static bool says_something_new(const struct turn *turn, const cJSON *status)
            json_int64_or(status, "observedGeneration", 0) != turn->status_generation;
 }
 
+static bool has_backlog(const struct controller *controller)
+{
+    struct gateway_metrics metrics;
+    gateway_metrics_get(controller->gateway, &metrics);
+    return metrics.open - metrics.parked >= BACKLOG_STEPS;
+}
+
 void follow_status(struct controller *controller, struct set_group *group, struct neoset_decision *decision)
 {
     struct turn *turn = group->turn;
@@ -159,6 +170,9 @@ void follow_status(struct controller *controller, struct set_group *group, struc
     int64_t due_us = turn->status_not_before_boot_us;
     if (turn->status_sent)
         due_us = MAX(due_us, turn->status_sent_boot_us + pause_us);
+    int64_t latest_us = turn->status_sent_boot_us + STATUS_BACKLOG_US;
+    if (now_us >= due_us && pause_us > 0 && !decision->changes_condition && has_backlog(controller))
+        due_us = MIN(now_us + STATUS_EVERY_US, latest_us);
     if (now_us < due_us) {
         loop_wake_at(controller->loop, group->key, due_us);
         return;

@@ -231,6 +231,24 @@ static void judge_quiet(struct controller *controller, struct set_group *group,
     manager_check_once(controller->manager);
 }
 
+/* Planning takes time in proportion to the pods, so the interval between plans grows with them. */
+static bool may_plan_now(struct controller *controller, struct set_group *group)
+{
+    enum { PACED_PODS_MIN = 32, INTERVAL_PER_POD_US = 50, INTERVAL_MAX_US = 250 * US_PER_MS };
+    struct turn *turn = group->turn;
+    int64_t now_us = env_boot_us(controller->env);
+    int64_t pods = MAX((int64_t)group->pod_count, (int64_t)group->set->spec.replicas);
+    /* Adoption acts on an uncached get, which must not age. */
+    if (now_us < group->next_plan_boot_us && !turn->set_was_read) {
+        turn->quiet = false;
+        loop_wake_at(controller->loop, group->key, group->next_plan_boot_us);
+        return false;
+    }
+    if (pods >= PACED_PODS_MIN)
+        group->next_plan_boot_us = now_us + MIN(pods * INTERVAL_PER_POD_US, (int64_t)INTERVAL_MAX_US);
+    return true;
+}
+
 static void handle_set(struct controller *controller, struct set_group *group)
 {
     struct turn *turn = controller_turn_of(group);
@@ -249,6 +267,8 @@ static void handle_set(struct controller *controller, struct set_group *group)
         follow_stand_still(controller, group, "a watch is disconnected");
         return; /* woken when the watches stream again */
     }
+    if (!may_plan_now(controller, group))
+        return;
     struct neoset_decision decision = {0};
     plan(controller, group, &decision);
     if (!controller_may_plan(controller)) {

@@ -13,13 +13,18 @@ static void known_wait_free(struct turn *turn, struct known_wait *wait)
     free(wait);
 }
 
+/* Moves the wait to the end. Plans list their waits in a stable order, so the next one is near the front. */
 static struct known_wait *know_wait(struct turn *turn, const char *action, enum kube_resource resource,
                                     const char *name)
 {
     struct known_wait *wait = NULL;
     DL_FOREACH (turn->waits, wait) {
-        if (wait->resource == resource && strcmp(wait->action, action) == 0 && strcmp(wait->name, name) == 0)
+        if (wait->resource == resource && strcmp(wait->action, action) == 0 &&
+            strcmp(wait->name, name) == 0) {
+            DL_DELETE(turn->waits, wait);
+            DL_APPEND(turn->waits, wait);
             return wait;
+        }
     }
     wait = xcalloc(1, sizeof(*wait));
     wait->action = xstrdup(action);

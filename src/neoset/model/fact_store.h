@@ -39,7 +39,8 @@ struct set_group {
      * free. */
     struct revision_fact *lost[LOST_REVISIONS];
     unsigned next_lost;
-    void *turn; /* the turn's own, see controller_parts.h */
+    int64_t next_plan_boot_us; /* a large set is not planned before this time */
+    void *turn;                /* the turn's own, see controller_parts.h */
 };
 
 struct claim_slot {

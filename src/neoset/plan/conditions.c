@@ -31,6 +31,7 @@ static void add_condition(struct plan *plan, cJSON *list, const cJSON *old_list,
     char now[TIME_TEXT_SIZE];
     time_format_seconds(plan->at->wall_us, now);
     bool same = since && str_equal(json_str(old, "status"), wanted->status);
+    plan->out->changes_condition |= !same || !str_equal(json_str(old, "reason"), wanted->reason);
     cJSON *condition = json_new_object();
     /* In the order of their names, in which they are printed to be compared. */
     json_add_str(condition, "lastTransitionTime", same ? since : now);

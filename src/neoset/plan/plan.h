@@ -131,6 +131,7 @@ struct neoset_decision {
     cJSON *status_patch; /* {"status":{...}}: merge patch of descriptive fields only; NULL: nothing changed,
                             or an `advance` among the steps brings them */
     char *described;     /* what it says, as neoset_described_text() has it */
+    bool changes_condition; /* the status or reason of a condition differs from the stored one */
     struct neoset_event *events;
     size_t event_count;
     struct neoset_wait *waits;

@@ -58,6 +58,14 @@ static char *waiting_text(struct plan *plan, const struct slot *slot, bool is_la
     return xasprintf("%s is ready, but not yet for long enough to count as available", name);
 }
 
+/* plan_add_wait() without its search, for waits that plan_progress() adds once per pod. */
+static void append_wait(struct neoset_wait **list, size_t *count, struct neoset_wait wait)
+{
+    wait.name = xstrdup(wait.name);
+    *list = xreallocarray(*list, *count + 1, sizeof(**list));
+    (*list)[(*count)++] = wait;
+}
+
 void plan_add_wait(struct neoset_wait **list, size_t *count, struct neoset_wait wait)
 {
     for (size_t i = 0; i < *count; i++)
@@ -65,9 +73,7 @@ void plan_add_wait(struct neoset_wait **list, size_t *count, struct neoset_wait 
             free(wait.reason);
             return;
         }
-    wait.name = xstrdup(wait.name);
-    *list = xreallocarray(*list, *count + 1, sizeof(**list));
-    (*list)[(*count)++] = wait;
+    append_wait(list, count, wait);
 }
 
 void plan_want_wait(struct plan *plan, const char *action, const char *pod, int64_t budget,
@@ -150,13 +156,13 @@ static bool is_expired(struct plan *plan, const struct slot *slot, bool shown)
 
 static void want_ready(struct plan *plan, const struct slot *slot)
 {
-    plan_add_wait(&plan->out->waits, &plan->out->wait_count,
-                  (struct neoset_wait){.action = wait_ready,
-                                       .resource = KUBE_POD,
-                                       .name = (char *)slot->pod->name,
-                                       .budget_us = budget_us(plan, slot),
-                                       .reason = xstrdup("until it is available"),
-                                       .held = plan->spec->pause && !PLANT("deadline-runs-in-pause")});
+    append_wait(&plan->out->waits, &plan->out->wait_count,
+                (struct neoset_wait){.action = wait_ready,
+                                     .resource = KUBE_POD,
+                                     .name = (char *)slot->pod->name,
+                                     .budget_us = budget_us(plan, slot),
+                                     .reason = xstrdup("until it is available"),
+                                     .held = plan->spec->pause && !PLANT("deadline-runs-in-pause")});
 }
 
 /* Not the ready moment between two crashes. */
@@ -272,7 +278,7 @@ static void keep_waits(struct plan *plan, const struct slot *slot)
 
 static void add_done(struct plan *plan, const struct slot *slot, const char *action)
 {
-    plan_add_wait(
+    append_wait(
         &plan->out->waits_done, &plan->out->wait_done_count,
         (struct neoset_wait){.action = action, .resource = KUBE_POD, .name = (char *)slot->pod->name});
 }

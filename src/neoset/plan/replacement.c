@@ -26,6 +26,9 @@ static bool changes_usage(const struct plan *plan, const struct slot *slot)
 /* No quota charges for that replacement yet, so a dry run would count its share as free. */
 static bool is_replacement_pending(const struct plan *plan)
 {
+    for (size_t i = 0; i < plan->out->step_count; i++)
+        if (str_starts_with(plan->out->steps[i]->fingerprint, "recreate/"))
+            return true;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (slot->in_range && slot->moved && !slot->live)

@@ -4,10 +4,13 @@
  * broken, or whose last update nothing can prove any more, at or above the fence - the stage does not matter,
  * it costs no budget and needs no canary -, else the highest available pod at or above the stage while the
  * budget lasts. At most `budget` pods that were moved to the target may be unavailable, so a bad version
- * cannot spread. All that the budget lets go are decided in one write of status; they begin one a turn. */
+ * cannot spread. All that the budget lets go are decided in one write of status; they begin in batches. */
 #include "neoset/plan/plan_model.h"
 
 #include "base/plant.h"
+
+/* A plan visits every pod, so a large NeoSet starts several updates in one. A small one starts one. */
+enum { REPLICAS_PER_START = 32, STARTS_MAX = 32 };
 
 /* Its next update does not wait for its own health, nor for the stage. (A broken one does not wait for the
  * canary either; one that serves does.) */
@@ -41,7 +44,7 @@ static bool is_behind_canary(const struct plan *plan, const struct slot *slot)
         return false;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *other = &plan->slots[i];
-        if (other != slot && other->in_range && other->moved)
+        if (other != slot && other->in_range && (other->moved || other->chosen))
             return true;
     }
     return false;
@@ -123,22 +126,26 @@ struct outlook {
     int unavailable;
     int moved_unavailable;
     int moved; /* that are not done */
+    /* The searches resume below these slots: selecting a pod never makes a skipped one eligible. */
+    size_t sick_end, available_end;
 };
 
-static void expect(struct outlook *ahead, const struct slot *slot)
+static void choose(struct plan *plan, struct slot *slot, struct outlook *ahead)
 {
+    slot->chosen = true;
+    plan_select(plan, slot);
     ahead->unavailable += slot->available;
     ahead->moved_unavailable += slot->available || !slot->moved;
     ahead->moved += !slot->moved;
 }
 
-static struct slot *find_sick(struct plan *plan, const struct outlook *ahead)
+static struct slot *find_sick(struct plan *plan, struct outlook *ahead)
 {
     if (ahead->moved_unavailable >= plan->spec->budget && !PLANT("healing-without-bound"))
         return NULL;
     bool is_canary_out = plan->canary_due && ahead->moved > 0;
-    for (size_t i = plan->slot_count; i-- > 0;) {
-        struct slot *slot = &plan->slots[i];
+    while (ahead->sick_end > 0) {
+        struct slot *slot = &plan->slots[--ahead->sick_end];
         if (slot->in_range && !slot->on_target && !slot->chosen &&
             (is_canary_out ? slot->broken : slot_is_sick(slot)) &&
             slot->index >= (PLANT("healing-crosses-fence") ? 0 : plan_fence(plan)) &&
@@ -148,14 +155,14 @@ static struct slot *find_sick(struct plan *plan, const struct outlook *ahead)
     return NULL;
 }
 
-static struct slot *find_available(struct plan *plan, const struct outlook *ahead)
+static struct slot *find_available(struct plan *plan, struct outlook *ahead)
 {
     /* Until the canary is done, no second one is moved. */
     if (plan->canary_due && ahead->moved > 0)
         return NULL;
     bool room = ahead->unavailable < plan->spec->budget && ahead->moved_unavailable < plan->spec->budget;
-    for (size_t i = plan->slot_count; i-- > 0;) {
-        struct slot *slot = &plan->slots[i];
+    while (ahead->available_end > 0) {
+        struct slot *slot = &plan->slots[--ahead->available_end];
         if (!slot->in_range || !slot->live || (slot->on_target && !PLANT("done-pods-moved-again")) ||
             slot->chosen || slot->index < stage_now(plan))
             continue;
@@ -178,7 +185,7 @@ static bool writes_pod(const struct plan *plan)
     return false;
 }
 
-static struct slot *pick(struct plan *plan, const struct outlook *ahead)
+static struct slot *pick(struct plan *plan, struct outlook *ahead)
 {
     struct slot *slot = find_sick(plan, ahead);
     return slot || plan->failed ? slot : find_available(plan, ahead);
@@ -191,9 +198,30 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
     for (struct slot *slot = NULL; (slot = pick(plan, ahead)) != NULL;) {
         if (!slot->broken && !plan_fetch(plan, slot, false))
             return;
-        slot->chosen = true;
-        plan_select(plan, slot);
-        expect(ahead, slot);
+        choose(plan, slot, ahead);
+    }
+}
+
+/* False: the pod's update waits for a dry run or a prefetch. */
+static bool prepare(struct plan *plan, const struct slot *slot)
+{
+    return plan_check_injection(plan, slot) && plan_check_replacement(plan, slot) &&
+           (slot->broken || plan_fetch(plan, slot, true));
+}
+
+/* Starts this update and the next ones that the stored status allows. No pod overtakes one that must wait. */
+static void start_batch(struct plan *plan, struct slot *slot, struct outlook *ahead)
+{
+    int starts = MIN(1 + plan->spec->replicas / REPLICAS_PER_START, STARTS_MAX);
+    for (;;) {
+        size_t steps = plan->out->step_count;
+        plan_update_pod(plan, slot);
+        if (--starts == 0 || plan->out->step_count == steps)
+            return;
+        slot = pick(plan, ahead);
+        if (!slot || !is_allowed(plan, slot) || !prepare(plan, slot))
+            return;
+        choose(plan, slot, ahead);
     }
 }
 
@@ -201,13 +229,11 @@ static void decide_ahead(struct plan *plan, struct outlook *ahead)
  * back. */
 static void begin(struct plan *plan, struct slot *slot, struct outlook *ahead)
 {
-    slot->chosen = true;
-    plan_select(plan, slot);
-    expect(ahead, slot);
+    choose(plan, slot, ahead);
     if (!is_allowed(plan, slot))
         decide_ahead(plan, ahead);
     else if (!plan_is_advancing(plan))
-        plan_update_pod(plan, slot);
+        start_batch(plan, slot, ahead);
 }
 
 static void begin_next(struct plan *plan)
@@ -216,14 +242,14 @@ static void begin_next(struct plan *plan)
     bool has_passed = plan_try(plan, plan->target) == PROBE_ACCEPTED;
     if (plan->refused || plan->pod_write_open || writes_pod(plan))
         return;
-    struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count};
+    struct outlook ahead = {plan->unavailable, plan->moved_unavailable, plan->moved_count, plan->slot_count,
+                            plan->slot_count};
     struct slot *slot = pick(plan, &ahead);
     if (!slot) {
         /* Budget or fence may have changed since more were let go. */
         if (plan->target != plan->stable)
             plan_take_back(plan);
-    } else if (has_passed && plan_check_injection(plan, slot) && plan_check_replacement(plan, slot) &&
-               (slot->broken || plan_fetch(plan, slot, true))) {
+    } else if (has_passed && prepare(plan, slot)) {
         begin(plan, slot, &ahead);
     }
     if (slot)
