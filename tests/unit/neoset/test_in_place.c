@@ -406,6 +406,37 @@ static void an_old_kubelet_is_never_patched_over_an_unfinished_change(void **sta
     assert_int_equal(fake_number(fake, "availableReplicas"), 1);
 }
 
+/* The old image crashed and restarted before the kubelet saw the patch. */
+static void an_old_kubelet_that_lags_gives_no_false_success(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = fake_make(2, "db:1");
+    fake->old_kubelet = true;
+    fake_run(fake, 20);
+    fake_set_image(fake, "db:2");
+    run_until_count(fake, &fake->counts.patches, 1);
+    fake->no_kubelet = true;
+    cJSON *containers = json_path(fake_pod(fake, "db-1"), "status", "containerStatuses", NULL);
+    json_set_str(containers->child, "containerID", "containerd://restarted");
+    fake_run(fake, 60);
+    assert_true(gate_is(fake, "db-1", "Unknown"));
+
+    /* It sees the patch, and reports the old container while it pulls the new image. */
+    cJSON *ready = (cJSON *)kube_object_condition(fake_pod(fake, "db-1"), "Ready");
+    json_set_str(ready, "reason", "ReadinessGatesNotReady");
+    json_set_str(ready, "message",
+                 "the status of pod readiness gate \"" NEOSET_GATE "\" is not \"True\", but Unknown");
+    fake_restart(fake);
+    fake_run(fake, 60);
+    assert_true(gate_is(fake, "db-1", "True"));
+    assert_int_equal(fake_number(fake, "availableReplicas"), 1);
+    assert_int_equal(fake->counts.drains, 1);
+
+    fake->no_kubelet = false;
+    assert_true(fake_run_until(fake, "Completed", 120));
+    assert_int_equal(fake->counts.deletes, 0);
+}
+
 static void a_set_that_is_being_deleted_gets_gates_and_status_only(void **state)
 {
     (void)state;
@@ -443,6 +474,7 @@ int main(void)
         cmocka_unit_test(an_immutable_field_means_a_new_pod),
         cmocka_unit_test(a_template_that_the_server_refuses_touches_nothing),
         cmocka_unit_test(a_flip_keeps_the_oldest_baseline),
+        cmocka_unit_test(an_old_kubelet_that_lags_gives_no_false_success),
         cmocka_unit_test(an_old_kubelet_is_never_patched_over_an_unfinished_change),
         cmocka_unit_test(a_set_that_is_being_deleted_gets_gates_and_status_only),
     };
