@@ -15,8 +15,19 @@ neoset db replicas=1 behaviour=old,same-digest
 wait_until settled db 1
 check pod_is db-0 .spec.readinessGates null
 
-When the tag changes
+When the tag changes while a quota admits no pod
+uids=$(uids db)
+create quota '{"metadata":{"name":"q"},"spec":{"hard":{"pods":"0"}}}'
+wait_until object_is quota q .status.used.pods 1
 set_image db app:v2
+
+Then the pod is patched, but not deleted
+wait_until message_says db "db-0 is not recreated.*exceeded quota"
+check images_are db app:v2
+check uids_are db "$uids"
+
+When the quota is removed
+delete quota q
 
 Then the pod is recreated with the gate, and the rollout does not fail
 wait_until completed db

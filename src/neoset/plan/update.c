@@ -48,7 +48,8 @@ bool plan_recreate_unverifiable(struct plan *plan, const struct slot *slot)
         plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE || slot->index < plan_fence(plan))
         return false;
     plan_say(plan, SAY_UPDATING, "%s is being updated.", pod->name);
-    if (!plan->pod_write_open && plan->target && str_equal(plan->now.target, plan->next.target))
+    if (!plan->pod_write_open && plan->target && str_equal(plan->now.target, plan->next.target) &&
+        plan_check_replacement(plan, slot))
         recreate(plan, slot,
                  "its update cannot be verified without a readiness gate or a kubelet that reports "
                  "observedGeneration");
