@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/loop.h"
 
+#include "journal/notes.h"
+
 /* Keys a turn: what is left is handled in the next one, after the events that came meanwhile. */
 enum { TURN_KEYS_MAX = 256 };
 
@@ -81,7 +83,7 @@ static void run_turn(void *context)
             queue_add(loop->queue, due[i], now_us);
         free(due[i]);
     }
-    journal_commit(loop->journal);
+    journal_commit_unless_notes(loop->journal);
     loop->in_turn = false;
     set_timer(loop);
 }

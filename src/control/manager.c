@@ -2,6 +2,7 @@
 #include "control/manager_parts.h"
 
 #include "control/metrics.h"
+#include "control/trouble.h"
 
 #define STOP_TIMEOUT_US (10 * US_PER_S)
 
@@ -120,6 +121,7 @@ struct manager *manager_make(const struct manager_options *options)
                                                             .field_manager = "neoset",
                                                             .may_write = may_write,
                                                             .context = manager});
+    services->troubles = trouble_log_make(options->journal);
     services->recorder =
         event_recorder_make(options->env, services->exempt, "neoset-controller", options->identity);
     services->gateway = gateway_make(&(struct gateway_options){.env = options->env,
@@ -157,6 +159,7 @@ void manager_free(struct manager *manager)
     gateway_free(services->gateway);
     exempt_free(services->exempt);
     event_recorder_free(services->recorder);
+    trouble_log_free(services->troubles);
     free(manager->reported);
     free(manager->lease_trouble);
     free(manager);

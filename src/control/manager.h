@@ -80,6 +80,7 @@ struct manager_services {
     struct gateway *gateway;
     struct exempt *exempt;
     struct event_recorder *recorder;
+    struct trouble_log *troubles;
     const char *namespace;     /* the namespace to reconcile; NULL: all */
     const char *own_namespace; /* where this process runs; NULL: unknown */
 };

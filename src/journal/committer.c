@@ -150,6 +150,8 @@ static void run_probe(void *context)
 static void take_off(struct journal *journal)
 {
     journal->flight = journal->pending;
+    journal->pending_notes = 0;
+    env_timer_cancel(journal->env, &journal->notes_timer);
     journal->flight_since_us = journal->wanted_since_us;
     journal->wanted_since_us = 0;
     journal->pending = journal->spare ? STEAL(journal->spare) : batch_make();
@@ -414,9 +416,9 @@ int committer_commit_now(struct journal *journal, struct error **err)
 
 void committer_stop(struct journal *journal)
 {
-    struct env_timer **const timers[] = {&journal->soon,           &journal->slow,  &journal->retry,
-                                         &journal->wake,           &journal->probe, &journal->health_timer,
-                                         &journal->retention.timer};
+    struct env_timer **const timers[] = {
+        &journal->soon,  &journal->slow,         &journal->retry,           &journal->wake,
+        &journal->probe, &journal->health_timer, &journal->retention.timer, &journal->notes_timer};
     for (size_t i = 0; i < ARRAY_SIZE(timers); i++)
         env_timer_cancel(journal->env, timers[i]);
     bool committing = hand_is_out(journal->hand) && journal->commit_job.batch;

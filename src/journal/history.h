@@ -48,3 +48,8 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_BOUND "bound" /* absent when both ends of the outage were observed */
 #define HISTORY_BOUND_AT_LEAST "at_least"
 #define HISTORY_BOUND_AT_MOST "at_most"
+#define HISTORY_OWNER_UID "owner_uid"
+#define HISTORY_FLAPPING "flapping" /* `down`: later outages are merged into this one */
+#define HISTORY_FLAPS "flaps"       /* `up`: the number of Ready periods that were merged */
+#define HISTORY_REMOVED "removed"   /* `up`: the pod is no longer desired */
+#define HISTORY_SCOPE "scope"       /* `trouble`: it is recorded again when this or the uid changes */

@@ -114,6 +114,9 @@ struct journal {
     struct env_timer *wake;  /* deliver what is durable */
     struct env_timer *health_timer;
 
+    size_t pending_notes; /* entries in `pending` that came from journal_note() */
+    struct env_timer *notes_timer;
+
     bool is_slow;
     bool is_full;
     bool lost_ballast; /* it was given up: full until it is back */

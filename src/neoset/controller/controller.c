@@ -66,6 +66,7 @@ static void group_dropped(void *context, struct set_group *group)
 {
     struct controller *controller = context;
     controller_forget_refreshes(controller, group);
+    controller_untrack(controller, group);
     turn_free(group->turn);
     group->turn = NULL;
     if (controller->loop)
@@ -252,6 +253,7 @@ static void controller_free(void *context)
         refresh_free(refresh);
     }
     follow_forget_asked(controller);
+    controller_stop_tracking(controller);
     fact_store_free(controller->store);
     loop_free(controller->loop);
     free(controller);
@@ -291,6 +293,7 @@ void neoset_controller_add(struct manager *manager, struct abandoned *abandoned)
     controller->loop = loop_make(services->env, services->journal, controller_handle, controller);
     loop_set_room(controller->loop, gateway_has_room);
     controller->store = fact_store_make(group_changed, group_dropped, controller);
+    controller_start_tracking(controller);
     controller_start_watches(controller);
     manager_add(manager, &ops, controller);
 }

@@ -110,6 +110,8 @@ struct controller {
     struct loop *loop;
     struct fact_store *store;
     struct watched watched[WATCHED_COUNT];
+    struct tracked_set *tracked; /* controller_outages.c */
+    int64_t previous_run_end_us;
     struct refresh *refreshes;
     uint64_t asks;         /* so far: their numbers */
     struct asked *asked;   /* exempt writes that are not answered */
@@ -173,6 +175,18 @@ void follow_waits(struct controller *controller, struct set_group *group,
 /* Nothing is waited for any more. */
 void follow_drop_waits(struct controller *controller, struct set_group *group);
 void follow_forget_waits(struct turn *turn);
+
+/* controller_outages.c */
+void controller_start_tracking(struct controller *controller);
+void controller_stop_tracking(struct controller *controller);
+/* Before each reconcile, on a standby too. */
+void controller_track_outages(struct controller *controller, const struct set_group *group);
+/* The NeoSet was deleted. */
+void controller_untrack(struct controller *controller, const struct set_group *group);
+/* Call these after a reconcile has begun its operations, and before it ends them. */
+void controller_record_outages(struct controller *controller, const struct set_group *group);
+void controller_record_troubles(struct controller *controller, const struct set_group *group,
+                                const struct neoset_decision *decision);
 
 /* controller_ends.c */
 /* Some operations end before the turn's steps are submitted, which belong to the next ones. */

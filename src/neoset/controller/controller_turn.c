@@ -286,6 +286,8 @@ static void handle_set(struct controller *controller, struct set_group *group)
         follow_stand_still(controller, group, "the NeoSet's spec is invalid");
     else
         follow_waits(controller, group, &decision);
+    controller_record_outages(controller, group);
+    controller_record_troubles(controller, group, &decision);
     follow_ends(controller, group, &decision, false);
     follow_events(controller, group, &decision);
     follow_status(controller, group, &decision);
@@ -302,6 +304,8 @@ void controller_handle(void *context, const char *key)
 {
     struct controller *controller = context;
     struct set_group *group = fact_store_find_key(controller->store, key);
+    if (group)
+        controller_track_outages(controller, group);
     if (!group || !controller_may_plan(controller))
         return; /* everything is woken when we may */
     if (group->set)

@@ -193,6 +193,14 @@ enum pull_policy fact_read_pull_policy(const cJSON *container);
 enum pod_phase { POD_PHASE_NONE, POD_PENDING, POD_RUNNING, POD_SUCCEEDED, POD_FAILED };
 enum tristate { IS_UNKNOWN, IS_FALSE, IS_TRUE };
 
+/* Why a pod is not Ready. */
+struct pod_trouble {
+    const char *reason;    /* pool */
+    const char *container; /* pool; NULL */
+    int exit_code;
+    bool has_exit_code;
+};
+
 struct pod_fact {
     struct intern *pool;
     const char *namespace; /* pool */
@@ -220,13 +228,15 @@ struct pod_fact {
     int64_t gate_changed_us;     /* of our gate, wall; 0 */
     int ordinal;                 /* -1: the name does not parse */
     int grace_seconds;           /* terminationGracePeriodSeconds */
-    uint8_t phase;               /* enum pod_phase */
-    uint8_t ready;               /* enum tristate: the Ready condition */
+    int deletion_grace_seconds;
+    uint8_t phase; /* enum pod_phase */
+    uint8_t ready; /* enum tristate: the Ready condition */
     uint8_t scheduled;
     uint8_t gate;               /* the status of our condition; IS_UNKNOWN: it is not there */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool foreign_gate_down : 1; /* another readiness gate of the spec is not True */
     bool deleting : 1;
+    bool was_ready : 1; /* it is not Ready or is terminating, and has been Ready before */
     bool witnessed : 1; /* our condition names the update of the state annotation: `witness` counts */
     /* The handshake with a kubelet that reports no observedGeneration (completion.h). */
     bool gate_is_unknown : 1;     /* our condition has the status Unknown; `gate` is then IS_FALSE */
@@ -238,6 +248,7 @@ struct pod_fact {
     struct container_fact *containers; /* spec.containers in their order, then sidecars */
     const uint64_t *witness;           /* text_hash64() of the containerIDs that our condition names */
     struct in_place_state *state;      /* the state annotation; NULL: none or unreadable */
+    struct pod_trouble *trouble;       /* or NULL */
 };
 
 /* NULL when object has no name. The caller's. */

@@ -392,6 +392,7 @@ struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object)
     block = (struct block){.at = memory + sizeof(first) + containers_size + witness_size, .room = block.size};
     read_metadata(fact, &block, object);
     read_containers(fact, &block, object);
+    fact_read_pod_trouble(fact, object);
     return fact;
 }
 
@@ -418,6 +419,11 @@ void pod_fact_free(struct pod_fact *fact)
     intern_put(pool, fact->usage);
     intern_put(pool, fact->claims);
     in_place_state_free(fact->state);
+    if (fact->trouble) {
+        intern_put(pool, fact->trouble->reason);
+        intern_put(pool, fact->trouble->container);
+        free(fact->trouble);
+    }
     free(fact);
 }
 

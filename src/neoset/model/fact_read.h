@@ -11,3 +11,5 @@ int64_t fact_read_time(const char *text);
 int fact_read_int(const cJSON *object, const char *key, int minimum, int fallback);
 /* The first item of an array whose member key is value, or NULL. */
 const cJSON *fact_find_item(const cJSON *array, const char *key, const char *value);
+/* Sets trouble, was_ready and deletion_grace_seconds of an otherwise complete pod. */
+void fact_read_pod_trouble(struct pod_fact *pod, const cJSON *object);

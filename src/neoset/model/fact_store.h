@@ -12,7 +12,8 @@
 
 struct pod_slot {
     struct pod_fact *fact;
-    uint32_t mark; /* of the list or watch that saw it last; 0: only an answer has brought it */
+    uint32_t mark;   /* of the list or watch that saw it last; 0: only an answer has brought it */
+    uint8_t outages; /* since the pod last recovered; see outage.h */
 };
 
 /* uids of pods that an answer or a watch said are gone: what comes late about them is ignored. */
@@ -98,6 +99,9 @@ struct fact_store {
     size_t pod_count;
     /* A group changed. */
     void (*changed)(void *context, struct set_group *group);
+    /* Optional. slot->fact (NULL for a new pod) is about to become after (NULL for a deleted pod). */
+    void (*pod_changing)(void *context, const struct set_group *group, struct pod_slot *slot,
+                         const struct pod_fact *after);
     /* A group is about to be freed. */
     void (*dropped)(void *context, struct set_group *group);
     void *context;

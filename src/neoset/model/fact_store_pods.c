@@ -42,6 +42,8 @@ static struct pod_slot *insert_pod(struct fact_store *store, struct set_group *g
 
 static void remove_pod(struct fact_store *store, struct set_group *group, struct pod_slot *slot)
 {
+    if (store->pod_changing)
+        store->pod_changing(store->context, group, slot, NULL);
     if (group->memory)
         neoset_forget_pod(group->memory, slot->fact->ordinal);
     pod_fact_free(slot->fact);
@@ -180,6 +182,8 @@ void fact_store_take_pod(struct fact_store *store, const cJSON *object, uint32_t
         return;
     struct pod_fact *fact = pod_fact_make(store->pool, object);
     ENSURE(fact && fact->ordinal == ordinal);
+    if (store->pod_changing)
+        store->pod_changing(store->context, group, slot ? slot : &(struct pod_slot){0}, fact);
     if (slot) {
         if (group->memory && !str_equal(slot->fact->uid, fact->uid))
             neoset_forget_pod(group->memory, fact->ordinal);

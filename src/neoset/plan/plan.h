@@ -132,6 +132,8 @@ struct neoset_decision {
                             or an `advance` among the steps brings them */
     char *described;     /* what it says, as neoset_described_text() has it */
     bool changes_condition; /* the status or reason of a condition differs from the stored one */
+    const struct claim_fact *refused_claim; /* a PVC that cannot be resized, from the snapshot; or NULL */
+    const char *refused_claim_reason;       /* static */
     struct neoset_event *events;
     size_t event_count;
     struct neoset_wait *waits;

@@ -391,6 +391,13 @@ static void tell(struct plan *plan, const char *reason, enum plan_weight weight,
     free(text);
 }
 
+/* For the journal; after tell(). */
+static void set_refused_claim(struct plan *plan, const struct claim_fact *claim)
+{
+    plan->out->refused_claim = claim;
+    plan->out->refused_claim_reason = plan->volumes;
+}
+
 static const struct claim_fact *hopeless_of(const struct volumes *volumes)
 {
     for (size_t i = 0; i < volumes->plan->set->claim_template_count; i++)
@@ -422,6 +429,7 @@ static void tell_shrink(struct plan *plan, const struct claims *claims)
                    "Request at least %s",
                    template->name, template->size, claims->largest->name, provided_size(claims->largest),
                    json_str(plan->accepted_sizes, template->name)));
+    set_refused_claim(plan, claims->largest);
 }
 
 /* Why a PVC that needs no expansion by us is still not known to have its size, or NULL. */
@@ -471,10 +479,12 @@ static void tell_progress(struct volumes *volumes)
              xasprintf("%s requests %s: %s. No other PVC of its template is expanded. Lower the request in "
                        "volumeClaimTemplates. For details: kubectl describe pvc %s -n %s",
                        hopeless->name, hopeless->request, state, hopeless->name, plan->set->namespace));
+        set_refused_claim(plan, hopeless);
     } else if (refusal_of(volumes)) {
         tell(plan, "Refused", SAY_NOTHING, /* plan_emit() says it */
              xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
                        volumes->lagging->name, refusal_of(volumes)->words));
+        set_refused_claim(plan, volumes->lagging);
     } else if (volumes->lagging && !volumes->retried) {
         tell(plan, "Growing", SAY_CREATING,
              xasprintf("%s; %s is not expanded yet", progress, volumes->lagging->name));
@@ -535,4 +545,6 @@ void plan_volumes(struct plan *plan)
         tell(plan, reason_of(decision.outcome), SAY_BLOCKED, volume_decision_words(&decision));
     else if (!tell_unmounted(plan))
         tell_progress(&volumes);
+    if (!volumes.shrunk && decision.refused.count > 0)
+        set_refused_claim(plan, plan->at->claim(plan->at->context, decision.refused.items[0].name));
 }

@@ -144,12 +144,15 @@ static enum progress run_hook(struct pass *pass, size_t index, const cJSON *live
     case HOOK_RUNNING:
         return pass_because(pass, WAITING, "Waiting for hook %s %s.", kind, hook->name);
     case HOOK_DELETED:
+        operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, "HookDeleted");
         return pass_because(pass, FAILED, "Hook %s %s was deleted before it finished.", kind, hook->name);
     case HOOK_TIMED_OUT:
+        operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, "HookTimedOut");
         return pass_because(pass, FAILED,
                             "Hook %s %s did not finish in 10 minutes. See `kubectl describe -n %s %s/%s`.",
                             kind, hook->name, hook->namespace, kind, hook->name);
     case HOOK_FAILED:
+        operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, NULL);
         break;
     }
     CLEANUP_FREE char *failure = workload_failure(&hook->ref, live);

@@ -101,6 +101,7 @@ enum progress job_await(struct pass *pass, const struct release_object *job)
         return DONE;
     if (!kube_object_condition_is_true(live, "Failed"))
         return pass_because(pass, WAITING, "Waiting for Job %s.", job->name);
+    operation_record_failure(pass, OPERATION_RELEASE, &job->ref, live, NULL);
     CLEANUP_FREE char *failure = workload_failure(&job->ref, live);
     return pass_because(pass, FAILED, "%s Delete the Job to run it again.", failure);
 }

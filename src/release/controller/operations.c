@@ -3,6 +3,7 @@
  * Groups a release's writes into the operations that neoset-audit lists. */
 #include "release/controller/pass.h"
 
+#include "control/trouble.h"
 #include "journal/history.h"
 
 #include <inttypes.h>
@@ -81,6 +82,27 @@ void operation_describe(const struct pass *pass, enum pass_operation operation, 
         xasprintf("%s/%s", pass->release->uid, request->go_to ? request->go_to : kind);
     request->operation_detail = request->go_to ? operation_origin(pass) : json_new_object();
     json_add_str(request->operation_detail, HISTORY_IDENTITY, identity);
+}
+
+void operation_record_failure(const struct pass *pass, enum pass_operation operation,
+                              const struct kube_ref *ref, const cJSON *live, const char *reason)
+{
+    const struct release *release = pass->release;
+    if (!manager_may_reconcile(release->reconciler->manager))
+        return;
+    const struct journal_open_operation *open =
+        journal_open_operation_find(pass->services->journal, kind_of(pass, operation),
+                                    kube_resource_id(KUBE_GITLABCORE), release->namespace, release->name);
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", kube_resource_id(KUBE_GITLABCORE), release->name);
+    if (!reason)
+        reason = json_str(kube_object_condition(live, "Failed"), "reason");
+    trouble_record(pass->services->troubles, &(struct trouble){.operation = open ? open->seq : 0,
+                                                               .object = kube_resource_id(ref->resource),
+                                                               .namespace = ref->namespace,
+                                                               .name = ref->name,
+                                                               .uid = kube_object_uid(live),
+                                                               .owner = owner,
+                                                               .reason = reason ? reason : "Failed"});
 }
 
 void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason)

@@ -193,6 +193,9 @@ void writing_clear(struct pass *pass);
 /* The edit behind the work of this pass, as members of journal/history.h. The caller frees it. */
 cJSON *operation_origin(const struct pass *pass);
 void operation_describe(const struct pass *pass, enum pass_operation operation, struct step_request *request);
+/* Journals that a hook or Job has failed. reason NULL: take it from the Failed condition. */
+void operation_record_failure(const struct pass *pass, enum pass_operation operation,
+                              const struct kube_ref *ref, const cJSON *live, const char *reason);
 void operations_end(struct pass *pass, const char *kind, const char *outcome, const char *reason);
 /* Ends the operations that the status shows to be over. */
 void operations_follow_status(struct pass *pass);

@@ -86,6 +86,9 @@ SCENARIO(a_failing_hook_stops_the_install_and_backs_off)
     assert_int_equal(hook_runs(), 5);
     assert_false(exists(SETTINGS));
     assert_contains(history(), "hooks failed, hooks failed");
+    assert_string_equal(sql(lab.scene, "SELECT count(*) || ' ' || count(DISTINCT operation) || ' ' || reason"
+                                       " FROM entry WHERE action = 'trouble' AND object = 'Job'"),
+                        "5 5 BackoffLimitExceeded");
     chart_reset("9.9.1");
     change_values();
     run_for(20);

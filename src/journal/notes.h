@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Notes about cluster objects. No write waits for a note, so notes share the commits of other entries. */
+#pragma once
+
+#include "journal/journal.h"
+
+enum { JOURNAL_NOTE_DELAY_S = 5, JOURNAL_RECENT_ENTRIES = 100000 };
+
+/* Appends entry as a note with this detail. It is committed within JOURNAL_NOTE_DELAY_S. */
+void journal_note(struct journal *journal, struct journal_entry entry, const cJSON *detail);
+/* journal_commit(), unless everything that is pending came from journal_note(). */
+void journal_commit_unless_notes(struct journal *journal);
+/* Visits the notes about objects among the last JOURNAL_RECENT_ENTRIES entries of earlier runs, oldest first.
+ * It blocks, so call it at startup. A read error ends the visit early. */
+void journal_recent_notes_each(struct journal *journal,
+                               void (*each)(void *context, const struct journal_entry *note), void *context);
+/* The wall time of the previous run's last entry, or 0. It blocks too. */
+int64_t journal_previous_run_end_us(struct journal *journal);
