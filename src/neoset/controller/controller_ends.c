@@ -6,8 +6,6 @@
 void follow_ends(struct controller *controller, struct set_group *group,
                  const struct neoset_decision *decision, bool before_steps)
 {
-    if (before_steps)
-        history_follow(controller, group, (struct neoset_decision *)decision);
     for (size_t i = 0; i < decision->end_count; i++) {
         const struct neoset_operation_end *operation_end = &decision->ends[i];
         if (operation_end->before_steps != before_steps)

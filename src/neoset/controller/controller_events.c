@@ -121,7 +121,6 @@ void follow_step_outcome(struct controller *controller, struct set_group *group,
 
 void follow_forget_events(struct turn *turn)
 {
-    history_free(STEAL(turn->history));
     struct after_event *after = NULL, *next = NULL;
     DL_FOREACH_SAFE (turn->after, after, next) {
         after_event_free(turn, after);

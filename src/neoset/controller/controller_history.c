@@ -427,6 +427,9 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
     struct change *change = change_observe(&history->observer, object, is_next, env_wall_us(controller->env));
     if (change) {
         add_pending(history, change);
+        /* A creation records nothing yet, and many new NeoSets should not each hold a copy of their spec. */
+        if (!history->baseline)
+            take_pending(&(struct recording){controller, set, history});
     } else if (is_active && is_next && old_cause != history->observer.cause_hash) {
         CLEANUP_JSON cJSON *detail = change_describe_cause(object);
         if (detail)

@@ -271,6 +271,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
         return;
     struct neoset_decision decision = {0};
     plan(controller, group, &decision);
+    history_follow(controller, group, &decision);
     if (!controller_may_plan(controller)) {
         neoset_decision_done(&decision); /* the process was frozen while it planned */
         return;
@@ -386,6 +387,7 @@ void turn_free(struct turn *turn)
         return;
     follow_forget_events(turn);
     follow_forget_waits(turn);
+    history_free(turn->history);
     free(turn->set_uid);
     free(turn->status_sent);
     free(turn->status_phase);

@@ -148,6 +148,8 @@ case_a_patch_upgrade_replaces_the_migrations_job() {
     expect gitlab-migrations-9-9-1 names jobs
     expect 1 job_runs gitlab-migrations-9-9-1
     expect 2 hook_runs
+    expect 'curl spec.version.version 9.9.0 9.9.1' newest_edit upgrade
+    expect 'curl spec.version.version 9.9.0 9.9.1' newest_edit hooks
     expect '' requests '.objectRef.name == "gitlab-upgrade-check"'
 }
 

@@ -29,6 +29,8 @@ case_gitaly_volumes_expand() {
     expect "$pods" pod_uids
     expect '' requests '.responseStatus.code == 403'
     expect 0 metric neoset_release_repairs_total
+    expect 'curl spec.chart.values.gitlab.gitaly.persistence.size' newest_edit apply
+    expect_match '^curl spec.volumeClaimTemplates.*storage 1Gi 2Gi$' newest_edit resize
 
     mark
     set_values 'gitlab: {gitaly: {persistence: {size: 1Gi}}}'

@@ -140,6 +140,10 @@ run_passes() { # [COUNT]
 }
 
 audit() { "$build/neoset-audit" "$@" --journal "$state/journal.db"; }
+newest_edit() { # KIND: the actor and changes of the newest such operation
+    audit export -o jsonl | jq -rs --arg kind "$1" 'map(select(.kind == "begin" and .action == $kind)) | last.detail |
+        fromjson? // . | [.actor, .changes[]?[]] | join(" ")'
+}
 journal_rows() { audit export -o jsonl | wc -l; }
 helm_runs() { wc -l <"$state/helm-runs"; }
 events() { get events ".items[] | select(.reason == \"$1\") | .message"; }

@@ -123,8 +123,9 @@ static void an_edit_that_joins_a_rollout_is_recorded(void **state)
 /* The leader dies in the middle of an operation, another journal finishes it, and the first leads again. */
 static void assert_failover(struct scene *scene, const char *identity_sql, const char *finished)
 {
-    pass(scene, 100 * US_PER_MS);
+    pass(scene, 300 * US_PER_MS);
     kill_program(&scene->program);
+    merge(scene, PODS_PATH "/mysql-2", "{\"metadata\":{\"finalizers\":null}}");
     CLEANUP_FREE char *identity = xstrdup(sql(scene, identity_sql));
     assert_non_null(strstr(identity, "/2"));
     CLEANUP_FREE char *path = xasprintf("%s-other", scene->files.path);
@@ -154,7 +155,8 @@ static void a_new_leader_ends_an_operation_without_a_step(void **state)
     struct scene *scene = *state;
     scene->with_lease = true;
     start_settled(scene);
-    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
+    merge(scene, PODS_PATH "/mysql-2", "{\"metadata\":{\"finalizers\":[\"example.com/hold\"]}}");
+    patch_set(scene, "{\"spec\":{\"replicas\":2}}");
     assert_failover(scene, NEWEST("scale", "identity"), "scale:completed");
     CLEANUP_FREE char *other = xasprintf("%s-other", scene->files.path);
     assert_string_equal(journal_fixture_sql(other, "SELECT steps FROM operation"), "0");
