@@ -4,6 +4,7 @@
  * holds belongs to a journal that was not read. */
 #include "audit/model.h"
 #include "audit/records.h"
+#include "journal/history.h"
 
 #include <inttypes.h>
 
@@ -59,13 +60,13 @@ static bool take_time(void *context, const struct journal_entry *entry)
     return false;
 }
 
-/* before: NULL if `after` is the first known term. */
+/* before: NULL if `after` is the first known term. after: NULL if `before` is the last. */
 static int report_missing(const struct search *search, const struct term *before, const struct term *after,
                           struct error **err)
 {
-    struct model_gap gap = {.until_us = after->begun_us};
+    struct model_gap gap = {.until_us = after ? after->begun_us : 0};
     char since[40] = "the beginning";
-    char until[40];
+    char until[40] = "now";
     if (before) {
         /* Only a leader writes these kinds. */
         struct journal_entry_filter last = {.through_seq = before->last_seq,
@@ -79,7 +80,8 @@ static int report_missing(const struct search *search, const struct term *before
             return r;
         sheet_format_time(&search->audit->look, gap.since_us, since);
     }
-    sheet_format_time(&search->audit->look, gap.until_us, until);
+    if (after)
+        sheet_format_time(&search->audit->look, gap.until_us, until);
     CLEANUP_FREE char *text = xasprintf(
         "Another controller led between %s and %s, and its journal was not read; add it with --journal",
         since, until);
@@ -87,6 +89,36 @@ static int report_missing(const struct search *search, const struct term *before
     if (record_overlaps(&search->range, gap.since_us, gap.until_us))
         search->each(search->context, &gap);
     return 0;
+}
+
+static bool take_role(void *context, const struct journal_entry *entry)
+{
+    bool *is_standby = context;
+    *is_standby = str_equal(entry->action, HISTORY_NOTE_STANDBY);
+    return !*is_standby && entry->kind != JOURNAL_EPOCH;
+}
+
+/* No later epoch shows a missing current leader. The last known leader is a standby then, and since a standby
+ * writes almost nothing, its note is among its newest entries. */
+static int report_current(const struct search *search, struct error **err)
+{
+    enum { TAIL_ENTRIES = 1000 };
+    const struct term *last = NULL;
+    for (size_t i = 0; i < search->count; i++)
+        if (!last || search->terms[i].epoch >= last->epoch)
+            last = &search->terms[i];
+    bool is_standby = false;
+    int r = 0;
+    for (size_t i = 0; r == 0 && !is_standby && i < search->audit->count; i++) {
+        const struct audit_journal *journal = &search->audit->journals[i];
+        struct journal_entry_filter tail = {.after_seq = MAX(journal->meta->head_seq - TAIL_ENTRIES, 0),
+                                            .kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH) |
+                                                     JOURNAL_KIND_BIT(JOURNAL_NOTE),
+                                            .newest_first = true};
+        if (!last || last->journal == journal)
+            r = journal_read_entries(journal->reader, &tail, take_role, &is_standby, err);
+    }
+    return r == 0 && is_standby ? report_missing(search, last, NULL, err) : r;
 }
 
 static int compare_terms(const void *a, const void *b)
@@ -131,6 +163,8 @@ int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, mode
         if (!search.terms[i].is_pruned && search.terms[i].epoch > (before ? before->epoch : 0) + 1)
             r = report_missing(&search, before, &search.terms[i], err);
     }
+    if (r == 0)
+        r = report_current(&search, err);
     free(search.terms);
     return r;
 }

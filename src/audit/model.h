@@ -117,7 +117,7 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
 struct model_gap {
     bool is_pruned;   /* else a leader wrote to another journal */
     int64_t since_us; /* 0: from the beginning */
-    int64_t until_us;
+    int64_t until_us; /* 0: until now */
     const char *text; /* a sentence, without a full stop */
 };
 typedef void model_gap_each(void *context, const struct model_gap *gap);

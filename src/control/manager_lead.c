@@ -2,6 +2,7 @@
  *
  * Leader election, journal recovery, and the reaction to an unhealthy journal. */
 #include "control/manager_parts.h"
+#include "journal/history.h"
 
 /* The journal reports a slow disk after a third of the renew deadline; the Lease is released this much later.
  */
@@ -114,6 +115,9 @@ static void hand_over(void *context)
         journal_wait_end(services->journal, waits.items[i], "dropped");
     free(waits.items);
     gateway_hand_over_operations(services->gateway);
+    journal_append(services->journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                                              .action = HISTORY_NOTE_STANDBY,
+                                                              .reason = "the Lease names another journal"});
     journal_commit_soon(services->journal);
 }
 

@@ -31,6 +31,8 @@ enum { HISTORY_CHANGES_MAX = 32 };
 /* Member of an `end` entry's detail. true: another leader took over, so this entry's outcome and time say
  * nothing about how or when the operation ended. */
 #define HISTORY_HANDED_OVER "handed_over"
+/* Action of a `note`: the Lease named another journal, which has the history until our next `epoch`. */
+#define HISTORY_NOTE_STANDBY "standby"
 
 /* Actions of `note` entries about a Pod, Job or PVC. */
 #define HISTORY_NOTE_TROUBLE "trouble"

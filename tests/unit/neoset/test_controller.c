@@ -181,8 +181,10 @@ static void of_two_controllers_one_writes(void **state)
     assert_restarts(scene, 3, 1);
     CLEANUP_JSON cJSON *lease = sim_server_get(scene->server, LEASE_PATH);
     assert_true(str_starts_with(json_path_str(lease, "spec", "holderIdentity", NULL), "pod-1_"));
-    assert_string_equal(journal_fixture_sql(path, "SELECT reason FROM entry WHERE kind = 'note'"),
-                        "took over from a controller with another journal");
+    assert_string_equal(journal_fixture_sql(path, "SELECT action FROM entry WHERE kind = 'note'"), "standby");
+    assert_string_equal(
+        journal_fixture_sql(path, "SELECT reason FROM entry WHERE kind = 'note' AND action IS NULL"),
+        "took over from a controller with another journal");
     kill_program(&second);
 }
 
