@@ -69,18 +69,20 @@ static void say_downtime(struct incident *incident)
 
 static void say_operations(struct incident *incident)
 {
-    size_t old = 0, unwatched = 0, handed_over = 0;
+    size_t old = 0, handed_over = 0;
+    bool is_watched = journal_object_matches(incident->scope.object, "NeoSet") ||
+                      journal_object_matches(incident->scope.object, "Pod");
     for (size_t i = 0; i < incident->operation_count; i++) {
         const struct model_operation *operation = &incident->operations[i];
         old += !operation->is_recorded;
-        unwatched += !str_equal(operation->record.object, "NeoSet");
         handed_over += str_equal(operation->record.outcome, MODEL_HANDED_OVER);
     }
+    incident->lacks_outages = !is_watched || old + handed_over + incident->gap_count > 0;
     if (old > 0)
         say(incident,
             "An older version wrote %s. It recorded no actors, changed fields, pod trouble or outages",
             phrase_count(old, "operation").text);
-    if (unwatched > 0)
+    if (!is_watched)
         say(incident, "Outages and Ready replicas are recorded only for the pods of a NeoSet");
     if (handed_over > 0)
         say(incident, "Another controller took over %s. Add its journal with --journal to see the outcome",

@@ -87,9 +87,11 @@ static void add_operation(const struct chart *chart, const struct mark *mark, si
     add_shape(out, MARK_OPERATION, first, last);
     CLEANUP_FREE char *brief = xasprintf("%s%s", document_tone_sign(tone), id.text);
     CLEANUP_FREE char *full =
-        xasprintf("%s%s%s", brief, *operation->record.go_to ? ": " : "", operation->record.go_to);
+        xasprintf("%s%s%s", brief, *operation->record.go_to ? ": to " : "", operation->record.go_to);
     if (add_label(chart, first, last, "minor", full) || add_label(chart, first, last, "minor", brief))
         add_label(chart, first, last, "narrow", document_tone_sign(tone));
+    else if (tone != TONE_GOOD)
+        add_shape(out, tone == TONE_BAD ? MARK_ERROR : MARK_WARNING, (first + last) / 2, last);
     else
         add_label(chart, first, last, "minor", document_tone_sign(tone));
     buf_add_text(out, "</g>");
@@ -122,9 +124,8 @@ static size_t add_marks(const struct chart *chart, const struct mark *marks, siz
         buf_addf(out, " (and %zu more)", used - 1);
     buf_add_text(out, "</title>");
     add_shape(out, kind, first, last);
-    if (kind == MARK_EDIT || kind == MARK_GAP)
-        add_label(chart, kind == MARK_GAP && last + 30 * (size_t)LETTER_COLUMNS < next ? last : first, next,
-                  "minor", marks->text);
+    if ((kind == MARK_EDIT || kind == MARK_GAP) && !add_label(chart, last, next, "minor", marks->text))
+        add_label(chart, first, last, "minor", marks->text);
     buf_add_text(out, "</g>");
     return used;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/postmortem/incident.h"
 
-#include "audit/records.h"
 #include "base/time_text.h"
 
 /* The edit that starts or ends an operation is recorded a moment before or after it. */
@@ -9,9 +8,10 @@
 
 struct reading {
     struct incident *incident;
-    struct model_part asked;             /* first part of the operation that was asked for */
-    const struct audit_journal *journal; /* being read */
-    int64_t operation;                   /* being read */
+    struct model_part asked;                   /* first part of the operation that was asked for */
+    const struct audit_journal *journal;       /* being read */
+    int64_t operation;                         /* being read */
+    const struct model_operation *handed_over; /* if another leader continued the part being read */
     int64_t steps;
 };
 
@@ -164,11 +164,6 @@ static int check_known(const struct incident *incident, struct error **err)
                      incident->gap_count ? incident->gaps[0].text : "");
 }
 
-static int64_t known_until_us(const struct audit *audit, const struct audit_journal *journal)
-{
-    return journal->meta->lives ? audit->now_us : journal->meta->head_at_us;
-}
-
 static bool keep_step(void *context, const struct journal_step_record *step)
 {
     const struct reading *reading = context;
@@ -176,7 +171,7 @@ static bool keep_step(void *context, const struct journal_step_record *step)
     if (incident_overlaps(incident, step->intent.at_us, step->last_at_us)) {
         struct journal_step_record *copy = record_copy_step(step);
         APPEND(incident->activities, incident->activity_count,
-               (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us});
+               (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us, BOUND_EXACT});
     }
     return true;
 }
@@ -185,13 +180,19 @@ static bool keep_wait(void *context, const struct journal_wait_record *wait)
 {
     const struct reading *reading = context;
     struct incident *incident = reading->incident;
-    int64_t end_us = wait->has_end ? wait->end.at_us : known_until_us(incident->audit, reading->journal);
+    int64_t end_us = wait->has_end ? wait->end.at_us : incident_known_until_us(incident, reading->journal);
+    enum model_bound bound = wait->has_end ? BOUND_EXACT : BOUND_AT_LEAST;
+    /* A former leader drops its waits when it learns of the failover, which can be days later. */
+    if (reading->handed_over && str_equal(wait->outcome, "dropped")) {
+        end_us = MIN(end_us, incident_end_us(incident, reading->handed_over));
+        bound = BOUND_AT_MOST;
+    }
     end_us = MAX(end_us, wait->begin.at_us);
     if (wait->begin.operation == reading->operation &&
         incident_overlaps(incident, wait->begin.at_us, end_us)) {
         struct journal_wait_record *copy = record_copy_wait(wait);
         APPEND(incident->activities, incident->activity_count,
-               (struct activity){reading->journal, NULL, copy, &copy->begin, end_us});
+               (struct activity){reading->journal, NULL, copy, &copy->begin, end_us, bound});
     }
     return true;
 }
@@ -207,6 +208,9 @@ static int read_parts(struct reading *reading, const struct model_operation *ope
     for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
         reading->journal = operation->parts[i].journal;
         reading->operation = operation->parts[i].id;
+        bool is_last =
+            i + 1 == operation->part_count && !str_equal(operation->record.outcome, MODEL_HANDED_OVER);
+        reading->handed_over = is_last ? NULL : operation;
         struct journal_step_filter steps = {.operation = reading->operation, .name = name};
         struct journal_wait_filter waits = {.operation = reading->operation, .name = name};
         r = journal_read_steps(reading->journal->reader, &steps, keep_step, reading, err);
@@ -237,6 +241,7 @@ static int read_activities(struct reading *reading, struct error **err)
                                       .since_us = scope->since_us,
                                       .until_us = scope->until_us};
     reading->operation = 0;
+    reading->handed_over = NULL;
     for (size_t i = 0; r == 0 && i < incident->audit->count; i++) {
         reading->journal = &incident->audit->journals[i];
         r = journal_read_waits(reading->journal->reader, &own, keep_wait, reading, err);
@@ -281,7 +286,7 @@ int incident_read(struct audit *audit, const struct postmortem_request *request,
     *ret = (struct incident){
         .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
     for (size_t i = 0; i < audit->count; i++)
-        ret->known_until_us = MAX(ret->known_until_us, known_until_us(audit, &audit->journals[i]));
+        ret->known_until_us = MAX(ret->known_until_us, incident_known_until_us(ret, &audit->journals[i]));
     struct reading reading = {.incident = ret};
     int r = request->operation ? read_asked(&reading, request->operation, err) : 0;
     if (r == 0)

@@ -17,7 +17,8 @@ struct activity {
     struct journal_step_record *step; /* one of the two */
     struct journal_wait_record *wait;
     const struct journal_entry *begin;
-    int64_t end_us; /* of an open one: the last time at which it is known to be open */
+    int64_t end_us;         /* of an open one: the last time at which it is known to be open */
+    enum model_bound bound; /* of a wait's length */
 };
 
 /* A trouble, a failure, a recreation, or a write that did not succeed at once. */
@@ -51,6 +52,7 @@ struct incident {
     int64_t first_us, last_us; /* the part of the range in which something happened; 0 if nothing did */
     int64_t known_until_us;    /* now if a journal is in use, else the newest entry */
     int64_t cut_us;            /* operations that began before this were left out at a limit; else 0 */
+    bool lacks_outages;        /* they were not recorded for all or part of the scope */
     bool is_about_operation;
     /* The operation that was asked for, or else the worst one. NULL without operations. */
     const struct model_operation *focus;
@@ -85,11 +87,19 @@ static inline bool incident_overlaps(const struct incident *incident, int64_t si
            (incident->scope.until_us == 0 || since_us < incident->scope.until_us);
 }
 
+static inline int64_t incident_known_until_us(const struct incident *incident,
+                                              const struct audit_journal *journal)
+{
+    return journal->meta->lives ? incident->audit->now_us : journal->meta->head_at_us;
+}
+
 static inline int64_t incident_end_us(const struct incident *incident,
                                       const struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
-    return MAX(record->begun_us, record->ended_us ? record->ended_us : incident->known_until_us);
+    const struct audit_journal *last = operation->parts[operation->part_count - 1].journal;
+    return MAX(record->begun_us,
+               record->ended_us ? record->ended_us : incident_known_until_us(incident, last));
 }
 
 /* How many operations matter more to a review: by trouble, then by outage, then the newer. */

@@ -126,6 +126,9 @@ static int compare_names(const void *a, const void *b)
 {
     const struct lane *left = a, *right = b;
     int order = COMPARE(left->group, right->group);
+    /* Pods, whose names have no kind in front, come first. */
+    if (order == 0)
+        order = (strchr(left->name, '/') != NULL) - (strchr(right->name, '/') != NULL);
     return order ? order : strverscmp(left->name, right->name);
 }
 

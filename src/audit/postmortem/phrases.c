@@ -35,7 +35,7 @@ struct phrase phrase_duration(int64_t duration_us, enum model_bound bound)
 struct phrase phrase_took(const struct incident *incident, const struct model_operation *operation)
 {
     if (str_equal(operation->record.outcome, MODEL_HANDED_OVER))
-        return (struct phrase){"unknown"};
+        return (struct phrase){"an unknown time"};
     return phrase_duration(incident_end_us(incident, operation) - operation->record.begun_us,
                            operation->record.ended_us ? BOUND_EXACT : BOUND_AT_LEAST);
 }

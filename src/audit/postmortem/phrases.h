@@ -15,7 +15,7 @@ struct phrase phrase_date(const struct incident *incident, int64_t at_us);
 /* "07:38:15" if the whole incident is on that day, else "2026-11-30 07:38:15". */
 struct phrase phrase_time(const struct incident *incident, int64_t at_us);
 struct phrase phrase_duration(int64_t duration_us, enum model_bound bound);
-/* A lower bound if the operation is open, and "unknown" if it was handed over. */
+/* A lower bound if the operation is open, and unknown if it was handed over. */
 struct phrase phrase_took(const struct incident *incident, const struct model_operation *operation);
 /* "" for no operation. */
 struct phrase phrase_id(const struct incident *incident, struct model_part part);

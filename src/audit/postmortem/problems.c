@@ -29,6 +29,8 @@ static void add_step(struct incident *incident, const struct journal_step_record
     const char *reason = step->has_outcome && step->outcome.reason ? step->outcome.reason : intent->reason;
     if (!step->has_outcome) {
         problem.label = step->in_flight ? NULL : "write in doubt";
+    } else if (str_equal(intent->action, "delete") && step->outcome.http == 404) {
+        return; /* already gone, as intended */
     } else if (step->outcome.kind == JOURNAL_REJECTED) {
         problem.label = "write rejected";
         problem.tone = TONE_BAD;

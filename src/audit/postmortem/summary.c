@@ -5,7 +5,7 @@
 #include "audit/postmortem/sections.h"
 #include "journal/history.h"
 
-enum { CHANGES_SHOWN = 3 };
+enum { CHANGES_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
 
 /* One of the four answers. Its first line is the headline. */
 struct answer {
@@ -19,7 +19,8 @@ static DOCUMENT_FORMAT(2) void say(struct answer *answer, const char *format, ..
     va_start(args, format);
     CLEANUP_FREE char *text = xvasprintf(format, args);
     va_end(args);
-    document_markup(answer->document, "<dd>", answer->has_headline ? "  - " : " ");
+    document_markup(answer->document, strlen(text) > HEADLINE_BYTES_MAX ? "<dd class=\"long\">" : "<dd>",
+                    answer->has_headline ? "  - " : " ");
     document_text(answer->document, "%s", text);
     document_markup(answer->document, "</dd>", "\n");
     answer->has_headline = true;
@@ -73,9 +74,11 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     cJSON_ArrayForEach (field, fields) {
         CLEANUP_FREE char *values = phrase_change(json_str(field, HISTORY_FROM), json_str(field, HISTORY_TO));
         bool has_news = *values && !str_equal(values, change);
+        const char *path = text_or(json_str(field, HISTORY_PATH), "unknown");
+        if (str_starts_with(path, "spec.template.spec."))
+            path += strlen("spec.template.spec.");
         if (shown++ < CHANGES_SHOWN)
-            say(answer, "Field %s%s%s", text_or(json_str(field, HISTORY_PATH), "unknown"),
-                has_news ? ": " : "", has_news ? values : "");
+            say(answer, "Field %s%s%s", path, has_news ? ": " : "", has_news ? values : "");
         else
             more++;
     }
@@ -107,8 +110,8 @@ static void answer_why(struct answer *answer, const struct incident *incident)
     else
         say(answer, "%s", focus && !focus->is_recorded ? "Pod trouble not recorded" : "No failure recorded");
     if (first)
-        say(answer, "First seen at %s on %s/%s", phrase_time(incident, first->at_us).text, first->object,
-            first->name);
+        say(answer, "On %s/%s, first seen at %s", first->object, first->name,
+            phrase_time(incident, first->at_us).text);
     if (first && focus && !is_troubled)
         say(answer, "The journal does not attribute it to operation %s",
             phrase_id(incident, focus->parts[0]).text);
@@ -122,9 +125,7 @@ static void answer_why(struct answer *answer, const struct incident *incident)
 static void say_outages(struct answer *answer, const struct incident *incident,
                         const struct model_notes *notes)
 {
-    unsigned bound = incident->gap_count > 0 ? BOUND_AT_LEAST : BOUND_EXACT;
-    for (size_t i = 0; i < incident->operation_count; i++)
-        bound |= incident->operations[i].is_recorded ? BOUND_EXACT : BOUND_AT_LEAST;
+    unsigned bound = incident->lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT;
     int64_t total_us = 0;
     size_t open = 0;
     const struct model_outage *longest = &notes->outages[0], *lowest = NULL;
@@ -156,16 +157,16 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
         focus && incident->is_about_operation ? &focus->notes : &incident->notes;
     if (notes->outage_count > 0)
         say_outages(answer, incident, notes);
+    if (focus && focus->notes.outage_count > 0 && focus->notes.outage_count < notes->outage_count)
+        say(answer, "Outage in this %s: %s", focus->record.kind,
+            phrase_duration(focus->outage_us, focus->outage_bound).text);
     if (focus)
-        say(answer, "Duration of the %s: %s", focus->record.kind, phrase_took(incident, focus).text);
+        say(answer, "The %s took %s", focus->record.kind, phrase_took(incident, focus).text);
     if (incident->notes.outage_count > notes->outage_count)
         say(answer, "Also during this time: %s",
             phrase_count(incident->notes.outage_count - notes->outage_count, "other outage").text);
     else if (notes->outage_count == 0)
-        say(answer, "%s",
-            incident->gap_count > 0 || (focus && focus->outage_us == MODEL_UNKNOWN)
-                ? "Pod outages unknown"
-                : "No pod outage recorded");
+        say(answer, "%s", incident->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
 }
 
 static void add_subtitle(struct document *document, const struct incident *incident)

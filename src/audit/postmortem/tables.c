@@ -121,6 +121,11 @@ static void add_outages(struct document *document, const struct incident *incide
 {
     static const char *const titles[] = {"Pod", "Down for", "From", "Until", "Ready pods", "Operation", NULL};
     const struct model_notes *notes = &incident->notes;
+    if (notes->outage_count == 0 && incident->lacks_outages) {
+        document_heading(document, "Longest outages");
+        document_note(document, "Unknown. See the gaps in the record.");
+        return;
+    }
     if (!begin_table(document, "Longest outages", notes->outage_count, titles))
         return;
     CLEANUP_FREE struct ranked *rows = xcalloc(notes->outage_count, sizeof *rows);
@@ -160,9 +165,8 @@ static void add_waits(struct document *document, const struct incident *incident
     for (size_t i = 0; i < MIN(count, WAITS_SHOWN); i++) {
         const struct journal_wait_record *wait = incident->activities[rows[i].index].wait;
         document_cell(document, "%s/%s", wait->begin.object, wait->begin.name);
-        document_cell(
-            document, "%s",
-            phrase_duration(rows[i].duration_us, wait->has_end ? BOUND_EXACT : BOUND_AT_LEAST).text);
+        document_cell(document, "%s",
+                      phrase_duration(rows[i].duration_us, incident->activities[rows[i].index].bound).text);
         document_cell(document, "%s", phrase_time(incident, wait->begin.at_us).text);
         document_cell(document, "%s%s%s", wait->begin.action, wait->begin.reason ? ": " : "",
                       text_or(wait->begin.reason, ""));
@@ -203,7 +207,8 @@ static void add_sources(struct document *document, const struct incident *incide
     }
     document_note(
         document,
-        "Who is a field manager, which a client names itself, or the user of neosetctl. The API server's "
+        "The name under Who is the user of neosetctl, or a field manager, which is a client's own claim. The "
+        "API server's "
         "audit log has "
         "the authenticated user. This report does not check the hash chain; neoset-audit verify does.");
 }

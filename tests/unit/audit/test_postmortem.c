@@ -230,12 +230,23 @@ static void a_failover_needs_both_journals(void **state)
     lead(first, 3);
     open_for_reading(first, path);
     EXPECT(markdown(first, whole_set), "1 operation,", ": completed", "**How long:** 10.0s in 2 pod outages",
-           "| at most 15.", "!led in between");
+           "| at most 15.", "2     ", "!led in between");
     audit_close(&first->audit);
     const char *alone = first->fixture.path;
     assert_int_equal(audit_open(&first->audit, &alone, 1, NULL), 0);
     EXPECT(markdown(first, whole_set), "**How long:** at least 4.0s", "another controller led in between",
            "--journal", "!No controller was leading");
+}
+
+static void the_journal_of_a_standby_is_not_a_quiet_time(void **state)
+{
+    struct history *history = *state;
+    write_incident(history);
+    journal_append(history->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    struct audit_filter later = whole_set;
+    later.since_us = now(history) + US_PER_S;
+    EXPECT(markdown(history, later), "and now, and its journal was not read", "Pod outages unknown");
 }
 
 static void a_pruned_range_is_stated(void **state)
@@ -325,6 +336,7 @@ int main(void)
         TEST(a_pod_or_a_time_range_narrows_the_report),
         TEST(downtime_and_an_open_outage_are_bounds),
         TEST(a_failover_needs_both_journals),
+        TEST(the_journal_of_a_standby_is_not_a_quiet_time),
         TEST(a_pruned_range_is_stated),
         TEST(cluster_text_stays_text),
         TEST(two_thousand_pods_keep_the_worst_lanes),
