@@ -66,7 +66,7 @@ static cJSON *container_json(const struct pod *pod, size_t index)
     const struct container_spec *spec = &pod->shown_spec->containers[index];
     cJSON *tree = json_new_object();
     json_add_str(tree, "name", spec->name);
-    add_states(tree, shown, spec->image);
+    add_states(tree, shown, shown->failed_image ? shown->failed_image->name : spec->image);
     json_add_bool(tree, "ready", shown->is_ready);
     json_add_int64(tree, "restartCount", shown->now.restarts);
     bool exists = shown->now.state != RUN_NONE;

@@ -103,7 +103,8 @@ enum { BACKOFFS_MAX = 8 };
 struct shown_container {
     struct instance now;
     struct instance last;
-    const char *waiting; /* a reason; NULL: as now says */
+    const char *waiting;              /* a reason; NULL: as now says */
+    const struct image *failed_image; /* for the message */
     bool is_ready;
     bool is_started;
 };
@@ -113,7 +114,8 @@ struct container {
     struct instance last;
     struct instance seen_now;
     struct instance seen_last;
-    const char *reason; /* why the last attempt to start it failed; NULL: it did not */
+    const char *reason;               /* why the last attempt to start it failed; NULL: it did not */
+    const struct image *failed_image; /* of the last failed pull, or NULL */
     struct backoff restart_backoffs[BACKOFFS_MAX];
     struct backoff pull_backoffs[BACKOFFS_MAX];
     unsigned replaced;   /* how often a sync stopped it because its spec had changed */

@@ -247,6 +247,7 @@ static bool may_start(struct kubelet *kubelet, struct pod *pod, size_t index, co
     int64_t until_us =
         pull ? backoff_until_us(kubelet, container->pull_backoffs, image, pull->updated_us) : 0;
     if (until_us && !image->is_present) {
+        container->failed_image = image;
         failed(pod, container, "ImagePullBackOff", until_us);
         return false;
     }
@@ -272,6 +273,7 @@ static bool start_go_on(struct kubelet *kubelet, struct pod *pod, size_t index)
     }
     if (pod->phase == PHASE_PULLING && behaviour & BEHAVE_FAIL_PULL) {
         backoff_next(kubelet, container->pull_backoffs, image, kubelet->now_us);
+        container->failed_image = image;
         failed(pod, container, "ErrImagePull", 0);
         return true;
     }

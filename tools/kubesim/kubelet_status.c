@@ -122,6 +122,7 @@ static void show_container(struct pod *pod, const struct pod_spec *spec, size_t 
     shown->now = container->seen_now;
     shown->last = container->seen_last;
     shown->waiting = waiting_reason(pod, spec, index, ending);
+    shown->failed_image = container->failed_image;
     shown->is_started = started;
     shown->is_ready = ready;
 }
