@@ -68,6 +68,7 @@ struct writing {
     int in_flight;
     int64_t operation;
     int64_t step;
+    int outages;
     int64_t wall_us; /* 0: the real clock */
 };
 
@@ -77,6 +78,46 @@ static int64_t slow_wall_us(struct env *env)
 {
     (void)env;
     return clock_of->wall_us;
+}
+
+static void append_note(struct writing *writing, const char *action, const char *members)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/%s\",%s}", writing->workload.name, members);
+    journal_append(writing->journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                                             .operation = writing->operation,
+                                                             .action = action,
+                                                             .object = "Pod",
+                                                             .namespace = "databases",
+                                                             .name = writing->workload.pod,
+                                                             .detail = detail});
+    writing->left--;
+}
+
+/* Gives each rollout an actor and three outages, and a failed one troubles too: about one entry in eight. */
+static void add_incident_records(struct writing *writing, struct journal_entry *entry, bool has_failed)
+{
+    if (entry->kind == JOURNAL_BEGIN) {
+        writing->outages = 0;
+        entry->detail =
+            "{\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\",\"actor\":\"helm\",\"replicas\":5,"
+            "\"changed_us\":1735689600000000,\"cause\":\"monthly update\",\"identity\":\"4b5e1c3a/2\","
+            "\"changes\":[{\"path\":\"spec.template.spec.containers[mysql].image\","
+            "\"from\":\"mysql:8.0\",\"to\":\"mysql:8.1\"}]}";
+    }
+    if (entry->kind != JOURNAL_WAIT_END || writing->outages++ >= 3)
+        return;
+    CLEANUP_FREE char *down =
+        xasprintf("\"down_us\":%lld,\"ready\":4,\"replicas\":5", writing->wall_us - ENTRY_EVERY_US);
+    CLEANUP_FREE char *up = xasprintf("\"down_us\":%lld,\"up_us\":%lld,\"ready\":5,\"replicas\":5",
+                                      writing->wall_us - ENTRY_EVERY_US, (long long)writing->wall_us);
+    append_note(writing, "down", down);
+    int64_t operation = writing->operation;
+    if (has_failed && writing->outages == 3) {
+        append_note(writing, "trouble", "\"reason\":\"Error\",\"container\":\"mysql\",\"exit_code\":3");
+        writing->operation = 0; /* the pod recovers outside the rollout, so readers must search */
+    }
+    append_note(writing, "up", up);
+    writing->operation = operation;
 }
 
 static void append_one(struct writing *writing)
@@ -92,6 +133,8 @@ static void append_one(struct writing *writing)
     entry.operation = entry.kind == JOURNAL_BEGIN ? 0 : writing->operation;
     if (entry.kind == JOURNAL_END && ill)
         entry.action = "failed";
+    if (writing->wall_us)
+        add_incident_records(writing, &entry, ill);
     if (entry.kind == JOURNAL_BEGIN) {
         writing->operation = journal_append(journal, &entry);
     } else if (entry.kind == JOURNAL_INTENT) {
@@ -108,6 +151,8 @@ static void append_one(struct writing *writing)
         journal_append(journal, &entry);
     }
     writing->left--;
+    if (writing->wall_us && writing->left <= 0 && entry.kind != JOURNAL_END)
+        writing->left = 1; /* leave no operation open */
 }
 
 static void on_durable(void *context);

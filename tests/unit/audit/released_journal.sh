@@ -24,6 +24,10 @@ check() { # WHAT COMMAND...
 
 verifies() { "$audit" verify --head "$head" | grep -F '594 entries (1 to 594), 157 bodies'; }
 
+streams() { "$audit" backup - | cat >"$scratch/copy.db" && NEOSET_JOURNAL=$scratch/copy.db verifies; }
+fails_on_closed_pipe() { ! "$audit" backup - | head -c 1 >/dev/null; }
+fails_on_full_disk() { ! "$audit" backup - >/dev/full; }
+
 # Each row must start with the released row; new columns may follow.
 keeps_values() {
     "$audit" export "$1" | awk '
@@ -37,6 +41,13 @@ check "the journal verifies up to its head" verifies
 for table in entries operations steps; do
     check "export $table keeps its values" keeps_values "$table"
 done
+check "trouble is found without trouble notes" \
+    test "$("$audit" list --troubled -o name | xargs)" = "461 432 392 372 196 152"
+check "failures are derived, and the outage stays unknown" \
+    grep -qF '"failures":3,"recreations":2,"outage_s":null' <("$audit" list --for neo/retry -o jsonl | tr -d ' ')
+check "a backup to stdout verifies" streams
+check "a backup to a closed pipe fails" fails_on_closed_pipe
+check "a backup to a full disk fails" fails_on_full_disk
 check "reading leaves the file unchanged" cmp "$sample/journal.db" "$NEOSET_JOURNAL"
 
 echo "$passed passed, $failed failed"

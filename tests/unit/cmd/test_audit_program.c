@@ -101,6 +101,12 @@ static void exit_codes_are_those_that_scripts_rely_on(void **state)
         {"in-doubt --kind deletes --journal JOURNAL", 2, "orphan-delete"},
         {"in-doubt --kind delete --journal JOURNAL", 0, "no step is in doubt"},
         {"show --journal JOURNAL", 2, "needs OP"},
+        {"stats --by week --journal JOURNAL", 0, NULL},
+        {"stats --by month --journal JOURNAL", 2, "week"},
+        {"export waits --journal JOURNAL", 0, NULL},
+        {"export outages --journal JOURNAL", 0, "no outages were recorded"},
+        {"export outages --outcome failed --journal JOURNAL", 2, "no kind or outcome"},
+        {"export steps --troubled --journal JOURNAL", 2, "export operations"},
         {"show two --journal JOURNAL", 2, "two"},
         {"export pods --journal JOURNAL", 2, "pods"},
         {"in-doubt --older-than soon --journal JOURNAL", 2, "--older-than"},
@@ -243,6 +249,14 @@ static void tables_fit_the_terminal_and_only_the_terminal(void **state)
     stage->run.columns = 0;
     assert_null(strstr(run(stage, "list --journal JOURNAL")->output, "\xe2\x80\xa6"));
     assert_non_null(strstr(stage->run.output, "NeoSet/clickhouse"));
+}
+
+static void a_backup_is_not_written_to_a_terminal(void **state)
+{
+    struct stage *stage = *state;
+    stage->run.columns = 100;
+    assert_int_equal(run(stage, "backup - --journal JOURNAL")->exit_code, 2);
+    assert_null(strstr(stage->run.output, "SQLite"));
 }
 
 static void local_time_is_for_those_who_ask(void **state)
@@ -403,6 +417,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(help_without_arguments_begins_with_commands, setup, teardown),
         cmocka_unit_test_setup_teardown(colours_appear_on_a_terminal_only, setup, teardown),
         cmocka_unit_test_setup_teardown(tables_fit_the_terminal_and_only_the_terminal, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_backup_is_not_written_to_a_terminal, setup, teardown),
         cmocka_unit_test_setup_teardown(local_time_is_for_those_who_ask, setup, teardown),
         cmocka_unit_test_setup_teardown(a_pipe_that_is_closed_ends_it_quietly, setup, teardown),
         cmocka_unit_test_setup_teardown(a_file_size_limit_and_a_full_disk_are_failures_in_words, setup,

@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Incidents as the commands present them, from the journals of two controllers that share one clock. */
+#include "history.h"
+
+#include "audit/model.h"
+
+enum { A, B, CONTROLLERS };
+
+#define ROLLOUT(identity) "{\"from\":\"db:1\",\"to\":\"db:2\",\"replicas\":3,\"identity\":\"" identity "\"}"
+#define AT_LEAST ",\"bound\":\"at_least\""
+#define AT_MOST ",\"bound\":\"at_most\""
+
+static struct {
+    struct journal_fixture controllers[CONTROLLERS];
+    struct history output;
+    struct audit_filter filter;
+    int64_t start_us;
+    int64_t epoch;
+} world;
+static struct audit *const audit = &world.output.audit;
+
+static int64_t append(int who, struct journal_entry entry)
+{
+    return journal_append(world.controllers[who].journal, &entry);
+}
+
+static void lead(int who)
+{
+    journal_set_epoch(world.controllers[who].journal, ++world.epoch);
+    append(who, (struct journal_entry){.kind = JOURNAL_EPOCH});
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&world, 0, sizeof world);
+    history_catch(&world.output);
+    for (int who = A; who < CONTROLLERS; who++) {
+        struct journal_fixture *fixture = &world.controllers[who];
+        journal_fixture_setup(fixture);
+        env_free(fixture->env);
+        fixture->env = env_sim_make(100 + (uint64_t)who);
+        journal_fixture_open(fixture);
+    }
+    world.start_us = env_wall_us(world.controllers[A].env);
+    lead(A);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    audit_close(audit);
+    out_done(&world.output.out);
+    close(world.output.output);
+    free(world.output.notices);
+    for (int who = A; who < CONTROLLERS; who++)
+        journal_fixture_teardown(&world.controllers[who]);
+    return 0;
+}
+
+static long long time_us(int second)
+{
+    return world.start_us + second * US_PER_S;
+}
+
+static void at(int second)
+{
+    for (int who = A; who < CONTROLLERS; who++) {
+        struct journal_fixture *fixture = &world.controllers[who];
+        journal_fixture_settle(fixture);
+        env_sim_run_for(fixture->env, time_us(second) - env_wall_us(fixture->env));
+    }
+}
+
+static int64_t begin(int who, const char *kind, const char *detail)
+{
+    return append(who, (struct journal_entry){.kind = JOURNAL_BEGIN,
+                                              .action = kind,
+                                              .object = "NeoSet",
+                                              .namespace = "db",
+                                              .name = "db",
+                                              .detail = detail});
+}
+
+static void end(int who, int64_t operation, const char *outcome)
+{
+    bool is_handover = str_equal(outcome, MODEL_HANDED_OVER);
+    append(who, (struct journal_entry){.kind = JOURNAL_END,
+                                       .operation = operation,
+                                       .action = is_handover ? "superseded" : outcome,
+                                       .detail = is_handover ? "{\"handed_over\":true}" : NULL});
+}
+
+static void delete_pod(int who, int64_t operation, const char *fingerprint, enum journal_kind outcome)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"fingerprint\":\"%s\"}", fingerprint);
+    struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                   .operation = operation,
+                                   .attempt = 1,
+                                   .action = "delete",
+                                   .object = "Pod",
+                                   .namespace = "db",
+                                   .name = "db-0",
+                                   .detail = detail};
+    journal_fixture_outcome(&world.controllers[who], outcome,
+                            journal_append_intent(world.controllers[who].journal, &intent, "{}", 2, false));
+}
+
+static int64_t roll(int who, const char *detail)
+{
+    int64_t operation = begin(who, "rollout", detail);
+    delete_pod(who, operation, "recreate/x", JOURNAL_APPLIED);
+    return operation;
+}
+
+static int64_t begin_wait(int who, int64_t operation, const char *action, int seconds)
+{
+    return journal_wait_begin(world.controllers[who].journal, operation, action, "Pod", "db", "db-0",
+                              seconds * US_PER_S, "db-0 timed out");
+}
+
+static void note(int who, int64_t operation, const char *action, const char *detail)
+{
+    append(who, (struct journal_entry){.kind = JOURNAL_NOTE,
+                                       .operation = operation,
+                                       .action = action,
+                                       .object = "Pod",
+                                       .namespace = "db",
+                                       .name = "db-0",
+                                       .detail = detail});
+}
+
+static void down(int who, int64_t operation, int since, const char *more)
+{
+    CLEANUP_FREE char *detail =
+        xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%lld%s}", time_us(since), more);
+    note(who, operation, "down", detail);
+}
+
+static void up(int who, int64_t operation, int since, int until, const char *more)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%lld,\"up_us\":%lld%s}",
+                                          time_us(since), time_us(until), more);
+    note(who, operation, "up", detail);
+}
+
+/* "BA" reads both journals, B's first. */
+static void read_journals(const char *letters)
+{
+    const char *paths[AUDIT_JOURNALS_MAX];
+    for (size_t i = 0; letters[i]; i++) {
+        journal_fixture_settle(&world.controllers[letters[i] - 'A']);
+        paths[i] = world.controllers[letters[i] - 'A'].path;
+    }
+    audit_close(audit);
+    assert_int_equal(audit_open(audit, paths, strlen(letters), NULL), 0);
+}
+
+/* The named columns of a command's rows: "completed 30;failed -;". */
+static char *select_columns(int (*command)(struct audit *, const struct audit_filter *, struct error **),
+                            const char *columns)
+{
+    audit->look.format = SHEET_JSON;
+    assert_int_equal(command(audit, &world.filter, NULL), 0);
+    CLEANUP_FREE char *json = history_take(&world.output);
+    CLEANUP_JSON cJSON *rows = NULL;
+    assert_int_equal(json_parse(json, strlen(json), &rows, NULL), 0);
+    struct buf text = BUF_INIT(4096);
+    for (const cJSON *row = rows->child; row; row = row->next) {
+        CLEANUP_FREE char *names = xstrdup(columns);
+        for (char *rest = names; rest;) {
+            const cJSON *cell = json_get(row, strsep(&rest, " "));
+            assert_non_null(cell);
+            CLEANUP_FREE char *printed = json_print(cell);
+            if (cJSON_IsNumber(cell) || cJSON_IsRaw(cell))
+                buf_addf(&text, "%g", strtod(printed, NULL));
+            else
+                buf_add_text(&text,
+                             cJSON_IsString(cell) ? cell->valuestring : (cJSON_IsNull(cell) ? "-" : printed));
+            buf_add_char(&text, rest ? ' ' : ';');
+        }
+    }
+    return buf_take(&text);
+}
+
+#define EXPECT(command, columns, expected)                                                                   \
+    do {                                                                                                     \
+        CLEANUP_FREE char *found = select_columns(command, columns);                                         \
+        assert_string_equal(found, expected);                                                                \
+    } while (0)
+
+static int stats_by_object(struct audit *opened, const struct audit_filter *filter, struct error **err)
+{
+    return audit_stats(opened, filter, false, err);
+}
+
+static int stats_by_week(struct audit *opened, const struct audit_filter *filter, struct error **err)
+{
+    return audit_stats(opened, filter, true, err);
+}
+
+/* A dies while db-0 is down, and B finishes the rollout. Returns A's part. */
+static int64_t fail_over(void)
+{
+    int64_t first =
+        roll(A, "{\"from\":\"db:1\",\"to\":\"db:2\",\"replicas\":3,\"identity\":\"2\",\"actor\":\"helm\","
+                "\"cause\":\"=fix\\u001b[31m\",\"changes\":[{\"path\":\"image\",\"from\":\"db:1\",\"to\":"
+                "\"db:2\"},{\"path\":\"env\"}],\"more_changes\":2}");
+    at(2);
+    down(A, first, 2, "");
+    begin_wait(A, first, "ready", 300);
+    at(4);
+    note(A, first, "trouble", "{\"reason\":\"Error\",\"container\":\"db\",\"exit_code\":3}");
+    at(20);
+    lead(B);
+    int64_t second = roll(B, ROLLOUT("2"));
+    down(B, second, 2, "");
+    at(25);
+    up(B, second, 2, 25, "");
+    end(B, begin(B, "pause", "{\"actor\":\"kubectl-patch\",\"replicas\":3}"), "completed");
+    at(30);
+    end(B, second, "completed");
+    return first;
+}
+
+static void a_failover_is_one_operation_in_any_order(void **state)
+{
+    (void)state;
+    fail_over();
+    static const char *const orders[] = {"AB", "BA", "ABAB"};
+    for (size_t i = 0; i < ARRAY_SIZE(orders); i++) {
+        read_journals(orders[i]);
+        EXPECT(audit_list, "kind outcome duration_s steps actor outage_s outage_bound",
+               "pause completed 0 0 kubectl-patch - -;rollout completed 30 2 helm 23 exact;");
+        EXPECT(audit_export_outages, "pod duration_s bound end", "db-0 23 exact ready;");
+        EXPECT(stats_by_object, "kind operations success_percent outage_total_s journal_missing",
+               "pause 1 - - false;rollout 1 100 23 false;");
+    }
+    read_journals("A");
+    EXPECT(audit_list, "outcome outage_s outage_bound", "open 2 at_least;");
+    read_journals("B");
+    EXPECT(stats_by_object, "journal_missing", "true;true;");
+    assert_non_null(strstr(world.output.notices, "its journal was not read"));
+}
+
+static void filters_apply_to_the_joined_operation(void **state)
+{
+    (void)state;
+    fail_over();
+    read_journals("BA");
+    const struct {
+        struct audit_filter filter;
+        const char *expected;
+    } cases[] = {
+        {{.outcome = "open"}, ""},
+        {{.outcome = "completed"}, "30;"},
+        {{.outcome = "completed", .until_us = time_us(10)}, "30;"},
+        {{.since_us = time_us(10)}, ""},
+        {{.since_us = time_us(10), .overlaps = true}, "30;"},
+        {{.since_us = time_us(31), .overlaps = true}, ""},
+        {{.object = "Pod", .name = "db-0"}, "30;"},
+        {{.actor = "HELM"}, "30;"},
+        {{.actor = "argo"}, ""},
+        {{.reason = "exit code 3"}, "30;"},
+        {{.reason = "OOMKilled"}, ""},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        world.filter = cases[i].filter;
+        world.filter.kind = "rollout";
+        EXPECT(audit_list, "duration_s", cases[i].expected);
+    }
+}
+
+static void either_id_shows_the_whole_operation(void **state)
+{
+    (void)state;
+    int64_t seq = fail_over(); /* the same in both journals */
+    read_journals("AB");
+    for (int who = A; who < CONTROLLERS; who++) {
+        CLEANUP_FREE char *id = xasprintf("%s:%lld", audit->journals[who].prefix, (long long)seq);
+        audit->look.format = SHEET_TABLE;
+        assert_int_equal(audit_show(audit, id, NULL), 0);
+        assert_int_equal(audit_timeline(audit, id, &world.filter, NULL), 0);
+        audit->look.format = SHEET_JSON;
+        assert_int_equal(audit_show(audit, id, NULL), 0);
+        expect_golden(&(struct history){.fixture = world.controllers[A]}, history_take(&world.output),
+                      "failover.txt");
+    }
+}
+
+static void a_former_leader_changes_no_figure(void **state)
+{
+    (void)state;
+    int64_t first = fail_over();
+    at(100);
+    down(B, 0, 100, "");
+    at(105);
+    up(B, 0, 100, 105, "");
+    at(500);
+    lead(A);
+    end(A, first, MODEL_HANDED_OVER);
+    up(A, 0, 2, 105, AT_MOST);
+    read_journals("AB");
+    EXPECT(audit_export_outages, "duration_s bound", "23 exact;5 exact;");
+    EXPECT(audit_list, "outcome duration_s outage_s", "completed 0 -;completed 30 23;");
+    read_journals("A");
+    world.filter.outcome = MODEL_HANDED_OVER;
+    EXPECT(audit_list, "outcome ended duration_s", "handed-over - -;");
+    EXPECT(stats_by_object, "open success_percent journal_missing", "1 - true;");
+}
+
+static void only_the_same_unfinished_work_is_joined(void **state)
+{
+    (void)state;
+    end(A, roll(A, ROLLOUT("2")), "failed");
+    at(10);
+    end(B, roll(B, ROLLOUT("2")), MODEL_HANDED_OVER);
+    at(20);
+    roll(B, ROLLOUT("2"));
+    at(30);
+    end(A, roll(A, ROLLOUT("4")), "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "outcome steps", "failed 1;open 2;completed 1;");
+    read_journals("B");
+    EXPECT(audit_export_operations, "outcome steps", "open 2;");
+}
+
+static void a_part_without_identity_is_joined_by_its_goal(void **state)
+{
+    (void)state;
+    roll(A, "{\"from\":\"db:1\",\"to\":\"db:2\"}");
+    at(10);
+    lead(B);
+    end(B, roll(B, ROLLOUT("2")), "completed");
+    read_journals("AB");
+    EXPECT(audit_list, "outcome steps outage_bound", "completed 2 at_least;");
+}
+
+static void an_outage_that_spans_an_undo_counts_once(void **state)
+{
+    (void)state;
+    int64_t bad = roll(A, ROLLOUT("2"));
+    down(A, bad, 0, "");
+    note(A, bad, "trouble", "{\"reason\":\"CrashLoopBackOff\"}");
+    note(A, bad, "trouble", "{\"reason\":\"CrashLoopBackOff\"}");
+    at(7200);
+    end(A, bad, "superseded");
+    int64_t undo = roll(A, "{\"replicas\":3,\"undo\":true}");
+    at(7205);
+    up(A, undo, 0, 7204, "");
+    end(A, undo, "completed");
+    read_journals("A");
+    EXPECT(audit_export_operations, "undo outage_s outage_bound", "false 7204 exact;true 0 exact;");
+    world.filter = (struct audit_filter){.is_troubled = true, .limit = 1};
+    EXPECT(audit_list, "outcome reason", "superseded CrashLoopBackOff;");
+    world.filter = (struct audit_filter){
+        .object = "NeoSet", .name = "db", .since_us = time_us(3000), .until_us = time_us(3001)};
+    EXPECT(audit_export_outages, "duration_s", "7204;");
+    world.filter.name = "d";
+    EXPECT(audit_export_outages, "duration_s", "");
+    world.filter = (struct audit_filter){.object = "Pod", .name = "db-0"};
+    EXPECT(audit_export_outages, "duration_s", "7204;");
+    world.filter.since_us = time_us(7205);
+    EXPECT(audit_export_outages, "duration_s", "");
+}
+
+static void an_unobserved_time_makes_a_bound(void **state)
+{
+    (void)state;
+    down(A, 0, 0, "");
+    at(20);
+    down(B, 0, 20, AT_LEAST);
+    at(31);
+    up(B, 0, 20, 31, AT_LEAST);
+    at(40);
+    down(B, 0, 40, "");
+    at(47);
+    note(B, 0, "up", "{\"down_us\":\"soon\"}");
+    read_journals("AB");
+    EXPECT(audit_export_outages, "duration_s bound end", "31 at_most ready;7 at_least open;");
+}
+
+static void a_completed_rollout_keeps_its_failures(void **state)
+{
+    (void)state;
+    struct journal *journal = world.controllers[A].journal;
+    int64_t rollout = roll(A, ROLLOUT("2"));
+    int64_t failed = begin_wait(A, rollout, JOURNAL_WAIT_FAILED, 0);
+    for (int backoff = 10; backoff <= 20; backoff *= 2) {
+        journal_wait_end(journal, begin_wait(A, rollout, "retry", backoff), "dropped");
+        delete_pod(A, rollout, "retry/x", JOURNAL_REJECTED);
+        delete_pod(A, rollout, "retry/x", JOURNAL_APPLIED);
+    }
+    journal_wait_end(journal, failed, "done");
+    end(A, rollout, "completed");
+    end(A, roll(A, ROLLOUT("3")), "completed");
+    read_journals("AB");
+    world.filter = (struct audit_filter){.outcome = "completed", .is_troubled = true};
+    EXPECT(audit_list, "failures recreations reason", "2 2 db-0 timed out;");
+    world.filter = (struct audit_filter){.kind = "retry"};
+    EXPECT(audit_export_waits, "budget_s", "10;20;");
+    world.filter = (struct audit_filter){.object = "Pod", .name = "db-0", .outcome = "done"};
+    EXPECT(audit_export_waits, "for", "failed;");
+}
+
+static void stats_give_percentiles_by_week(void **state)
+{
+    (void)state;
+    enum { WEEK_S = 7 * 24 * 3600, SINCE_MONDAY_S = 7 * 3600 };
+    for (int i = 1; i <= 20; i++) {
+        at(100 * i);
+        int64_t rollout = roll(A, ROLLOUT("2"));
+        down(A, rollout, 100 * i, "");
+        at(102 * i);
+        up(A, rollout, 100 * i, 101 * i, i == 7 ? AT_LEAST : "");
+        end(A, rollout, "completed");
+    }
+    at(WEEK_S - SINCE_MONDAY_S - 1);
+    end(A, roll(A, "{}"), "failed");
+    at(WEEK_S - SINCE_MONDAY_S);
+    roll(A, "{}");
+    read_journals("A");
+    EXPECT(stats_by_week, "week operations success_percent duration_median_s duration_p95_s",
+           "2026-11-30 21 95 21 38;2026-12-07 1 - - -;");
+    EXPECT(stats_by_week, "outage_median_s outage_p95_s outage_total_s outage_bound outage_unknown",
+           "10.5 19 210 at_least 1;- - - - 1;");
+    for (enum sheet_format format = SHEET_TABLE; format <= SHEET_NAME; format++) {
+        audit->look.format = format;
+        assert_int_equal(stats_by_object(audit, &world.filter, NULL), 0);
+        assert_int_equal(stats_by_week(audit, &world.filter, NULL), 0);
+    }
+    expect_golden(&(struct history){.fixture = world.controllers[A]}, history_take(&world.output),
+                  "stats.txt");
+}
+
+static void stats_state_a_pruned_range(void **state)
+{
+    (void)state;
+    end(A, roll(A, ROLLOUT("2")), "failed");
+    at(60);
+    int64_t kept = roll(A, ROLLOUT("3"));
+    at(120);
+    end(A, kept, "completed");
+    roll(A, ROLLOUT("4"));
+    at(121);
+    CLEANUP_FREE char *prune = xasprintf("UPDATE meta SET pruned_seq = %lld", (long long)kept - 1);
+    journal_fixture_sql(world.controllers[A].path, prune);
+    read_journals("A");
+    EXPECT(stats_by_object, "operations pruned_before journal_missing",
+           "2 2026-11-30T07:01:00.000000Z false;");
+    assert_non_null(strstr(world.output.notices, "Retention removed"));
+    world.filter.since_us = time_us(61);
+    EXPECT(stats_by_object, "operations pruned_before", "1 -;");
+}
+
+int main(void)
+{
+    journal_fixture_use_memory();
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_failover_is_one_operation_in_any_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(filters_apply_to_the_joined_operation, setup, teardown),
+        cmocka_unit_test_setup_teardown(either_id_shows_the_whole_operation, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_former_leader_changes_no_figure, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_the_same_unfinished_work_is_joined, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_part_without_identity_is_joined_by_its_goal, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_outage_that_spans_an_undo_counts_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unobserved_time_makes_a_bound, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_completed_rollout_keeps_its_failures, setup, teardown),
+        cmocka_unit_test_setup_teardown(stats_give_percentiles_by_week, setup, teardown),
+        cmocka_unit_test_setup_teardown(stats_state_a_pruned_range, setup, teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
