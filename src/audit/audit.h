@@ -61,6 +61,7 @@ struct audit_filter {
     int64_t limit;
     /* For operations only. */
     bool overlaps;      /* match those under way in the time range, not only those begun in it */
+    bool ids_only;      /* the caller reads only ids, so a summary may be left out */
     bool is_troubled;   /* see model_is_troubled() */
     const char *reason; /* these two match any part of the text, ignoring case */
     const char *actor;

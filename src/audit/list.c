@@ -62,18 +62,23 @@ static const char *nothing_of(const struct audit_filter *filter)
                : "no operations";
 }
 
-int audit_list(struct audit *audit, const struct audit_filter *filter, struct error **err)
+static int print_operations(struct audit *audit, struct audit_filter filter, bool newest_first,
+                            struct error **err)
 {
     struct printing printing = begin(audit, &audit_operation_sheet);
-    int r = model_each_operation(audit, filter, true, print_operation, &printing, err);
-    return finish(&printing, r, nothing_of(filter), err);
+    filter.ids_only = audit->look.format == SHEET_NAME;
+    int r = model_each_operation(audit, &filter, newest_first, print_operation, &printing, err);
+    return finish(&printing, r, nothing_of(&filter), err);
+}
+
+int audit_list(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return print_operations(audit, *filter, true, err);
 }
 
 int audit_export_operations(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    struct printing printing = begin(audit, &audit_operation_sheet);
-    int r = model_each_operation(audit, filter, false, print_operation, &printing, err);
-    return finish(&printing, r, nothing_of(filter), err);
+    return print_operations(audit, *filter, false, err);
 }
 
 int audit_export_entries(struct audit *audit, const struct audit_filter *filter, struct error **err)

@@ -348,7 +348,10 @@ static bool visit_part(void *context, const struct record *record)
         return true;
     join->is_visited = true;
     struct model_operation operation;
-    search->result = summarize(search->joins.audit, join, &operation, search->err);
+    if (filter->ids_only && !filter->outcome && !filter->is_troubled && !filter->reason && !filter->actor)
+        begin_operation(&operation, &join->parts[0]);
+    else
+        search->result = summarize(search->joins.audit, join, &operation, search->err);
     bool more = search->result == 0;
     if (more && matches(filter, &operation))
         more = search->each(search->context, &operation) && ++search->found != filter->limit;

@@ -71,7 +71,7 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
         return;
     const char *stored = json_str(detail, HISTORY_BOUND);
     enum model_bound bound = stored ? BOUND_AT_LEAST : BOUND_EXACT;
-    if (str_equal(stored, HISTORY_BOUND_AT_MOST) || json_bool_or(detail, "flapping", false))
+    if (str_equal(stored, HISTORY_BOUND_AT_MOST) || json_bool_or(detail, HISTORY_FLAPPING, false))
         bound = BOUND_AT_MOST;
     int ready = (int)json_int64_or(detail, HISTORY_READY, MODEL_UNKNOWN);
     notes->outages = GROW(notes->outages, notes->outage_count);
@@ -83,7 +83,7 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
         .up_us = MAX(up_us, down_us),
         .bound = bound,
         .is_open = is_down,
-        .is_removed = json_bool_or(detail, "removed", false),
+        .is_removed = json_bool_or(detail, HISTORY_REMOVED, false),
         .ready_down = is_down ? ready : MODEL_UNKNOWN,
         .ready_up = is_down ? MODEL_UNKNOWN : ready,
         .replicas = (int)json_int64_or(detail, HISTORY_REPLICAS, MODEL_UNKNOWN),

@@ -144,10 +144,10 @@ static void add_part_title(const struct story *story, const struct story_part *p
     escape_plain(out, what);
     buf_add_text(out, ": ");
     add_toned(story, part->is_open ? TONE_WARN : audit_tone_of(outcome), outcome);
-    buf_addf(out, " %s %s", part->is_open ? "since" : "after", took);
+    buf_addf(out, " %s %s", part->is_open && !part->is_handed_over ? "since" : "after", took);
     if (part->step && part->step->attempts > 1)
         buf_addf(out, ", sent %d times", part->step->attempts);
-    if (part->wait) {
+    if (part->wait && !part->is_handed_over) {
         duration_format(MAX(part->wait->budget_us, 0), took);
         buf_addf(out, ", limit %s", took);
         duration_format(audit_wait_spent_us(story->audit, story->journal, part->wait), took);

@@ -25,6 +25,7 @@ static void share_axis(struct stories *stories)
         struct story *story = &stories->items[i];
         for (size_t j = 0; i + 1 < stories->count && j < story->part_count; j++) {
             struct story_part *part = &story->parts[j];
+            part->is_handed_over = part->wait && part->is_open;
             part->end_us = MIN(part->end_us, MAX(stories->items[i + 1].begin_us, part->begin_us));
         }
         story->begin_us = stories->items[0].begin_us;

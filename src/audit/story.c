@@ -294,6 +294,8 @@ const char *story_part_outcome(const struct story_part *part)
     if (part->step)
         return part->step->has_outcome ? journal_kind_text(part->step->outcome.kind)
                                        : (part->step->in_flight ? "in flight" : "in doubt");
+    if (part->is_handed_over)
+        return "failover";
     if (part->wait->has_end)
         return part->wait->outcome ? part->wait->outcome : "ended";
     return part->wait->held ? "held" : "waiting";

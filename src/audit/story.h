@@ -15,8 +15,9 @@ struct story_part {
     int64_t begin_us; /* positions, see story_position_us */
     int64_t end_us;   /* of an open one: the end of the story */
     bool is_open;
-    char *key;          /* of the step */
-    size_t first_entry; /* its entries: from here by story.next_entry */
+    bool is_handed_over; /* a wait that was open when the next leader took over */
+    char *key;           /* of the step */
+    size_t first_entry;  /* its entries: from here by story.next_entry */
 };
 
 struct story {

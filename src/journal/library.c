@@ -24,3 +24,9 @@ void journal_library_text(char text[static JOURNAL_LIBRARY_TEXT_SIZE])
     snprintf(text, JOURNAL_LIBRARY_TEXT_SIZE, "%s (affected by the WAL-reset bug: %s)", sqlite3_libversion(),
              affected ? "yes; harmless with a single writer: use `sqlite3 -readonly`" : "no");
 }
+
+void library_prepare(void)
+{
+    ENSURE(sqlite3_threadsafe()); /* the connection goes from thread to thread */
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+}

@@ -2,6 +2,7 @@
 #include "journal/reader.h"
 
 #include "journal/failure.h"
+#include "journal/library.h"
 #include "journal/lock.h"
 #include "journal/reader_parts.h"
 #include "journal/settings.h"
@@ -268,6 +269,7 @@ static int open_reader(struct journal_reader *reader, const char *path, struct e
     struct stat wal;
     reader->had_wal_file = stat(reader->place.wal_path, &wal) == 0;
     reader->had_wal = reader->had_wal_file && wal.st_size > 0;
+    library_prepare();
     int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_EXRESCODE | SQLITE_OPEN_NOFOLLOW | SQLITE_OPEN_NOMUTEX;
     int code = sqlite3_open_v2(reader->place.path, &reader->db, flags, NULL);
     if (code != SQLITE_OK)

@@ -150,7 +150,8 @@ int entry_cursor_begin(struct journal_reader *reader, const struct journal_entry
 
 static void add_kinds(struct query *query, unsigned kinds)
 {
-    const char *separator = " AND kind IN ('";
+    /* SQLite uses a partial index for "=", but not for IN. */
+    const char *separator = (kinds & (kinds - 1)) == 0 ? " AND kind = ('" : " AND kind IN ('";
     for (int kind = 0; kind < JOURNAL_KIND_COUNT; kind++) {
         if (!(kinds & JOURNAL_KIND_BIT(kind)))
             continue;

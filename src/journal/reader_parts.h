@@ -72,13 +72,12 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
       "SELECT " ROW_COLUMNS("") " FROM entry WHERE operation IS NULL"                                        \
                                 " AND kind = 'wait_end' AND seq > ?2 AND seq <= ?3 ORDER BY seq")            \
     X(OPERATION, "SELECT " READER_OPERATION_COLUMNS " FROM operation WHERE id = ?1")                         \
-    X(SUMMARY,                                                                                               \
-      "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"                        \
-      " FROM entry AS e WHERE operation = ?1 AND seq <= ?2 AND CASE kind WHEN 'applied' THEN 0"              \
-      " WHEN 'intent' THEN CASE action WHEN 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"         \
-      " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied') END"                        \
-      " WHEN 'note' THEN 1 WHEN 'wait_begin' THEN action <> 'ready' WHEN 'begin' THEN 1"                     \
-      " WHEN 'end' THEN action <> 'completed' END ORDER BY seq")                                             \
+    X(SUMMARY, "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"               \
+               " FROM entry AS e WHERE operation = ?1 AND seq <= ?2 AND action <> 'ready' AND CASE"          \
+               " WHEN step IS NULL THEN iif(kind = 'note' OR kind = 'begin' OR kind = 'wait_begin'"          \
+               " OR (kind = 'end' AND action <> 'completed'), 1, 0)"                                         \
+               " WHEN action = 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"                      \
+               " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied') END ORDER BY seq") \
     X(COUNTS,                                                                                                \
       "SELECT count(*) FILTER (WHERE kind = 'intent'),"                                                      \
       " count(*) FILTER (WHERE kind = 'intent' OR kind = 'unknown') FROM entry WHERE operation = ?1")

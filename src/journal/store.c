@@ -3,6 +3,7 @@
 
 #include "journal/ballast.h"
 #include "journal/failure.h"
+#include "journal/library.h"
 #include "journal/row.h"
 #include "journal/settings.h"
 
@@ -63,19 +64,11 @@ static int check_application(struct store *store, struct error **err)
     return migrate_mark_new(store->db, store->place->path, err);
 }
 
-/* Before the library's first use in the process; later it has no effect, which is no harm: without its
- * counters a third of the locks of each append is gone. */
-static void prepare_library(void)
-{
-    ENSURE(sqlite3_threadsafe()); /* the connection goes from thread to thread */
-    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-}
-
 static int open_database(struct store *store, const char *vfs, struct error **err)
 {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_EXRESCODE | SQLITE_OPEN_NOFOLLOW |
                 SQLITE_OPEN_NOMUTEX;
-    prepare_library();
+    library_prepare();
     int code = sqlite3_open_v2(store->place->path, &store->db, flags, vfs);
     if (code != SQLITE_OK)
         return failure_set(err, store->db, code, "journal %s: open", store->place->path);

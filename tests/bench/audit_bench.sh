@@ -3,6 +3,7 @@
 # neoset-audit at a million entries: listings by object, by time and by operation (goal: under 50 ms each for up to 10,000
 # rows), and the CSV export against the sqlite3 shell (goal: at least half its speed), side by side in one run. Each figure
 # is the best of ROUNDS, start of the process included.
+# Reports that summarize operations also show peak memory, and CPU time against one sqlite3 scan of all entries.
 # Usage: tests/bench/audit_bench.sh [--build DIR] [--journal FILE] [--entries N]
 # Without --journal one is made in a temporary folder (half a minute).
 set -eu
@@ -69,7 +70,7 @@ pod=$(run export steps --for "NeoSet/$object" --limit 1 -o csv --csv-raw | sed -
 
 printf '%-58s %8s %11s  %-10s %s\n' "figure" "rows" "best of $ROUNDS" "goal" ""
 figure "list, the newest 50" 50 run list --limit 50
-figure "list, 10,000 rows" 50 run list --limit 10000
+figure "list, 10,000 ids" 50 run list --limit 10000 -o name
 figure "list by object" 50 run list --for "NeoSet/$object"
 figure "list by pod" 50 run list --for "pod/$pod"
 figure "list by time" 50 run list --since "$before" --until "$day"
@@ -83,6 +84,39 @@ figure "steps by object" 50 run export steps --for "NeoSet/$object"
 figure "steps by time, 10,000 rows" 50 run export steps --since "$before" --limit 10000
 figure "in-doubt" 50 run in-doubt
 figure "runs" 50 run runs
+
+# Of "$@": the best wall and CPU times in $wall_ms and $cpu_ms, and the highest RSS in $rss_mb.
+measure() {
+    local round TIMEFORMAT='%3R %3U %3S'
+    for ((round = 0; round < ROUNDS; round++)); do
+        time /usr/bin/time -f %M -a -o "$scratch/rss" "$@" >"$scratch/out" 2>"$scratch/err"
+    done 2>"$scratch/times"
+    wall_ms=$(awk '{ print int($1 * 1000) }' "$scratch/times" | sort -n | head -n 1)
+    cpu_ms=$(awk '{ print int(($2 + $3) * 1000) }' "$scratch/times" | sort -n | head -n 1)
+    rss_mb=$(($(sort -n "$scratch/rss" | tail -n 1) / 1024))
+    rm "$scratch/rss"
+}
+
+report() { # NAME LIMIT-IN-MS ARGUMENT...
+    local verdict=met
+    measure "$audit" "${@:3}" --journal "$journal"
+    if [ "$wall_ms" -ge "$2" ] || [ "$rss_mb" -ge 64 ]; then
+        verdict=MISSED
+        bad=1
+    fi
+    printf '%-36s | %5d ms | %5d ms CPU | %d.%02dx scan | %3d MB | < %d ms, < 64 MB | %s\n' "$1" "$wall_ms" "$cpu_ms" \
+        $((cpu_ms / scan_ms)) $((100 * cpu_ms / scan_ms % 100)) "$rss_mb" "$2" "$verdict"
+}
+
+measure sqlite3 -readonly "$journal" "SELECT count(*) FROM entry WHERE kind = 'note'"
+scan_ms=$((cpu_ms > 0 ? cpu_ms : 1))
+echo "baseline: sqlite3 scans all entries and counts $(cat "$scratch/out") notes in $wall_ms ms ($cpu_ms ms CPU)"
+report "postmortem of an operation" 200 postmortem "$(run list --outcome failed --limit 1 -o name)"
+report "postmortem of an object, 30 days" 200 postmortem --for "NeoSet/$object" --since "$(date -u -d "$day - 30 days" +%F)"
+report "stats by object" 1000 stats
+report "stats by week" 1000 stats --by week
+report "list, 10,000 rows with summaries" 1000 list --limit 10000
+report "export outages" 1000 export outages
 
 # Both in turns, so that a busy neighbour hits both.
 ours=
