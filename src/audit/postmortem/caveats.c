@@ -67,6 +67,16 @@ static void say_downtime(struct incident *incident)
             phrase_duration(total_us, (enum model_bound)bound).text, phrase_count(count, "restart").text);
 }
 
+/* Other operations, such as a release's repair, have no details in any version. */
+static bool is_old(const struct model_operation *operation)
+{
+    static const char *const kinds[] = {"install", "upgrade", "apply", "hooks", "resize"};
+    bool has_details = str_equal(operation->record.object, "NeoSet");
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        has_details |= str_equal(operation->record.kind, kinds[i]);
+    return has_details && !operation->is_recorded;
+}
+
 static void say_operations(struct incident *incident)
 {
     size_t old = 0, handed_over = 0;
@@ -74,7 +84,7 @@ static void say_operations(struct incident *incident)
                       journal_object_matches(incident->scope.object, "Pod");
     for (size_t i = 0; i < incident->operation_count; i++) {
         const struct model_operation *operation = &incident->operations[i];
-        old += !operation->is_recorded;
+        old += is_old(operation);
         handed_over += str_equal(operation->record.outcome, MODEL_HANDED_OVER);
     }
     incident->lacks_outages = !is_watched || old + handed_over + incident->gap_count > 0;
@@ -83,7 +93,7 @@ static void say_operations(struct incident *incident)
             "An older version wrote %s. It recorded no actors, changed fields, pod trouble or outages",
             phrase_count(old, "operation").text);
     if (!is_watched)
-        say(incident, "Outages and Ready replicas are recorded only for the pods of a NeoSet");
+        say(incident, "Pod outages, Ready replicas and waits are recorded only for NeoSets");
     if (handed_over > 0)
         say(incident, "Another controller took over %s. Add its journal with --journal to see the outcome",
             phrase_count(handed_over, "operation").text);

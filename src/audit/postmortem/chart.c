@@ -12,7 +12,9 @@ static void draw(struct document *document, const struct incident *incident, int
                  int64_t until_us)
 {
     struct lanes lanes;
-    lanes_make(incident, since_us, MAX(until_us, since_us + US_PER_S), &lanes);
+    until_us = MAX(until_us, since_us + US_PER_S);
+    /* The margin leaves room for the last recovery. */
+    lanes_make(incident, since_us, until_us + (until_us - since_us) / 50, &lanes);
     (document->is_markdown ? chart_text : chart_svg)(document, incident, &lanes);
     if (lanes.merged > 0)
         document_note(

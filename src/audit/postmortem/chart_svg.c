@@ -218,7 +218,10 @@ static void add_axis(const struct chart *chart)
     for (int64_t at_us = chart->first_tick_us; at_us <= chart->lanes->until_us; at_us += chart->tick_us) {
         struct phrase date = phrase_date(chart->incident, at_us);
         buf_addf(out, "<text y=\"13\"%s", is_minor ? " class=\"minor\"" : "");
-        add_percent(out, "x", column_of(chart, at_us));
+        size_t column = column_of(chart, at_us);
+        add_percent(out, "x", column);
+        if (column < COLUMNS / 20 || column > COLUMNS - COLUMNS / 20)
+            buf_addf(out, " text-anchor=\"%s\"", column < COLUMNS / 2 ? "start" : "end");
         if (has_days && str_starts_with(date.text + 11, "00:00"))
             buf_addf(out, ">%.5s</text>", date.text + 5);
         else

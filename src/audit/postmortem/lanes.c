@@ -229,8 +229,12 @@ void lanes_sample_ready(const struct incident *incident, const struct lanes *lan
             continue;
         ret->lowest = MIN(ret->lowest, level->ready);
         ret->highest = MAX(ret->highest, MAX(level->ready, level->replicas));
+        size_t first = lanes_column(lanes, level->since_us, count);
         size_t last = lanes_column(lanes, level->until_us, count);
-        for (size_t column = lanes_column(lanes, level->since_us, count); column <= last; column++)
+        /* A recovery just before a gap or the end must stay visible. */
+        if (i + 1 == incident->level_count || level[1].since_us > level->until_us)
+            last = MIN(MAX(last, first + 1 + count / 200), count - 1);
+        for (size_t column = first; column <= last; column++)
             if (ret->values[column] == MODEL_UNKNOWN || level->ready < ret->values[column])
                 ret->values[column] = level->ready;
     }

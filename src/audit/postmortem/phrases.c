@@ -2,6 +2,7 @@
 #include "audit/postmortem/phrases.h"
 
 #include "audit/parts.h"
+#include "journal/history.h"
 
 #include <stdio.h>
 
@@ -62,4 +63,14 @@ char *phrase_change(const char *from, const char *to)
     if (!from || !*from || str_equal(from, to))
         return xstrdup(text_or(to, ""));
     return xasprintf("%s → %s", from, text_or(to, "(none)"));
+}
+
+char *phrase_field(const cJSON *field, const char *known)
+{
+    static const char pod_spec[] = "spec.template.spec.";
+    const char *path = text_or(json_str(field, HISTORY_PATH), "unknown");
+    if (str_starts_with(path, pod_spec))
+        path += strlen(pod_spec);
+    CLEANUP_FREE char *values = phrase_change(json_str(field, HISTORY_FROM), json_str(field, HISTORY_TO));
+    return *values && !str_equal(values, known) ? xasprintf("%s: %s", path, values) : xstrdup(path);
 }

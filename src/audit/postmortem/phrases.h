@@ -23,6 +23,8 @@ struct phrase phrase_id(const struct incident *incident, struct model_part part)
 struct phrase phrase_count(size_t count, const char *noun);
 /* "mysql:8.0 → mysql:8.1", or "" without either. The caller's. */
 char *phrase_change(const char *from, const char *to);
+/* One of an operation's changed fields, without its values if they equal `known`. The caller's. */
+char *phrase_field(const cJSON *field, const char *known);
 
 static inline const char *text_or(const char *text, const char *fallback)
 {

@@ -8,6 +8,7 @@ struct transition {
     int64_t at_us;
     int change; /* -1, 1, or 0 for a pod that was removed */
     int ready, replicas;
+    bool is_late; /* it may have happened before at_us */
 };
 
 static int compare_transitions(const void *a, const void *b)
@@ -49,7 +50,7 @@ static void add_between(struct incident *incident, const struct transition *from
         APPEND(incident->levels, incident->level_count,
                (struct ready_level){head.since_us, MAX(head.since_us, head.until_us), from->ready,
                                     from->replicas});
-    if (to && tail.since_us < tail.until_us && (!from || tail.since_us > head.since_us))
+    if (to && !to->is_late && tail.since_us < tail.until_us && (!from || tail.since_us > head.since_us))
         APPEND(
             incident->levels, incident->level_count,
             (struct ready_level){tail.since_us, tail.until_us, MAX(to->ready - to->change, 0), to->replicas});
@@ -78,10 +79,11 @@ void incident_count_ready(struct incident *incident)
     for (size_t i = 0; i < incident->notes.outage_count; i++) {
         const struct model_outage *outage = &incident->notes.outages[i];
         if (outage->ready_down >= 0)
-            all[count++] = (struct transition){outage->down_us, -1, outage->ready_down, outage->replicas};
+            all[count++] = (struct transition){outage->down_us, -1, outage->ready_down, outage->replicas,
+                                               !outage->is_open && outage->bound != BOUND_EXACT};
         if (!outage->is_open && outage->ready_up >= 0)
-            all[count++] =
-                (struct transition){outage->up_us, !outage->is_removed, outage->ready_up, outage->replicas};
+            all[count++] = (struct transition){outage->up_us, !outage->is_removed, outage->ready_up,
+                                               outage->replicas, false};
     }
     SORT(all, count, compare_transitions);
     const struct transition *previous = NULL;

@@ -72,13 +72,9 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     const cJSON *field = NULL;
     const cJSON *fields = json_get(focus->detail, HISTORY_CHANGES);
     cJSON_ArrayForEach (field, fields) {
-        CLEANUP_FREE char *values = phrase_change(json_str(field, HISTORY_FROM), json_str(field, HISTORY_TO));
-        bool has_news = *values && !str_equal(values, change);
-        const char *path = text_or(json_str(field, HISTORY_PATH), "unknown");
-        if (str_starts_with(path, "spec.template.spec."))
-            path += strlen("spec.template.spec.");
+        CLEANUP_FREE char *text = phrase_field(field, change);
         if (shown++ < CHANGES_SHOWN)
-            say(answer, "Field %s%s%s", path, has_news ? ": " : "", has_news ? values : "");
+            say(answer, "Field %s", text);
         else
             more++;
     }
@@ -173,7 +169,8 @@ static void add_subtitle(struct document *document, const struct incident *incid
 {
     const struct model_operation *focus = incident->focus;
     const struct audit_filter *scope = &incident->scope;
-    int64_t since_us = scope->since_us ? scope->since_us : incident->first_us;
+    int64_t since_us =
+        scope->since_us && !incident->is_about_operation ? scope->since_us : incident->first_us;
     document_markup(document, "<p class=\"note\">", "\n");
     document_text(document, "From %s to %s.",
                   since_us ? phrase_date(incident, since_us).text : "the first entry",

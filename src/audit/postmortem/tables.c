@@ -3,6 +3,7 @@
  * The tables of a postmortem. Each keeps its most important rows and counts the rest. */
 #include "audit/parts.h"
 #include "audit/postmortem/sections.h"
+#include "journal/history.h"
 
 #include <inttypes.h>
 
@@ -36,17 +37,33 @@ static void end_table(struct document *document, size_t shown, size_t count, con
                       which, file);
 }
 
+static char *describe_change(const struct model_operation *operation)
+{
+    const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
+    if (!fields || !fields->child)
+        return phrase_change(operation->record.come_from, operation->record.go_to);
+    CLEANUP_BUF struct buf all = BUF_INIT((size_t)1 << 20);
+    for (const cJSON *field = fields->child; field; field = field->next) {
+        CLEANUP_FREE char *text = phrase_field(field, NULL);
+        buf_addf(&all, "%s%s", text, field->next ? "; " : "");
+    }
+    int64_t more = json_int64_or(operation->detail, HISTORY_MORE_CHANGES, 0);
+    if (more > 0)
+        buf_addf(&all, "; and %" PRId64 " more", more);
+    return buf_take(&all);
+}
+
 static void add_operation(struct document *document, const struct incident *incident,
                           const struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
-    CLEANUP_FREE char *change = phrase_change(record->come_from, record->go_to);
+    CLEANUP_FREE char *change = describe_change(operation);
     const char *outcome = audit_outcome_text(record);
     document_cell(document, "%s", phrase_time(incident, record->begun_us).text);
     document_cell(document, "%s %s%s", record->kind, phrase_id(incident, operation->parts[0]).text,
                   operation->is_undo && !operation->is_edit ? " (undo)" : "");
     document_cell(document, "%s", text_or(operation->actor, "not recorded"));
-    document_cell(document, "%s", text_or(operation->changes, change));
+    document_cell(document, "%s", change);
     document_cell(document, "%s", text_or(operation->cause, ""));
     if (operation->is_edit) {
         while (document->column > 0)
@@ -60,7 +77,7 @@ static void add_operation(struct document *document, const struct incident *inci
     if (operation->notes.outage_count > 0)
         document_cell(document, "%s", phrase_duration(operation->outage_us, operation->outage_bound).text);
     else
-        document_cell(document, "%s", operation->outage_us == MODEL_UNKNOWN ? "unknown" : "none seen");
+        document_cell(document, "%s", operation->outage_us == MODEL_UNKNOWN ? "unknown" : "none began");
 }
 
 static void add_operations(struct document *document, const struct incident *incident)

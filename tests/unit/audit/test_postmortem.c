@@ -230,7 +230,7 @@ static void a_failover_needs_both_journals(void **state)
     lead(first, 3);
     open_for_reading(first, path);
     EXPECT(markdown(first, whole_set), "1 operation,", ": completed", "**How long:** 10.0s in 2 pod outages",
-           "| at most 15.", "2     ", "!led in between");
+           "| at most 15.", "22223     ", "!led in between");
     audit_close(&first->audit);
     const char *alone = first->fixture.path;
     assert_int_equal(audit_open(&first->audit, &alone, 1, NULL), 0);
@@ -262,6 +262,25 @@ static void a_pruned_range_is_stated(void **state)
     journal_fixture_sql(path, "DELETE FROM operation WHERE id <= (SELECT pruned_seq FROM meta)");
     assert_int_equal(audit_open(&history->audit, &path, 1, NULL), 0);
     EXPECT(markdown(history, whole_set), "etention", "**How long:** at least 35.0s");
+}
+
+static void a_release_reports_its_failed_hook(void **state)
+{
+    struct history *history = *state;
+    struct journal_entry entry = {.kind = JOURNAL_BEGIN,
+                                  .action = "repair",
+                                  .object = "GitLabCore",
+                                  .namespace = "prod",
+                                  .name = "gitlab"};
+    history_end(history, journal_append(history->fixture.journal, &entry), "completed", NULL);
+    entry.action = "hooks";
+    entry.detail = "{\"to\":\"9.9.1\",\"actor\":\"flux\"}";
+    int64_t hooks = journal_append(history->fixture.journal, &entry);
+    pass(history, 9);
+    history_end(history, hooks, "failed", "Job secrets failed");
+    EXPECT(markdown(history, (struct audit_filter){.object = "GitLabCore", .name = "gitlab"}),
+           "**Why:** Job secrets failed", "| failed | Job secrets failed |", "The hooks took 9.0s",
+           "Pod outages unknown", "only for NeoSets", "!older version");
 }
 
 static void cluster_text_stays_text(void **state)
@@ -338,6 +357,7 @@ int main(void)
         TEST(a_failover_needs_both_journals),
         TEST(the_journal_of_a_standby_is_not_a_quiet_time),
         TEST(a_pruned_range_is_stated),
+        TEST(a_release_reports_its_failed_hook),
         TEST(cluster_text_stays_text),
         TEST(two_thousand_pods_keep_the_worst_lanes),
         TEST(a_busy_week_has_close_ups_and_says_what_it_left_out),
