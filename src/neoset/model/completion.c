@@ -103,7 +103,7 @@ static bool is_witnessed(const struct pod_fact *pod, const struct container_fact
         return false;
     uint64_t hash = text_hash64(container->container_id);
     for (size_t i = 0; i < pod->witness_count; i++)
-        if (pod->witness[i] == hash)
+        if (pod_fact_witness(pod)[i] == hash)
             return false;
     return true;
 }

@@ -237,7 +237,7 @@ struct pod_fact {
     bool foreign_gate_down : 1; /* another readiness gate of the spec is not True */
     bool deleting : 1;
     bool was_ready : 1; /* it is not Ready or is terminating, and has been Ready before */
-    bool witnessed : 1; /* our condition names the update of the state annotation: `witness` counts */
+    bool witnessed : 1; /* our condition names the update of the state annotation: the witness counts */
     /* The handshake with a kubelet that reports no observedGeneration (completion.h). */
     bool gate_is_unknown : 1;     /* our condition has the status Unknown; `gate` is then IS_FALSE */
     bool gate_acknowledged : 1;   /* its reason is NEOSET_GATE_ACKNOWLEDGED */
@@ -245,11 +245,16 @@ struct pod_fact {
     bool kubelet_saw_true : 1;
     uint8_t container_count;
     uint8_t witness_count;
-    struct container_fact *containers; /* spec.containers in their order, then sidecars */
-    const uint64_t *witness;           /* text_hash64() of the containerIDs that our condition names */
-    struct in_place_state *state;      /* the state annotation; NULL: none or unreadable */
-    struct pod_trouble *trouble;       /* or NULL */
+    struct in_place_state *state;       /* the state annotation; NULL: none or unreadable */
+    struct pod_trouble *trouble;        /* or NULL */
+    struct container_fact containers[]; /* spec.containers in their order, then sidecars */
 };
+
+/* text_hash64() of the witness_count containerIDs that our condition names. They follow the containers. */
+static inline const uint64_t *pod_fact_witness(const struct pod_fact *pod)
+{
+    return (const uint64_t *)(const void *)(pod->containers + pod->container_count);
+}
 
 /* NULL when object has no name. The caller's. */
 struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object);

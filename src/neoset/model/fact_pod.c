@@ -365,6 +365,8 @@ static void read_rest(struct pod_fact *fact, const cJSON *object)
     fact->usage = intern_get(pool, usage);
 }
 
+_Static_assert(offsetof(struct pod_fact, containers) == sizeof(struct pod_fact), "no padding at the end");
+
 struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object)
 {
     const char *name = json_path_str(object, "metadata", "name", NULL);
@@ -381,14 +383,12 @@ struct pod_fact *pod_fact_make(struct intern *pool, const cJSON *object)
     struct block block = {0};
     count_block(&block, object);
     size_t containers_size = first.container_count * sizeof(*first.containers);
-    size_t witness_size = first.witness_count * sizeof(*first.witness);
+    size_t witness_size = first.witness_count * sizeof(*hashes);
     char *memory = xcalloc(1, sizeof(first) + containers_size + witness_size + block.size);
     struct pod_fact *fact = (struct pod_fact *)(void *)memory;
     *fact = first;
-    fact->containers = (struct container_fact *)(void *)(memory + sizeof(first));
     uint64_t *witness = (uint64_t *)(void *)(memory + sizeof(first) + containers_size);
     memcpy(witness, hashes, witness_size);
-    fact->witness = witness;
     block = (struct block){.at = memory + sizeof(first) + containers_size + witness_size, .room = block.size};
     read_metadata(fact, &block, object);
     read_containers(fact, &block, object);

@@ -122,7 +122,7 @@ static void a_pod_is_read_with_its_sidecars(void **state)
     assert_string_equal(pod->state->target, "db-abc");
     assert_true(pod->witnessed);
     assert_int_equal(pod->witness_count, 1);
-    assert_true(pod->witness[0] == text_hash64("c://0"));
+    assert_true(pod_fact_witness(pod)[0] == text_hash64("c://0"));
     pod_fact_free(pod);
 }
 
