@@ -429,13 +429,12 @@ static void a_pod_that_no_node_has_yet_has_no_baselines(void **state)
     (void)state;
     struct story story = finished;
     struct pod_fact *pod = pod_of(&story);
-    struct pod_fact unbound = *pod;
-    unbound.node = NULL;
-    for (size_t i = 0; i < unbound.container_count; i++)
-        unbound.containers[i].state = CONTAINER_UNKNOWN;
+    intern_put(pod->pool, pod->node);
+    pod->node = NULL;
+    for (size_t i = 0; i < pod->container_count; i++)
+        pod->containers[i].state = CONTAINER_UNKNOWN;
     struct image_change change = {"m", "app:3"};
-    struct in_place_state *baselines =
-        completion_baselines(&unbound, false, NULL, 0, "t2", &change, 1, 5 * US);
+    struct in_place_state *baselines = completion_baselines(pod, false, NULL, 0, "t2", &change, 1, 5 * US);
     assert_int_equal(baselines->container_count, 0);
     in_place_state_free(baselines);
     pod_fact_free(pod);
