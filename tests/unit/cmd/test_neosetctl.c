@@ -103,6 +103,20 @@ static void a_missing_definition_and_missing_permissions_are_told(void **state)
     expect_journaled(stage, "\"patch\" \"rejected\" 1\n");
 }
 
+static void the_actor_is_the_user_if_the_server_names_one(void **state)
+{
+    struct stage *stage = *state;
+    start_server(stage, "403,resource=selfsubjectreviews,times=1", true);
+    make_set(stage, "default", "mysql");
+    const char *const commands[] = {"pause mysql", "resume mysql"};
+    CLEANUP_FREE char *line = xasprintf("export entries -o jsonl --journal %s", stage->journal);
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+        assert_int_equal(stage_run(stage, "neosetctl", commands[i])->exit_code, 0);
+        program_run(&stage->run, "neoset-audit", line);
+        assert_int_equal(strstr(stage->run.output, "\"actor") != NULL, i == 1);
+    }
+}
+
 /* One answer to every request, HTTP head and all. */
 static pid_t serve_always(struct stage *stage, const char *answer)
 {
@@ -631,6 +645,7 @@ int main(void)
         stage_test(undo_writes_the_template_of_the_revision_back),
         stage_test(undo_refuses_and_writes_nothing),
         stage_test(undo_survives_what_happens_to_a_write),
+        stage_test(the_actor_is_the_user_if_the_server_names_one),
         stage_test(many_at_once_take_turns),
         stage_test(a_word_is_written_on_the_object_with_who_and_why),
         stage_test(a_key_that_no_open_step_of_the_journal_has_is_refused),
