@@ -225,6 +225,8 @@ void plan_rollout(struct plan *plan);
 void plan_update_pod(struct plan *plan, struct slot *slot);
 /* Recreates a patched pod whose old kubelet can never confirm the update. False: it is no such pod. */
 bool plan_recreate_unverifiable(struct plan *plan, const struct slot *slot);
+/* Says that maxUnavailable keeps a pod with an unverified update from being changed. */
+void plan_say_unverifiable(struct plan *plan, const struct slot *slot);
 bool plan_is_recreation(const struct plan *plan, const struct slot *slot);
 /* The pod can be patched, and images are among what changes: ret is made, and to be freed in any case. */
 bool plan_image_changes(const struct plan *plan, const struct slot *slot, struct template_diff *ret);

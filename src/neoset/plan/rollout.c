@@ -303,11 +303,7 @@ static void tell_waiting(struct plan *plan)
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
         if (slot->unprovable && !slot->past_proof && !*trouble) {
-            plan_say(
-                plan, SAY_BLOCKED,
-                "the last update of %s cannot be verified, and more pods are unavailable than maxUnavailable "
-                "allows. Raise maxUnavailable, or recreate the pod: kubectl delete pod %s -n %s.",
-                slot->pod->name, slot->pod->name, plan->set->namespace);
+            plan_say_unverifiable(plan, slot);
             continue;
         }
         if (slot->broken && slot->index < plan_fence(plan))

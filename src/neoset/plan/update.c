@@ -41,12 +41,25 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
         plan_event(plan, step, false, "Recreating", slot, "Recreating %s: %s.", pod->name, why);
 }
 
+void plan_say_unverifiable(struct plan *plan, const struct slot *slot)
+{
+    plan_say(plan, slot->unprovable ? SAY_BLOCKED : SAY_UPDATING,
+             "the last update of %s cannot be verified, and more pods are unavailable than maxUnavailable "
+             "allows. Raise maxUnavailable, or recreate the pod: kubectl delete pod %s -n %s.",
+             slot->pod->name, slot->pod->name, plan->set->namespace);
+}
+
 bool plan_recreate_unverifiable(struct plan *plan, const struct slot *slot)
 {
     const struct pod_fact *pod = slot->pod;
     if (slot->proven || !slot->completion.ambiguous || pod->has_gate || !completion_is_old_kubelet(pod) ||
         plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE || slot->index < plan_fence(plan))
         return false;
+    /* It counts as unavailable, but it serves: another pod may have gone down since its patch. */
+    if (pod->ready == IS_TRUE && plan->unavailable > plan->spec->budget) {
+        plan_say_unverifiable(plan, slot);
+        return true;
+    }
     plan_say(plan, SAY_UPDATING, "%s is being updated.", pod->name);
     if (!plan->pod_write_open && plan->target && str_equal(plan->now.target, plan->next.target) &&
         plan_check_replacement(plan, slot))

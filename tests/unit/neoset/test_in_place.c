@@ -437,6 +437,30 @@ static void an_old_kubelet_that_lags_gives_no_false_success(void **state)
     assert_int_equal(fake->counts.deletes, 0);
 }
 
+/* db-2 is Ready again after its patch. Deleting it while db-0 is down would leave one pod of three. */
+static void an_unverifiable_pod_is_recreated_only_within_max_unavailable(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = fake_make(3, "db:1");
+    fake->old_kubelet = true;
+    fake_run(fake, 20);
+    remove_gate(fake, "db-2");
+    fake_set_image(fake, "db:2");
+    run_until_count(fake, &fake->counts.patches, 1);
+    fake->no_kubelet = true;
+    cJSON *containers = json_path(fake_pod(fake, "db-2"), "status", "containerStatuses", NULL);
+    json_set_str(containers->child, "containerID", "containerd://restarted");
+    cJSON *ready = (cJSON *)kube_object_condition(fake_pod(fake, "db-0"), "Ready");
+    json_set_str(ready, "status", "False");
+    fake_run(fake, 20);
+    assert_int_equal(fake->counts.deletes, 0);
+    assert_non_null(strstr(fake_text(fake, "message"), "than maxUnavailable allows"));
+    assert_true(fake_condition_is(fake, "Stalled", "False"));
+    fake_run(fake, 300);
+    assert_int_equal(fake->counts.deletes, 0);
+    assert_true(fake_condition_is(fake, "Stalled", "True"));
+}
+
 static void a_set_that_is_being_deleted_gets_gates_and_status_only(void **state)
 {
     (void)state;
@@ -476,6 +500,7 @@ int main(void)
         cmocka_unit_test(a_flip_keeps_the_oldest_baseline),
         cmocka_unit_test(an_old_kubelet_that_lags_gives_no_false_success),
         cmocka_unit_test(an_old_kubelet_is_never_patched_over_an_unfinished_change),
+        cmocka_unit_test(an_unverifiable_pod_is_recreated_only_within_max_unavailable),
         cmocka_unit_test(a_set_that_is_being_deleted_gets_gates_and_status_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
