@@ -25,6 +25,14 @@ groups:
         annotations:
           summary: Controller {{ $labels.instance }} cannot be scraped, so there may be no standby.
           runbook: Describe its pod, and check its node and journal PVC.
+      # A Pending pod has no address, so it is not even a scrape target.
+      - alert: NeoSetStandbyMissing
+        expr: count(up{job="neoset-metrics"}) == 1 and max_over_time(count(neoset_leading)[7d:5m]) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A neoset controller replica is gone, so no standby can take over.
+          runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller`, then describe the one that is Pending.
       - alert: NeoSetJournalUnwritable
         expr: neoset_journal_well == 0
         for: 2m

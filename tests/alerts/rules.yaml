@@ -41,6 +41,23 @@ tests:
               summary: Controller a cannot be scraped, so there may be no standby.
               runbook: Describe its pod, and check its node and journal PVC.
   - interval: 1m
+    input_series: # one replica, then two, then one again
+      - {series: 'up{instance="a",job="neoset-metrics"}', values: 1x70}
+      - {series: 'neoset_leading{instance="a"}', values: 1x70}
+      - {series: 'up{instance="b",job="neoset-metrics"}', values: _x20 1x9 stale}
+      - {series: 'neoset_leading{instance="b"}', values: _x20 0x9 stale}
+    alert_rule_test:
+      - {alertname: NeoSetStandbyMissing, eval_time: 19m, exp_alerts: []}
+      - {alertname: NeoSetStandbyMissing, eval_time: 44m, exp_alerts: []}
+      - {alertname: NeoSetReplicaDown, eval_time: 65m, exp_alerts: []}
+      - alertname: NeoSetStandbyMissing
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: A neoset controller replica is gone, so no standby can take over.
+              runbook: Run `kubectl get pods -A -l app.kubernetes.io/name=neoset-controller`, then describe the one that is Pending.
+  - interval: 1m
     input_series:
       - {series: 'neoset_journal_well{instance="a"}', values: 1x29 0x40}
     alert_rule_test:
