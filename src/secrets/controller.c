@@ -258,7 +258,7 @@ static void write_metrics(void *context, struct buf *text)
     const struct secrets_controller *controller = context;
     int64_t failing = 0;
     for (const struct instance *instance = controller->instances; instance; instance = instance->hh.next)
-        failing += instance->memory.problem != NULL;
+        failing += instance->memory.problem && manager_may_reconcile(controller->manager);
     metrics_write(text, "neoset_gitlabsecrets_failing", "gauge",
                   "GitLabSecrets whose last pass found a problem.", failing);
 }

@@ -10,7 +10,8 @@ static void write_phases(const struct controller *controller, struct buf *text)
 {
     static const char *const phases[] = {"Idle", "Canary", "RollingOut", "Paused", "Failed", "Completed"};
     int64_t counts[ARRAY_SIZE(phases)] = {0};
-    for (const struct set_group *group = controller->store->groups; group; group = group->hh.next) {
+    bool leads = manager_may_reconcile(controller->manager); /* a former leader's phases are stale */
+    for (const struct set_group *group = controller->store->groups; leads && group; group = group->hh.next) {
         const struct turn *turn = group->turn;
         for (size_t i = 0; group->set && turn && i < ARRAY_SIZE(phases); i++)
             counts[i] += str_equal(turn->phase, phases[i]);

@@ -37,8 +37,10 @@ void release_write_metrics(void *context, struct buf *text)
     struct object_metrics metrics;
     object_metrics_begin(&metrics, text, "neoset_release");
     for (const struct release *release = reconciler->releases; release; release = release->hh.next) {
+        if (!manager_may_reconcile(reconciler->manager))
+            break;
         failed += release->failure != NULL;
-        if (release->observed.phase && manager_may_reconcile(reconciler->manager))
+        if (release->observed.phase)
             add_release(&metrics, release);
     }
     object_metrics_end(&metrics);
