@@ -177,6 +177,8 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
 {
     struct journal_search *search = context;
     static const char tally[] = "retried-";
+    if (str_equal(wait->begin.action, "retried-out"))
+        return true; /* taken from the status, which is shown already */
     if (str_starts_with(wait->begin.action, tally)) {
         /* No wait, but how often it was tried: it stays open as a count. */
         findings_add(search->findings, "journal",

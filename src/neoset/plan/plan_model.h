@@ -252,6 +252,8 @@ void plan_want_wait(struct plan *plan, const char *action, const char *pod, int6
                     const char *reason);
 /* Keeps count of the retries of a moved ordinal, also while its pod is away. True: it was tried again. */
 bool plan_keep_retries(struct plan *plan, const struct slot *slot);
+/* A leader with another journal has used up the recreations of this ordinal. */
+bool plan_was_given_up(const struct plan *plan, const struct slot *slot);
 /* The set is shown as Failed because of this pod: a new run, or a new leader, that has not waited for it long
  * enough to say so itself does not take that back. updated: the pod that status names then, or "";
  * NULL: only the journal is believed. */

@@ -185,7 +185,8 @@ static bool look_at_deadline(struct plan *plan, const struct slot *slot, struct 
     /* Its time begins when it is scheduled. */
     bool scheduled = slot->pod->node || slot->pod->scheduled == IS_TRUE;
     bool shown = scheduled && plan_is_shown_failed(plan, name, name) && !is_recovering(plan, slot);
-    ret->expired = scheduled && is_expired(plan, slot, shown);
+    bool was_given_up = plan_was_given_up(plan, slot) && !is_recovering(plan, slot);
+    ret->expired = scheduled && (was_given_up || is_expired(plan, slot, shown));
     ret->failed = ret->expired || shown;
     if (ret->failed && plan->spec->pause) {
         keep_failure(plan, slot);

@@ -13,6 +13,9 @@ enum { RETRIES_MAX = 3 };
 
 static const char wait_retry[] = "retry";
 static const char *const wait_retried[RETRIES_MAX] = {"retried-1", "retried-2", "retried-3"};
+static const char wait_given_up[] = "retried-out";
+/* The next leader looks for these words in status.message. */
+static const char given_up_text[] = "The pod is not Ready after 3 recreations";
 
 static int64_t backoff_us(int used)
 {
@@ -36,12 +39,33 @@ static int retries_used(const struct plan *plan, const char *pod)
     return 0;
 }
 
+/* The status names one pod only, so this holds for every recreated pod that our journal does not know. */
+bool plan_was_given_up(const struct plan *plan, const struct slot *slot)
+{
+    const struct neoset_fact *set = plan->set;
+    if (!plan->at->has_waits && !plan->at->is_first_look)
+        return false;
+    CLEANUP_FREE char *missing = slot->pod ? NULL : slot_name(plan, slot);
+    const char *pod = slot->pod ? slot->pod->name : missing;
+    struct neoset_wait_view view;
+    if (find_wait(plan, wait_given_up, pod, 0, &view))
+        return true;
+    return plan->at->is_first_look && set->failed_pod && set->told_generation == set->generation &&
+           strstr(set->described, given_up_text) && slot->pod && slot->on_target && !slot->pod->state &&
+           !find_wait(plan, "ready", pod, 0, &view) && retries_used(plan, pod) == 0;
+}
+
 bool plan_keep_retries(struct plan *plan, const struct slot *slot)
 {
     /* Tries of another target do not count: what is not asked for in this turn is dropped. */
-    if (!plan->at->has_waits || !str_equal(plan->now.target, plan->next.target))
+    bool was_given_up = plan_was_given_up(plan, slot);
+    if (!(plan->at->has_waits || was_given_up) || !str_equal(plan->now.target, plan->next.target))
         return false;
     CLEANUP_FREE char *pod = slot_name(plan, slot);
+    if (was_given_up) {
+        plan_want_wait(plan, wait_given_up, pod, 0, "an earlier leader used up the recreations");
+        return true;
+    }
     int used = retries_used(plan, pod);
     struct neoset_wait_view view;
     bool is_going = find_wait(plan, wait_retry, pod, backoff_us(MIN(used, RETRIES_MAX - 1)), &view);
@@ -95,12 +119,12 @@ void plan_retry(struct plan *plan, const struct slot *slot, const char *failed_t
                  failed_text);
         return;
     }
-    if (used == RETRIES_MAX) {
+    if (used == RETRIES_MAX || plan_was_given_up(plan, slot)) {
         plan->gave_up = true;
         plan_say(plan, SAY_FAILED,
-                 "%s. The pod is not Ready after %d recreations. Apply a corrected template or roll back "
+                 "%s. %s. Apply a corrected template or roll back "
                  "(neosetctl undo %s -n %s). To retry, set spec.updateStrategy.pause to true, then false.",
-                 failed_text, RETRIES_MAX, plan->set->name, plan->set->namespace);
+                 failed_text, given_up_text, plan->set->name, plan->set->namespace);
         return;
     }
     plan_say(

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Two controllers in virtual time. */
-#include "../neoset/controller_scene.h"
+#include "../neoset/failure_scene.h"
 
 #include "control/manager_parts.h"
 #include "control/other_leaders.h"
+#include "scrape.h"
 
 #define FAILURES "SELECT count(*) FROM entry WHERE action = 'failed'"
 #define INTENTS "SELECT count(*) > 0 FROM entry WHERE kind = 'intent'"
@@ -135,6 +136,49 @@ static void a_frozen_leader_without_a_standby_finishes_its_rollout(void **state)
     assert_restarts(scene, 3, 1);
 }
 
+/* An upgrade of the chart fails over twice in quick succession. */
+static void a_failover_grants_no_more_recreations(void **state)
+{
+    struct scene *scene = *state;
+    struct program standby;
+    CLEANUP_FREE char *path = xasprintf("%s/standby.db", scene->files.folder);
+    scene->with_lease = true;
+    run_and_break(scene, "mysql:none1");
+    pass(scene, 300 * US_PER_S);
+    assert_says(scene, "not Ready after 3 recreations");
+    CLEANUP_FREE char *before = uid_of(scene, PODS_PATH "/mysql-2");
+    start_program(scene, &standby, path, "pod-1");
+    stop_program(scene, &scene->program);
+    start(scene);
+    stop_program(scene, &standby);
+    pass(scene, 300 * US_PER_S);
+    CLEANUP_FREE char *after = uid_of(scene, PODS_PATH "/mysql-2");
+    assert_string_equal(after, before);
+    assert_says(scene, "not Ready after 3 recreations");
+
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":true}}}");
+    pass(scene, 5 * US_PER_S);
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":false}}}");
+    pass(scene, 300 * US_PER_S);
+    assert_int_equal(made_anew(scene), 6);
+}
+
+static void a_former_leader_counts_no_failed_set(void **state)
+{
+    static const char failed[] = "neoset_sets_in_phase{phase=\"Failed\"}";
+    struct scene *scene = *state;
+    struct program standby;
+    free(start_pair(scene, &standby));
+    set_image(scene, "mysql:none1");
+    pass(scene, 100 * US_PER_S);
+    assert_int_equal(scrape(scene->program.manager, failed), 1);
+    freeze_leader(scene);
+    pass(scene, 125 * US_PER_S);
+    assert_int_equal(scrape(standby.manager, failed), 1);
+    assert_int_equal(scrape(scene->program.manager, failed), 0);
+    kill_program(&standby);
+}
+
 static void a_deleted_lease_never_makes_two_leaders(void **state)
 {
     struct scene *scene = *state;
@@ -206,6 +250,8 @@ int main(void)
         scene_test(a_frozen_leader_records_no_failure_and_can_lead_again),
         scene_test(a_killed_leader_closes_its_records_as_a_standby),
         scene_test(a_frozen_leader_without_a_standby_finishes_its_rollout),
+        scene_test(a_failover_grants_no_more_recreations),
+        scene_test(a_former_leader_counts_no_failed_set),
         scene_test(a_deleted_lease_never_makes_two_leaders),
         scene_test(only_live_leaders_with_a_shared_namespace_are_reported),
     };
