@@ -62,13 +62,21 @@ static const char *nothing_of(const struct audit_filter *filter)
                : "no operations";
 }
 
+static void say_gap(void *context, const struct model_gap *gap)
+{
+    audit_say(context, "%s", gap->text);
+}
+
 static int print_operations(struct audit *audit, struct audit_filter filter, bool newest_first,
                             struct error **err)
 {
     struct printing printing = begin(audit, &audit_operation_sheet);
     filter.ids_only = audit->look.format == SHEET_NAME;
     int r = model_each_operation(audit, &filter, newest_first, print_operation, &printing, err);
-    return finish(&printing, r, nothing_of(&filter), err);
+    r = finish(&printing, r, nothing_of(&filter), err);
+    if (r < 0 || filter.ids_only)
+        return r;
+    return model_each_gap(audit, filter.since_us, filter.until_us, say_gap, audit, err);
 }
 
 int audit_list(struct audit *audit, const struct audit_filter *filter, struct error **err)
@@ -100,11 +108,6 @@ int audit_export_waits(struct audit *audit, const struct audit_filter *filter, s
     struct printing printing = begin(audit, &audit_wait_sheet);
     int r = records_read(audit, RECORD_WAIT, filter, false, print_record, &printing, err);
     return finish(&printing, r, audit_is_filtered(filter) ? "no waits match the filters" : "no waits", err);
-}
-
-static void say_gap(void *context, const struct model_gap *gap)
-{
-    audit_say(context, "%s", gap->text);
 }
 
 int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err)

@@ -3,6 +3,7 @@
  * Summarizes an operation from the entries of all its parts. schema/README.md defines the figures. */
 #include "audit/model.h"
 
+#include "audit/causes.h"
 #include "audit/joins.h"
 #include "audit/notes.h"
 #include "audit/parts.h"
@@ -15,6 +16,8 @@
 enum { TEXT_BYTES_MAX = 1024 * 1024, REASONS_MAX = 16 };
 /* A `retry` wait with a longer back-off follows a recreated pod that timed out again. */
 #define FIRST_BACKOFF_US (10 * US_PER_S)
+/* A pod that was down for less when its rollout was replaced may just have been starting. */
+#define STARTING_US (10 * US_PER_S)
 
 /* What the entries of one part add to the operation. */
 struct summary {
@@ -229,8 +232,25 @@ static bool take_abandoned_wait(void *context, const struct journal_wait_record 
     return true;
 }
 
-static int summarize(struct audit *audit, const struct join *join, struct model_operation *ret,
-                     struct error **err)
+/* A failing readiness probe leaves no reason in the pod's status, and so no trouble note. */
+static const char *abandoned_outage_text(struct model_operation *operation)
+{
+    int64_t ended_us = operation->record.ended_us;
+    for (size_t i = 0; i < operation->notes.outage_count; i++) {
+        const struct model_outage *outage = &operation->notes.outages[i];
+        bool was_down = outage->is_open || outage->up_us + (outage->is_removed ? US_PER_S : 0) >= ended_us;
+        if (!was_down || ended_us - outage->down_us < STARTING_US)
+            continue;
+        char lasted[TIME_TEXT_SIZE];
+        duration_format(ended_us - outage->down_us, lasted);
+        CLEANUP_FREE char *text = xasprintf("%s was still not Ready after %s", outage->pod, lasted);
+        return keep(operation, text);
+    }
+    return NULL;
+}
+
+static int summarize(struct audit *audit, struct causes *causes, const struct join *join,
+                     struct model_operation *ret, struct error **err)
 {
     begin_operation(ret, &join->parts[0]);
     int r = 0;
@@ -238,14 +258,21 @@ static int summarize(struct audit *audit, const struct join *join, struct model_
         r = add_part(ret, &join->parts[i], err);
     if (r == 0)
         r = notes_finish(audit, &ret->notes, err);
+    if (r == 0 && !ret->cause) {
+        r = causes_find(causes, json_str(ret->detail, HISTORY_IDENTITY), &ret->cause, err);
+        ret->cause = keep(ret, ret->cause);
+    }
     if (r < 0)
         return r;
     sum_outages(ret);
     ret->reason = ret->notes.trouble_count > 0 ? troubles_text(ret) : ret->failure;
     const char *outcome = ret->record.outcome;
-    if (ret->reason || ret->is_recorded ||
-        !(str_equal(outcome, "superseded") || str_equal(outcome, "cancelled")))
+    if (ret->reason || !(str_equal(outcome, "superseded") || str_equal(outcome, "cancelled")))
         return 0;
+    if (ret->is_recorded) {
+        ret->reason = abandoned_outage_text(ret);
+        return 0;
+    }
     const struct model_part *last = &ret->parts[ret->part_count - 1];
     return journal_read_waits(last->journal->reader, &(struct journal_wait_filter){.operation = last->id},
                               take_abandoned_wait, ret, err);
@@ -261,7 +288,10 @@ void model_operation_done(struct model_operation *operation)
 
 bool model_is_troubled(const struct model_operation *operation)
 {
-    return operation->reason || operation->failures > 0 || operation->recreations > 0;
+    /* A new replica is normally Unschedulable until its volume or its node is provisioned. */
+    bool is_routine = str_equal(operation->reason, "Unschedulable") && operation->notes.outage_count == 0 &&
+                      str_equal(operation->record.outcome, "completed");
+    return (operation->reason && !is_routine) || operation->failures > 0 || operation->recreations > 0;
 }
 
 static bool copy_record(void *context, const struct journal_operation_record *record)
@@ -283,11 +313,13 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
                                  "no operation %" PRId64 ": run `neoset-audit list` to see all operations",
                                  part.id);
     struct joins joins = {.audit = audit};
+    struct causes causes = {.audit = audit, .name = only.record->name};
     struct join *join = NULL;
     r = joins_find(&joins, part.journal, only.record, &join, err);
     if (r == 0)
-        r = summarize(audit, join ? join : &(struct join){.parts = &only, .count = 1}, ret, err);
+        r = summarize(audit, &causes, join ? join : &(struct join){.parts = &only, .count = 1}, ret, err);
     joins_done(&joins);
+    causes_done(&causes);
     free(only.record);
     return r;
 }
@@ -296,6 +328,7 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
 
 struct search {
     struct joins joins;
+    struct causes causes;
     const struct audit_filter *filter;
     bool is_by_outcome; /* only parts with the wanted outcome are read */
     model_operation_each *each;
@@ -351,7 +384,7 @@ static bool visit_part(void *context, const struct record *record)
     if (filter->ids_only && !filter->outcome && !filter->is_troubled && !filter->reason && !filter->actor)
         begin_operation(&operation, &join->parts[0]);
     else
-        search->result = summarize(search->joins.audit, join, &operation, search->err);
+        search->result = summarize(search->joins.audit, &search->causes, join, &operation, search->err);
     bool more = search->result == 0;
     if (more && matches(filter, &operation))
         more = search->each(search->context, &operation) && ++search->found != filter->limit;
@@ -364,6 +397,8 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
 {
     struct search search = {
         .joins = {.audit = audit}, .filter = filter, .each = each, .context = context, .err = err};
+    bool is_of_one_set = filter->object && journal_object_matches(filter->object, "NeoSet");
+    search.causes = (struct causes){.audit = audit, .name = is_of_one_set ? filter->name : NULL};
     struct audit_filter parts = *filter;
     parts.limit = 0;
     if (filter->overlaps)
@@ -378,5 +413,6 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
     if (r == 0)
         r = records_read(audit, RECORD_OPERATION, &parts, newest_first, visit_part, &search, err);
     joins_done(&search.joins);
+    causes_done(&search.causes);
     return r < 0 ? r : search.result;
 }

@@ -8,9 +8,12 @@
 #include "kube/diff.h"
 #include "kube/object.h"
 
-enum { TEXT_MAX = 512 };
-/* How long before an edit its change-cause may have been written. */
+#include <ctype.h>
+
+enum { TEXT_MAX = 512, SETTING_MAX = 16 };
+/* How long before or after an edit its change-cause may have been written. */
 #define CAUSE_LEAD_US (60 * US_PER_S)
+#define CAUSE_LAG_US (600 * US_PER_S)
 
 static void add_text(cJSON *object, const char *key, const char *text)
 {
@@ -90,10 +93,32 @@ static uint32_t hash_cause(const char *cause)
     return 2 + ((uint32_t)digest[0] << 16 | (uint32_t)digest[1] << 8 | digest[2]);
 }
 
+/* cause[at] is "=". Only a short setting in a sentence or a link, such as max_connections=500, is harmless.
+ */
+static bool may_assign_secret(const char *cause, size_t at)
+{
+    static const char *const signs[] = {"kubectl", " --",   "env", "pass", "pw",
+                                        "secret",  "token", "key", "auth", "cred"};
+    for (size_t i = 0; i < ARRAY_SIZE(signs); i++) {
+        const char *found = strcasestr(cause, signs[i]);
+        if (found && found < cause + at)
+            return true;
+    }
+    for (size_t i = at; i > 0 && (isalnum((unsigned char)cause[i - 1]) || cause[i - 1] == '_'); i--)
+        if (isupper((unsigned char)cause[i - 1]) && !islower((unsigned char)cause[i]))
+            return true; /* an environment variable */
+    return strcspn(cause + at + 1, " &") > SETTING_MAX;
+}
+
 /* kubectl --record stores its command line without quotes, so the end of a value cannot be found. */
 static char *redact_cause(const char *cause)
 {
     size_t length = strcspn(cause, "={");
+    while (cause[length] == '=' && !may_assign_secret(cause, length))
+        length += 1 + strcspn(cause + length + 1, "={");
+    for (const char *url = strstr(cause, "://"); url; url = strstr(url + 3, "://"))
+        if (url[3 + strcspn(url + 3, "@/ ")] == '@')
+            length = MIN(length, (size_t)(url + 3 - cause));
     return cause[length] ? xasprintf("%.*s[redacted]", (int)length + (cause[length] == '='), cause)
                          : xstrdup(cause);
 }
@@ -144,6 +169,11 @@ struct change *change_observe(struct change_observer *observer, const cJSON *obj
     observer->annotated_us = 0;
     observer->unexplained_us = change->cause || !last.generation ? 0 : wall_us;
     return change;
+}
+
+bool change_cause_follows_edit(const struct change_observer *observer)
+{
+    return observer->unexplained_us && observer->annotated_us - observer->unexplained_us <= CAUSE_LAG_US;
 }
 
 void change_free(struct change *change)
@@ -286,6 +316,6 @@ cJSON *change_describe_cause(const cJSON *object)
     CLEANUP_FREE char *cause = redact_cause(annotation);
     const struct change change = {.writer = cause_entry(object), .cause = cause};
     struct description description = begin(&change);
-    change_add_path(description.detail, "metadata.annotations[" CHANGE_CAUSE_ANNOTATION "]", NULL, NULL);
+    change_add_path(description.detail, HISTORY_CAUSE_PATH, NULL, NULL);
     return finish(&description);
 }

@@ -33,6 +33,8 @@ struct change {
  */
 struct change *change_observe(struct change_observer *observer, const cJSON *object, bool is_next,
                               int64_t wall_us);
+/* Whether the change-cause that was just observed, without an edit, may describe the current generation. */
+bool change_cause_follows_edit(const struct change_observer *observer);
 void change_free(struct change *change);
 
 /* Compares two specs, or the same parts of them. Returns an object with `changes`, and with `actor`,

@@ -8,7 +8,7 @@
 /* Members of a `begin` entry's detail, next to "from" and "to". */
 #define HISTORY_ACTOR "actor"           /* field managers joined by ", ", or the user who ran neosetctl */
 #define HISTORY_CHANGED_US "changed_us" /* when the API server stored the change; whole seconds */
-#define HISTORY_CAUSE "cause"           /* kubernetes.io/change-cause, with assigned values removed */
+#define HISTORY_CAUSE "cause"           /* kubernetes.io/change-cause, cut before a possible secret */
 #define HISTORY_CHANGES "changes"       /* array of {path, from?, to?}; all three are strings */
 #define HISTORY_PATH "path"
 #define HISTORY_FROM "from"
@@ -18,6 +18,9 @@
 #define HISTORY_REPLICAS "replicas"         /* desired replicas; also in `down` and `up` notes */
 /* Equal in every journal that holds a part of the same operation, given equal kind and object. */
 #define HISTORY_IDENTITY "identity"
+/* In an `edit` of HISTORY_CAUSE_PATH alone: the identity of a recent edit that had no cause. */
+#define HISTORY_FOLLOWS "follows"
+#define HISTORY_CAUSE_PATH "metadata.annotations[kubernetes.io/change-cause]"
 
 enum { HISTORY_CHANGES_MAX = 32 };
 

@@ -40,9 +40,24 @@ static void add_markdown_word(struct buf *out, const char *word)
         buf_add_char(out, '`');
 }
 
+/* The length of a command such as `kubectl logs x` at the start of text, or 0. It is a code span already. */
+static size_t command_length(const char *text)
+{
+    if (*text != '`')
+        return 0;
+    size_t end = 1 + strspn(text + 1, "abcdefghijklmnopqrstuvwxyz0123456789 ./=-");
+    if (text[end] != '`' || !memchr(text, ' ', end))
+        return 0;
+    end += 1 + strspn(text + end + 1, ".,;");
+    return text[end] == ' ' || text[end] == '\0' ? end : 0;
+}
+
 static void escape_markdown(struct buf *out, const char *text)
 {
     while (*text) {
+        size_t command = command_length(text);
+        buf_addf(out, "%.*s", (int)command, text);
+        text += command;
         size_t length = strcspn(text, " |");
         CLEANUP_FREE char *word = xstrndup(text, length);
         add_markdown_word(out, word);

@@ -98,6 +98,19 @@ size_t incident_rank(const struct incident *incident, const struct model_operati
     return rank;
 }
 
+/* Each retry of a hook is an operation of its own. The first says who and when. */
+static const struct model_operation *first_attempt(const struct incident *incident,
+                                                   const struct model_operation *last)
+{
+    if (!str_equal(last->record.kind, "hooks") || !last->reason)
+        return last;
+    const struct model_operation *first = incident->operations;
+    while (first < last &&
+           (!str_equal(first->record.go_to, last->record.go_to) || !str_equal(first->reason, last->reason)))
+        first++;
+    return first;
+}
+
 static int read_operations(struct reading *reading, struct error **err)
 {
     struct incident *incident = reading->incident;
@@ -110,6 +123,8 @@ static int read_operations(struct reading *reading, struct error **err)
         if (incident->is_about_operation ? is_asked(reading, operation) : is_worst)
             incident->focus = operation;
     }
+    if (!incident->is_about_operation && incident->focus)
+        incident->focus = first_attempt(incident, incident->focus);
     if (!incident->is_about_operation)
         incident->scope.since_us = MAX(incident->scope.since_us, incident->cut_us);
     return r;

@@ -9,6 +9,17 @@ static void add(struct incident *incident, struct problem problem, const char *t
     APPEND(incident->problems, incident->problem_count, problem);
 }
 
+/* Trouble that its operation does not count, such as a new replica's wait for its volume, is a warning. */
+static enum sheet_tone tone_of_trouble(const struct incident *incident, const struct model_trouble *trouble)
+{
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        if (operation->journal == trouble->operation.journal && operation->record.id == trouble->operation.id)
+            return model_is_troubled(operation) ? TONE_BAD : TONE_WARN;
+    }
+    return TONE_BAD;
+}
+
 static void add_trouble(struct incident *incident, const struct model_trouble *trouble)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(1024);
@@ -18,7 +29,8 @@ static void add_trouble(struct incident *incident, const struct model_trouble *t
         buf_addf(&text, "%sexit code %d", text.length ? ", " : "", trouble->exit_code);
     add(incident,
         (struct problem){trouble->at_us, trouble->object, trouble->name,
-                         trouble->reason ? trouble->reason : "trouble", NULL, TONE_BAD},
+                         trouble->reason ? trouble->reason : "trouble", NULL,
+                         tone_of_trouble(incident, trouble)},
         buf_text(&text));
 }
 
@@ -29,8 +41,9 @@ static void add_step(struct incident *incident, const struct journal_step_record
     const char *reason = step->has_outcome && step->outcome.reason ? step->outcome.reason : intent->reason;
     if (!step->has_outcome) {
         problem.label = step->in_flight ? NULL : "write in doubt";
-    } else if (str_equal(intent->action, "delete") && step->outcome.http == 404) {
-        return; /* already gone, as intended */
+    } else if ((str_equal(intent->action, "delete") && step->outcome.http == 404) ||
+               (str_equal(intent->action, "gate") && step->outcome.http == 409)) {
+        return; /* already gone, as intended; or the usual race with the kubelet's status updates */
     } else if (step->outcome.kind == JOURNAL_REJECTED) {
         problem.label = "write rejected";
         problem.tone = TONE_BAD;

@@ -41,12 +41,19 @@ static const struct model_operation *find_undo(const struct incident *incident)
     return NULL;
 }
 
+static bool is_pod_repair(const struct model_operation *operation)
+{
+    return str_equal(operation->record.kind, "repair") && str_equal(operation->record.object, "NeoSet");
+}
+
 static void answer_who(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
     say(answer, "%s", text_or(focus ? focus->actor : NULL, "Not recorded"));
     if (!focus)
         return;
+    if (is_pod_repair(focus))
+        say(answer, "Only the API server's audit log shows who deleted a pod");
     if (focus->changed_us)
         say(answer, "Changed at %s", phrase_time(incident, focus->changed_us).text);
     if (focus->cause)
@@ -67,6 +74,8 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     CLEANUP_FREE char *change = phrase_change(focus->record.come_from, focus->record.go_to);
     say(answer, "%s%s%s%s", focus->record.kind, focus->is_undo && !focus->is_edit ? " (undo)" : "",
         *change ? ": " : "", change);
+    if (is_pod_repair(focus))
+        say(answer, "The controller replaced a pod or PVC that was deleted or had terminated");
     int64_t more = json_int64_or(focus->detail, HISTORY_MORE_CHANGES, 0);
     int shown = 0;
     const cJSON *field = NULL;
@@ -108,12 +117,14 @@ static void answer_why(struct answer *answer, const struct incident *incident)
     if (first)
         say(answer, "On %s/%s, first seen at %s", first->object, first->name,
             phrase_time(incident, first->at_us).text);
+    if (is_troubled && focus->is_recorded && !first && !focus->failure && focus->notes.trouble_count == 0)
+        say(answer, "No container failure was seen. Check the probes and the pod's Events");
     if (first && focus && !is_troubled)
         say(answer, "The journal does not attribute it to operation %s",
             phrase_id(incident, focus->parts[0]).text);
     if (is_troubled && focus->failure && !str_equal(focus->failure, focus->reason))
         say(answer, "Failure: %s", focus->failure);
-    if (is_troubled && focus->failures + focus->recreations > 0)
+    if (is_troubled && (focus->failures > 1 || focus->recreations > 0))
         say(answer, "%s, %s", phrase_count((size_t)focus->failures, "failure").text,
             phrase_count((size_t)focus->recreations, "pod recreation").text);
 }

@@ -184,15 +184,19 @@ static const struct journal_open_operation *find_open(const struct recording *re
                                        recording->set->namespace, recording->set->name);
 }
 
+static void add_identity(cJSON *detail, const char *key, const struct neoset_fact *set, int64_t generation)
+{
+    CLEANUP_FREE char *identity = xasprintf("%s/%lld", set->uid, (long long)generation);
+    json_add_str(detail, key, identity);
+}
+
 /* detail may be NULL. */
 static cJSON *journal_detail(const struct neoset_fact *set, const cJSON *detail)
 {
     cJSON *result = detail ? json_copy(detail) : json_new_object();
     int64_t generation = 0;
-    if (json_int64(detail, "generation", &generation)) {
-        CLEANUP_FREE char *identity = xasprintf("%s/%lld", set->uid, (long long)generation);
-        json_add_str(result, HISTORY_IDENTITY, identity);
-    }
+    if (json_int64(detail, "generation", &generation))
+        add_identity(result, HISTORY_IDENTITY, set, generation);
     json_add_int64(result, HISTORY_REPLICAS, set->spec.replicas);
     json_remove(result, "generation");
     json_remove(result, INHERITED);
@@ -432,12 +436,19 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
             take_pending(&(struct recording){controller, set, history});
     } else if (is_active && is_next && old_cause != history->observer.cause_hash) {
         CLEANUP_JSON cJSON *detail = change_describe_cause(object);
+        if (detail && change_cause_follows_edit(&history->observer))
+            add_identity(detail, HISTORY_FOLLOWS, set, set->generation);
         if (detail)
             record(&(struct recording){controller, set, history}, HISTORY_KIND_SETTINGS, detail);
     }
 }
 
 /* --- operations ----------------------------------------------------------------------------------------- */
+
+int64_t history_rollout_changed_us(const struct set_history *history)
+{
+    return history ? json_int64_or(json_get(history->running, "rollout"), HISTORY_CHANGED_US, 0) : 0;
+}
 
 static void mark_begun(cJSON *detail)
 {

@@ -6,6 +6,7 @@
 #include "control/trouble.h"
 #include "journal/history.h"
 #include "journal/notes.h"
+#include "neoset/controller/controller_history.h"
 #include "neoset/model/kubelet_reason.h"
 #include "neoset/model/outage.h"
 
@@ -147,6 +148,19 @@ void controller_record_troubles(struct controller *controller, const struct set_
 
 /* --- outages -------------------------------------------------------------------------------------------- */
 
+/* A new leader also writes outages that ended while it was the standby. They may predate what is open now. */
+static int64_t operation_of_outage(const struct controller *controller, const struct set_group *group,
+                                   const struct outage *outage)
+{
+    int64_t operation = operation_of_pod(controller, group, outage->ordinal);
+    if (!outage->has_ended || outage->down_recorded)
+        return operation;
+    const struct turn *turn = group->turn;
+    bool is_of_rollout = turn && operation == open_operation(controller, group, "rollout") &&
+                         outage->up_us >= history_rollout_changed_us(turn->history);
+    return is_of_rollout ? operation : 0;
+}
+
 static void write_note(struct controller *controller, const struct set_group *group,
                        const struct tracked_set *tracked, const struct outage *outage, bool is_up)
 {
@@ -170,7 +184,7 @@ static void write_note(struct controller *controller, const struct set_group *gr
     json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
     json_add_int64(detail, HISTORY_REPLICAS, tracked->replicas);
     journal_note(controller->journal,
-                 (struct journal_entry){.operation = operation_of_pod(controller, group, outage->ordinal),
+                 (struct journal_entry){.operation = operation_of_outage(controller, group, outage),
                                         .action = is_up ? HISTORY_NOTE_UP : HISTORY_NOTE_DOWN,
                                         .object = "Pod",
                                         .namespace = group->namespace,

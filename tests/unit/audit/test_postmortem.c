@@ -4,6 +4,7 @@
 #include "history.h"
 
 #include "audit/postmortem/postmortem.h"
+#include "journal/history.h"
 
 #include <inttypes.h>
 
@@ -59,7 +60,7 @@ static void note(struct history *history, int64_t operation, const char *action,
                                            .namespace = "prod",
                                            .name = pod,
                                            .detail = detail,
-                                           .reason = str_equal(action, "trouble") ? "OOMKilled" : NULL});
+                                           .reason = strstr(members, "OOMKilled") ? "OOMKilled" : NULL});
 }
 
 static int64_t down(struct history *history, int64_t operation, const char *pod)
@@ -247,6 +248,8 @@ static void the_journal_of_a_standby_is_not_a_quiet_time(void **state)
     struct audit_filter later = whole_set;
     later.since_us = now(history) + US_PER_S;
     EXPECT(markdown(history, later), "and now, and its journal was not read", "Pod outages unknown");
+    assert_int_equal(audit_list(&history->audit, &later, NULL), 0);
+    assert_non_null(strstr(history->notices, "its journal was not read"));
 }
 
 static void a_pruned_range_is_stated(void **state)
@@ -345,6 +348,67 @@ static void a_name_in_two_namespaces_needs_one(void **state)
            "1 operation,", "!db-2");
 }
 
+static void edit(struct history *history, const char *kind, const char *detail)
+{
+    history_end(history, history_begin(history, kind, "db", detail), "completed", NULL);
+    pass(history, 1);
+}
+#define ANNOTATION(follows, cause)                                                                           \
+    "{\"to\":\"" HISTORY_CAUSE_PATH "\",\"follows\":\"" follows "\",\"cause\":\"" cause "\"}"
+
+static void a_cause_may_be_annotated_after_the_edit(void **state)
+{
+    edit(*state, "rollout", "{\"identity\":\"u/2\",\"to\":\"db:2\"}");
+    edit(*state, "edit", ANNOTATION("u/2", "typo"));
+    edit(*state, "edit", ANNOTATION("u/2", "afterwards"));
+    edit(*state, "rollout", "{\"identity\":\"u/20\",\"to\":\"db:3\"}");
+    edit(*state, "edit", ANNOTATION("u/20", "ahead"));
+    edit(*state, "rollout", "{\"identity\":\"u/21\",\"to\":\"db:4\",\"cause\":\"ahead\"}");
+    EXPECT(markdown(*state, whole_set), "db:2 | afterwards |", "db:3 |  |", "db:4 | ahead |");
+}
+
+static void a_bad_probe_that_was_undone_is_trouble(void **state)
+{
+    for (int seconds = 30; seconds > 0; seconds -= 28) {
+        int64_t rollout = begin(*state, "rollout", "helm", "db:2");
+        int64_t down_us = down(*state, rollout, "db-2");
+        pass(*state, seconds);
+        history_end(*state, rollout, "superseded", NULL);
+        pass(*state, 20);
+        up(*state, 0, "db-2", down_us, seconds + 5);
+    }
+    EXPECT(markdown(*state, whole_set), "2 operations, 1 with", "**Why:** db-2 was still not Ready after 30.",
+           "Check the probes");
+}
+
+static void a_normal_first_start_is_no_failure(void **state)
+{
+    int64_t scale = begin(*state, "scale", "helm", "3");
+    note(*state, scale, "trouble", "db-0", "\"reason\":\"Unschedulable\"");
+    history_answer(*state, JOURNAL_ABSENT, scale, history_intent(*state, scale, "gate", "db-0", "open"), 1,
+                   409, "Conflict");
+    history_end(*state, scale, "completed", NULL);
+    EXPECT(markdown(*state, whole_set), "0 with recorded trouble", "No failure recorded", "| Unschedulable |",
+           "!Conflict");
+}
+
+static void a_repeated_failure_names_its_first_time(void **state)
+{
+    for (int i = 0; i < 2; i++) {
+        history_end(*state, begin(*state, "hooks", "helm", "1"), "failed",
+                    "Run `kubectl logs job/a`. `a b`<i>");
+        pass(*state, 60);
+    }
+    EXPECT(markdown(*state, whole_set), "first seen at 07:00:00",
+           "Run `kubectl logs job/a`. `` `a `` `` b`<i> ``");
+}
+
+static void a_repair_is_explained(void **state)
+{
+    edit(*state, "repair", "{\"replicas\":3}");
+    EXPECT(markdown(*state, whole_set), "replaced a pod", "who deleted a pod");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -362,6 +426,11 @@ int main(void)
         TEST(two_thousand_pods_keep_the_worst_lanes),
         TEST(a_busy_week_has_close_ups_and_says_what_it_left_out),
         TEST(a_name_in_two_namespaces_needs_one),
+        TEST(a_cause_may_be_annotated_after_the_edit),
+        TEST(a_bad_probe_that_was_undone_is_trouble),
+        TEST(a_normal_first_start_is_no_failure),
+        TEST(a_repeated_failure_names_its_first_time),
+        TEST(a_repair_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

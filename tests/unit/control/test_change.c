@@ -93,6 +93,13 @@ static void a_cause_holds_no_values(void **state)
     (void)state;
     EXPECT("cause", "kubectl set env db K=[redacted]", {1, 1, "kubectl set env db K=two words", ""});
     EXPECT("cause", "patch -p [redacted]", {1, 1, "patch -p {value: secret}", ""});
+    EXPECT("cause", "k patch db --patch=[redacted]", {1, 1, "k patch db --patch=a: b", ""});
+    EXPECT("cause", "size=5, password=[redacted]", {1, 1, "size=5, password=two words", ""});
+    EXPECT("cause", "Set DB_2=[redacted]", {1, 1, "Set DB_2=x", ""});
+    EXPECT("cause", "x=[redacted]", {1, 1, "x=0123456789abcdef0123", ""});
+    EXPECT("cause", "Use mysql://[redacted]", {1, 1, "Use mysql://root:x@db/a", ""});
+    const char *sentence = "Set max_connections=500, maxUnavailable=2: https://example.com/?id=INC-42";
+    EXPECT("cause", sentence, {1, 1, sentence, ""});
 }
 
 static void assert_changes(const char *old_spec, const char *new_spec, const char *changes)

@@ -326,6 +326,27 @@ static void a_standby_writes_what_it_saw_once_it_leads(void **state)
     kill_program(&standby);
 }
 
+static void a_new_leader_blames_no_later_rollout(void **state)
+{
+    ((struct scene *)*state)->with_lease = true;
+    struct scene *scene = running(state);
+    CLEANUP_FREE char *path = xasprintf("%s.standby", scene->files.path);
+    struct program standby;
+    start_program(scene, &standby, path, "pod-1");
+    pass(scene, 10 * US_PER_S);
+    delete_object(scene, PODS_PATH "/mysql-0");
+    pass(scene, 20 * US_PER_S);
+    kill_program(&scene->program);
+    /* kubesim gives only a new field manager the current time. */
+    assert_int_equal(
+        sim_server_ask(scene->server, "PATCH", SET_PATH "?fieldManager=ci", "application/merge-patch+json",
+                       "{\"spec\":{\"template\":{\"spec\":{\"enableServiceLinks\":false}}}}", NULL),
+        200);
+    pass(scene, 180 * US_PER_S);
+    assert_string_equal(notes_in(path, "down", OPERATION_KIND), "-,rollout,rollout,rollout");
+    kill_program(&standby);
+}
+
 static void notes_share_one_commit(void **state)
 {
     struct scene *scene = running_with_gate(state);
@@ -380,6 +401,7 @@ int main(void)
         scene_test(an_unobserved_end_is_an_upper_bound),
         scene_test(a_wholly_unobserved_outage_leaves_a_trace),
         scene_test(a_standby_writes_what_it_saw_once_it_leads),
+        scene_test(a_new_leader_blames_no_later_rollout),
         scene_test(notes_share_one_commit),
         scene_test(a_full_disk_delays_the_notes),
     };
