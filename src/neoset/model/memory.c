@@ -137,6 +137,9 @@ void neoset_memory_free(struct neoset_memory *memory)
 
 static size_t find_pod(const struct neoset_memory *memory, int ordinal)
 {
+    /* Ordinals usually start at 0 and have no gaps. */
+    if ((size_t)ordinal < memory->pod_count && memory->pods[ordinal].ordinal == ordinal)
+        return (size_t)ordinal;
     size_t low = 0, high = memory->pod_count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
@@ -392,10 +395,10 @@ void neoset_observe_time(struct neoset_memory *memory, const struct pod_fact *co
                          int64_t wall_us, int64_t boot_us)
 {
     for (size_t i = 0; i < pod_count; i++) {
-        if (!neoset_memory_pod(memory, pods[i]->ordinal, pods[i]->uid))
-            continue;
-        struct pod_observation *seen = ensure_pod(memory, pods[i]->ordinal);
-        observe_proof(seen, pods[i], false, wall_us, boot_us);
+        size_t at = find_pod(memory, pods[i]->ordinal);
+        struct pod_observation *seen = at < memory->pod_count ? &memory->pods[at] : NULL;
+        if (seen && seen->update && seen->ordinal == pods[i]->ordinal && seen->uid == uid_of(pods[i]))
+            observe_proof(seen, pods[i], false, wall_us, boot_us);
     }
 }
 
