@@ -171,7 +171,8 @@ void follow_status(struct controller *controller, struct set_group *group, struc
     if (turn->status_sent)
         due_us = MAX(due_us, turn->status_sent_boot_us + pause_us);
     int64_t latest_us = turn->status_sent_boot_us + STATUS_BACKLOG_US;
-    if (now_us >= due_us && pause_us > 0 && !decision->changes_condition && has_backlog(controller))
+    bool is_progress = turn->status_sent && pause_us > 0 && !decision->changes_condition;
+    if (now_us >= due_us && is_progress && has_backlog(controller))
         due_us = MIN(now_us + STATUS_EVERY_US, latest_us);
     if (now_us < due_us) {
         loop_wake_at(controller->loop, group->key, due_us);
