@@ -234,7 +234,7 @@ static void judge_quiet(struct controller *controller, struct set_group *group,
 /* Planning takes time in proportion to the pods, so the interval between plans grows with them. */
 static bool may_plan_now(struct controller *controller, struct set_group *group)
 {
-    enum { PACED_PODS_MIN = 32, INTERVAL_PER_POD_US = 50, INTERVAL_MAX_US = 250 * US_PER_MS };
+    enum { PACED_PODS_MIN = 32, INTERVAL_PER_POD_US = 100, INTERVAL_MAX_US = 250 * US_PER_MS };
     struct turn *turn = group->turn;
     int64_t now_us = env_boot_us(controller->env);
     int64_t pods = MAX((int64_t)group->pod_count, (int64_t)group->set->spec.replicas);
