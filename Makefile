@@ -312,11 +312,11 @@ bench-gitlab: bench-charts ## (measure) compare an unchanged GitLabCore pass wit
 	$(call with_deps,build,$(BUILD)/tests/bench/secrets_bench)
 	@tests/bench/run --build $(BUILD) --only secrets
 	@NEOSET_BUILD=$(BUILD) tests/bench/gitlabcore
-bench-real: ## (measure) compare the cost per pod with kube-controller-manager on a real control plane (SETS=200 REPLICAS=5)
+bench-real: ## (measure) check the goals for CPU, writes and memory on a real control plane (PART=scaling|fleet|memory)
 	$(call with_deps,build,all benches)
-	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/real
-	@NEOSET_BUILD=$(BUILD) tests/bench/apply
-	$(if $(LEFT_OUT),,@$(MAKE) -s bench-gitlab)
+	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/real $(PART)
+	$(if $(PART),,@NEOSET_BUILD=$(BUILD) tests/bench/apply)
+	$(if $(LEFT_OUT)$(PART),,@$(MAKE) -s bench-gitlab)
 
 BENCH_SOURCES := $(call sources,tests/bench/*.c)
 BENCHES := $(patsubst %.c,$(BUILD)/%,$(BENCH_SOURCES))
