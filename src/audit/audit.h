@@ -30,6 +30,7 @@ struct audit {
     int64_t now_us;
     audit_notice *notice;
     void *context;
+    struct note_cache *notes; /* NULL until needed */
 };
 
 /* Opens the files; a journal that is given twice (the same file, or an older copy) is read once, the longer

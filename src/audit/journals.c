@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
+#include "audit/note_cache.h"
 #include "audit/parts.h"
 #include "kube/resource.h"
 
@@ -164,6 +165,7 @@ void audit_close(struct audit *audit)
     for (size_t i = 0; i < audit->count; i++)
         journal_reader_close(audit->journals[i].reader);
     audit->count = 0;
+    note_cache_free(STEAL(audit->notes));
 }
 
 /* --- ids -------------------------------------------------------------------------------------------- */

@@ -28,6 +28,12 @@ struct model_part {
     int64_t id;
 };
 
+/* One run of a controller. */
+struct model_run {
+    const struct audit_journal *journal;
+    int64_t id;
+};
+
 /* A time during which one pod was not Ready. */
 struct model_outage {
     const char *namespace;
@@ -42,10 +48,10 @@ struct model_outage {
     int ready_up;
     int replicas;
     struct model_part operation; /* first part of the operation that it counts towards */
+    struct model_run observer;   /* the run that noted up_us */
     /* Its first note. */
     const struct audit_journal *journal;
     int64_t seq;
-    int64_t run;
     int64_t noted_us;
     bool has_down_note;
 };

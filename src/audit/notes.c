@@ -2,6 +2,7 @@
 #include "audit/notes.h"
 
 #include "audit/joins.h"
+#include "audit/note_cache.h"
 #include "audit/records.h"
 #include "base/time_text.h"
 #include "journal/history.h"
@@ -90,7 +91,7 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
         .operation = {journal, entry->operation},
         .journal = journal,
         .seq = entry->seq,
-        .run = entry->run,
+        .observer = {journal, entry->run},
         .noted_us = entry->at_us,
         .has_down_note = is_down,
     };
@@ -127,15 +128,18 @@ static int read_notes(const struct audit *audit, struct journal_entry_filter *fi
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         struct reading reading = {notes, &audit->journals[i]};
-        r = journal_read_entries(reading.journal->reader, filter, take_note, &reading, err);
+        r = (record_is_owner(filter->about_kind) ? journal_read_owned : journal_read_entries)(
+            reading.journal->reader, filter, take_note, &reading, err);
     }
     return r;
 }
 
 /* --- joining ---------------------------------------------------------------------------------------- */
 
-static int compare_pods(const struct model_outage *left, const struct model_outage *right)
+int notes_compare_pods(const void *a, const void *b)
 {
+    const struct model_outage *left = a;
+    const struct model_outage *right = b;
     int order = strcmp(left->pod, right->pod);
     return order != 0 ? order : strcmp(left->namespace, right->namespace);
 }
@@ -144,7 +148,7 @@ static int by_pod_and_entry(const void *a, const void *b)
 {
     const struct model_outage *left = a;
     const struct model_outage *right = b;
-    int order = compare_pods(left, right);
+    int order = notes_compare_pods(left, right);
     if (order == 0 && left->journal != right->journal)
         order = strcmp(left->journal->prefix, right->journal->prefix);
     return order != 0 ? order : COMPARE(left->seq, right->seq);
@@ -158,13 +162,14 @@ static int by_time(const void *a, const void *b)
 
 static int by_pod_and_time(const void *a, const void *b)
 {
-    int order = compare_pods(a, b);
+    int order = notes_compare_pods(a, b);
     return order != 0 ? order : by_time(a, b);
 }
 
 static void take_end(struct model_outage *outage, const struct model_outage *other)
 {
     outage->up_us = other->up_us;
+    outage->observer = other->observer;
     outage->bound = other->bound;
     outage->is_open = other->is_open;
     outage->is_removed = other->is_removed;
@@ -204,7 +209,8 @@ static bool merge_across_journals(struct model_outage *outage, const struct mode
         return false;
     }
     enum model_bound start = outage->is_open ? outage->bound : BOUND_EXACT;
-    if (!is_exact(outage) && (outage->is_open || !next->is_open)) {
+    bool knows_more = !next->is_open || (outage->is_open && next->up_us >= outage->up_us);
+    if (!is_exact(outage) && knows_more) {
         take_end(outage, next);
         if (starts_together && is_exact(next))
             outage->down_us = next->down_us;
@@ -217,7 +223,6 @@ static bool merge_across_journals(struct model_outage *outage, const struct mode
     if (is_next_first) {
         outage->journal = next->journal;
         outage->seq = next->seq;
-        outage->run = next->run;
         outage->noted_us = next->noted_us;
     }
     return true;
@@ -232,7 +237,7 @@ static void merge_sorted(struct model_notes *notes, int (*compare)(const void *,
     qsort(outages, notes->outage_count, sizeof *outages, compare);
     size_t last = 0;
     for (size_t i = 1; i < notes->outage_count; i++)
-        if (compare_pods(&outages[last], &outages[i]) != 0 || !merge(&outages[last], &outages[i]))
+        if (notes_compare_pods(&outages[last], &outages[i]) != 0 || !merge(&outages[last], &outages[i]))
             outages[++last] = outages[i];
     notes->outage_count = last + 1;
 }
@@ -249,29 +254,23 @@ static void merge_outages(const struct audit *audit, struct model_notes *notes)
 static bool extend_to_run_end(void *context, const struct journal_run_record *run)
 {
     struct model_outage *outage = context;
-    if (run->run == outage->run)
+    if (run->run == outage->observer.id)
         outage->up_us = MAX(outage->up_us, run->last_us);
-    return run->run > outage->run;
+    return run->run > outage->observer.id;
 }
 
 /* Replaces the outage by what all notes about its pod up to until_us say. *ret_next_us is set to the start of
  * the pod's next outage, if there is one. */
-static int reread(const struct audit *audit, struct model_outage *outage, int64_t until_us,
-                  int64_t *ret_next_us, struct error **err)
+static int reread(struct audit *audit, struct model_outage *outage, int64_t until_us, int64_t *ret_next_us,
+                  struct error **err)
 {
     struct model_notes all = {0};
-    struct journal_entry_filter filter = {
-        .namespace = outage->namespace,
-        .about = outage->pod,
-        .since_us = MAX(MIN(outage->down_us, outage->noted_us) - NEARBY_US, outage->noted_us - SEARCH_US),
-        .until_us = until_us};
-    int r = read_notes(audit, &filter, &all, err);
+    int64_t since_us = MAX(MIN(outage->down_us, outage->noted_us) - NEARBY_US, outage->noted_us - SEARCH_US);
+    int r = note_cache_find(audit, outage, since_us, until_us, &all, err);
     merge_outages(audit, &all);
     const struct model_outage *found = NULL;
     for (size_t i = 0; i < all.outage_count; i++) {
         const struct model_outage *other = &all.outages[i];
-        if (compare_pods(other, outage) != 0)
-            continue;
         bool is_later = other->journal == outage->journal ? other->seq > outage->seq
                                                           : other->down_us >= outage->down_us + SLACK_US;
         if (is_later) {
@@ -292,13 +291,13 @@ static int reread(const struct audit *audit, struct model_outage *outage, int64_
 }
 
 /* The other note can be in another operation, in another journal, or outside the time range that was read. */
-static int complete(const struct audit *audit, struct model_outage *outage, struct error **err)
+static int complete(struct audit *audit, struct model_outage *outage, struct error **err)
 {
     bool may_be_shared =
         audit->count > 1 && (outage->bound != BOUND_EXACT || outage->noted_us - outage->down_us > US_PER_S);
     if (outage->has_down_note && !outage->is_open && !may_be_shared)
         return 0;
-    int64_t from_us = MAX(outage->noted_us, outage->up_us);
+    int64_t from_us = MAX(outage->noted_us, MIN(outage->up_us, outage->noted_us + SEARCH_US));
     int64_t next_us = INT64_MAX;
     int r = 0;
     for (int64_t span_us = NEARBY_US; r == 0; span_us *= 32) {
@@ -308,9 +307,10 @@ static int complete(const struct audit *audit, struct model_outage *outage, stru
     }
     if (r < 0 || !outage->is_open)
         return r;
-    /* A later outage proves that the end was missed. Otherwise the run would have noted an end. */
-    if (next_us == INT64_MAX)
-        r = journal_read_runs(outage->journal->reader, 0, extend_to_run_end, outage, err);
+    /* A later outage proves that the end was missed. Otherwise the run would have noted an end, unless it
+     * became a standby. */
+    if (next_us == INT64_MAX && !note_cache_has_handover(audit->notes, outage))
+        r = journal_read_runs(outage->observer.journal->reader, 0, extend_to_run_end, outage, err);
     outage->up_us = MIN(outage->up_us, from_us + SEARCH_US);
     outage->bound |= BOUND_AT_LEAST;
     return r;

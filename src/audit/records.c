@@ -97,6 +97,11 @@ bool record_overlaps(const struct audit_filter *filter, int64_t since_us, int64_
            (filter->until_us == 0 || since_us < filter->until_us);
 }
 
+bool record_is_owner(const char *kind)
+{
+    return str_equal(kind, "NeoSet") || str_equal(kind, "GitLabCore");
+}
+
 bool record_has_outcome(const struct journal_operation_record *operation, const char *outcome)
 {
     return !outcome || (!operation->outcome && str_equal(outcome, "open")) ||
@@ -470,7 +475,7 @@ static int read_object(struct flow *flow, struct error **err)
     struct id_list operations = {0};
     const struct audit_filter *filter = flow->query->filter;
     /* These have long histories, in their own operations: searching their steps too would only be slow. */
-    bool is_owner = str_equal(filter->object, "NeoSet") || str_equal(filter->object, "GitLabCore");
+    bool is_owner = record_is_owner(filter->object);
     bool is_list = is_owner && flow->query->kind == RECORD_OPERATION && !filter->operation_kind;
     int r = find_own_operations(flow, is_list ? 1 : 0, &operations, err);
     if (r == 0 && operations.count > 0 && is_list) {

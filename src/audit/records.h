@@ -55,3 +55,5 @@ struct journal_operation_record *record_copy_operation(const struct journal_oper
 struct journal_step_record *record_copy_step(const struct journal_step_record *step);
 struct journal_wait_record *record_copy_wait(const struct journal_wait_record *wait);
 struct journal_run_record *record_copy_run(const struct journal_run_record *run);
+/* Whether the history of such an object is outside other objects' operations. */
+bool record_is_owner(const char *kind);

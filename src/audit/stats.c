@@ -215,7 +215,13 @@ static void print_groups(struct stats *stats)
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err)
 {
     struct stats stats = {.audit = audit, .by_week = by_week};
-    int r = model_each_operation(audit, filter, false, count_operation, &stats, err);
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++)
+        r = journal_reader_hold(audit->journals[i].reader, err);
+    if (r == 0)
+        r = model_each_operation(audit, filter, false, count_operation, &stats, err);
+    for (size_t i = 0; i < audit->count; i++)
+        journal_reader_release(audit->journals[i].reader);
     if (r == 0)
         r = model_each_gap(audit, filter->since_us, filter->until_us, note_gap, &stats, err);
     if (r == 0)

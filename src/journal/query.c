@@ -47,11 +47,29 @@ void query_done(struct query *query)
     query->count = 0;
 }
 
+static sqlite3_stmt *take_recent(struct journal_reader *reader, const char *sql)
+{
+    for (size_t i = 0; i < READER_RECENT_MAX; i++)
+        if (reader->recent[i] && str_equal(sqlite3_sql(reader->recent[i]), sql))
+            return STEAL(reader->recent[i]);
+    return NULL;
+}
+
+static void keep_recent(struct journal_reader *reader, sqlite3_stmt *statement)
+{
+    sqlite3_reset(statement);
+    sqlite3_clear_bindings(statement);
+    size_t slot = reader->next_recent++ % READER_RECENT_MAX;
+    sqlite3_finalize(reader->recent[slot]);
+    reader->recent[slot] = statement;
+}
+
 int query_prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
                   struct error **err)
 {
-    sqlite3_stmt *statement = NULL;
-    int code = sqlite3_prepare_v2(reader->db, buf_text(&query->sql), -1, &statement, NULL);
+    sqlite3_stmt *statement = take_recent(reader, buf_text(&query->sql));
+    int code =
+        statement ? SQLITE_OK : sqlite3_prepare_v2(reader->db, buf_text(&query->sql), -1, &statement, NULL);
     if (code != SQLITE_OK)
         return reader_fail(reader, code, err);
     for (int i = 0; i < query->count; i++) {
@@ -81,7 +99,7 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
         code = SQLITE_OK;
     if (code != SQLITE_OK)
         result = reader_fail(reader, code, err);
-    sqlite3_finalize(statement);
+    keep_recent(reader, statement);
     return result;
 }
 
@@ -117,14 +135,27 @@ int kept_run(struct journal_reader *reader, enum reader_kept kept, const int64_t
 
 int reader_begin(struct journal_reader *reader, struct error **err)
 {
-    int code = sqlite3_exec(reader->db, "BEGIN", NULL, NULL, NULL);
+    int code = reader->is_held ? SQLITE_OK : sqlite3_exec(reader->db, "BEGIN", NULL, NULL, NULL);
     return code == SQLITE_OK ? 0 : reader_fail(reader, code, err);
 }
 
 void reader_end(struct journal_reader *reader)
 {
-    if (!sqlite3_get_autocommit(reader->db))
+    if (!reader->is_held && !sqlite3_get_autocommit(reader->db))
         (void)sqlite3_exec(reader->db, "COMMIT", NULL, NULL, NULL);
+}
+
+int journal_reader_hold(struct journal_reader *reader, struct error **err)
+{
+    int result = reader_begin(reader, err);
+    reader->is_held = result == 0;
+    return result;
+}
+
+void journal_reader_release(struct journal_reader *reader)
+{
+    reader->is_held = false;
+    reader_end(reader);
 }
 
 int64_t reader_detail_number(const char *detail, const char *key)

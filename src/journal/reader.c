@@ -274,6 +274,8 @@ static int open_reader(struct journal_reader *reader, const char *path, struct e
     int code = sqlite3_open_v2(reader->place.path, &reader->db, flags, NULL);
     if (code != SQLITE_OK)
         return reader_fail(reader, code, err);
+    /* Otherwise partial indexes make SQLite compile a statement again whenever its parameters change. */
+    (void)sqlite3_db_config(reader->db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
     result = settings_apply_reader(reader->db, reader->place.path, err);
     if (result == 0)
         result = check_header(reader, err);
@@ -300,6 +302,8 @@ void journal_reader_close(struct journal_reader *reader)
     reader_nonces_free(reader);
     for (int i = 0; i < READER_KEPT_COUNT; i++)
         sqlite3_finalize(reader->kept[i]);
+    for (int i = 0; i < READER_RECENT_MAX; i++)
+        sqlite3_finalize(reader->recent[i]);
     ENSURE(sqlite3_close(reader->db) == SQLITE_OK);
     place_done(&reader->place);
     free(reader->journal_id);

@@ -74,6 +74,16 @@ int journal_read_entries(struct journal_reader *reader, const struct journal_ent
 int journal_read_entry(struct journal_reader *reader, int64_t seq, journal_entry_each *each, void *context,
                        struct error **err);
 
+/* Like journal_read_entries(), oldest first, where filter->about is an owner whose entries are in its own
+ * operations or in none. Faster, because it skips other objects' operations. */
+int journal_read_owned(struct journal_reader *reader, const struct journal_entry_filter *filter,
+                       journal_entry_each *each, void *context, struct error **err);
+
+/* Between these, reads share one transaction instead of locking for each query. That delays the writer's
+ * checkpoints, so the caller must not wait for anything meanwhile, such as its output. */
+int journal_reader_hold(struct journal_reader *reader, struct error **err);
+void journal_reader_release(struct journal_reader *reader);
+
 /* Of one operation: its begin, an end other than `completed`, its notes, the wait_begin entries other than
  * `ready`, and the intents of applied deletions that retried a failed pod. Sets only seq, kind, run, at_us,
  * operation, action, object, namespace, name, reason and detail. */

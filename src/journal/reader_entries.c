@@ -237,23 +237,32 @@ int entry_cursor_next(struct journal_reader *reader, struct entry_cursor *cursor
     return 0;
 }
 
+int entry_cursor_each(struct journal_reader *reader, struct entry_cursor *cursor, journal_entry_each *each,
+                      void *context, struct error **err)
+{
+    struct page page = {0};
+    int result = 0;
+    do {
+        result = entry_cursor_next(reader, cursor, &page, err);
+        for (size_t i = 0; result == 0 && i < page.count; i++) {
+            if (!each(context, &page.entries[i])) {
+                cursor->left = 0;
+                break;
+            }
+        }
+    } while (result == 0 && page.count > 0);
+    page_done(&page);
+    return result;
+}
+
 /* --- entries ---------------------------------------------------------------------------------- */
 
 int journal_read_entries(struct journal_reader *reader, const struct journal_entry_filter *filter,
                          journal_entry_each *each, void *context, struct error **err)
 {
     struct entry_cursor cursor;
-    struct page page = {0};
-    bool more = true;
     int result = entry_cursor_begin(reader, filter, &cursor, err);
-    while (result == 0 && more) {
-        result = entry_cursor_next(reader, &cursor, &page, err);
-        more = result == 0 && page.count > 0;
-        for (size_t i = 0; more && i < page.count; i++)
-            more = each(context, &page.entries[i]);
-    }
-    page_done(&page);
-    return result;
+    return result < 0 ? result : entry_cursor_each(reader, &cursor, each, context, err);
 }
 
 static int not_there(const struct journal_reader *reader, int64_t seq, struct error **err)

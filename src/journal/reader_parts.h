@@ -11,7 +11,7 @@
 
 #include <sqlite3.h>
 
-enum { READER_PAGE_ROWS = 1000, READER_PARAMETERS_MAX = 16 };
+enum { READER_PAGE_ROWS = 1000, READER_PARAMETERS_MAX = 16, READER_RECENT_MAX = 16 };
 
 struct nonce; /* of a run, as far as it was looked up */
 
@@ -47,7 +47,7 @@ void query_add_object(struct query *query, const char *wanted);
 void query_done(struct query *query);
 int query_prepare(struct journal_reader *reader, const struct query *query, sqlite3_stmt **ret,
                   struct error **err);
-/* Steps until done or page rows; visit copies what it needs. The statement is finalized. */
+/* Steps until done or page rows; visit copies what it needs. The statement is reused. */
 typedef void query_visit(void *context, sqlite3_stmt *statement);
 int query_run(struct journal_reader *reader, const struct query *query, query_visit *visit, void *context,
               struct error **err);
@@ -73,7 +73,7 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
                                 " AND kind = 'wait_end' AND seq > ?2 AND seq <= ?3 ORDER BY seq")            \
     X(OPERATION, "SELECT " READER_OPERATION_COLUMNS " FROM operation WHERE id = ?1")                         \
     X(SUMMARY, "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"               \
-               " FROM entry AS e WHERE operation = ?1 AND seq <= ?2 AND action <> 'ready' AND CASE"          \
+               " FROM entry AS e WHERE operation = ?1 AND +seq <= ?2 AND action <> 'ready' AND CASE"         \
                " WHEN step IS NULL THEN iif(kind = 'note' OR kind = 'begin' OR kind = 'wait_begin'"          \
                " OR (kind = 'end' AND action <> 'completed'), 1, 0)"                                         \
                " WHEN action = 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"                      \
@@ -101,6 +101,9 @@ struct journal_reader {
     bool had_wal;      /* and not empty */
     struct nonce *nonces;
     sqlite3_stmt *kept[READER_KEPT_COUNT];
+    sqlite3_stmt *recent[READER_RECENT_MAX]; /* statements of query_run() that are not running */
+    size_t next_recent;
+    bool is_held; /* see journal_reader_hold() */
 };
 
 /* Steps until done or until visit has enough (false); the statement is reset. */
@@ -146,6 +149,9 @@ int entry_cursor_begin(struct journal_reader *reader, const struct journal_entry
                        struct entry_cursor *ret, struct error **err);
 int entry_cursor_next(struct journal_reader *reader, struct entry_cursor *cursor, struct page *page,
                       struct error **err);
+/* All remaining pages, until `each` returns false. */
+int entry_cursor_each(struct journal_reader *reader, struct entry_cursor *cursor, journal_entry_each *each,
+                      void *context, struct error **err);
 
 /* The nonce of a run, or NULL when its start was pruned and is known no more. The reader's. */
 int reader_nonce(struct journal_reader *reader, int64_t run, const char **ret, struct error **err);

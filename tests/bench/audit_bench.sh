@@ -113,9 +113,10 @@ scan_ms=$((cpu_ms > 0 ? cpu_ms : 1))
 echo "baseline: sqlite3 scans all entries and counts $(cat "$scratch/out") notes in $wall_ms ms ($cpu_ms ms CPU)"
 report "postmortem of an operation" 200 postmortem "$(run list --outcome failed --limit 1 -o name)"
 report "postmortem of an object, 30 days" 200 postmortem --for "NeoSet/$object" --since "$(date -u -d "$day - 30 days" +%F)"
+report "postmortem of an object, all time" 200 postmortem --for "NeoSet/$object"
 report "stats by object" 1000 stats
 report "stats by week" 1000 stats --by week
-report "list, 10,000 rows with summaries" 1000 list --limit 10000
+report "list, 10,000 rows" 50 list --limit 10000
 report "export outages" 1000 export outages
 
 # Both in turns, so that a busy neighbour hits both.

@@ -382,6 +382,52 @@ static void an_unobserved_time_makes_a_bound(void **state)
     EXPECT(audit_export_outages, "duration_s bound end", "31 at_most ready;7 at_least open;");
 }
 
+static void an_open_outage_lasts_only_while_a_leader_watched(void **state)
+{
+    (void)state;
+    down(A, 0, 0, "");
+    at(20);
+    lead(B);
+    down(B, 0, 0, "");
+    at(500);
+    append(A, (struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    at(900);
+    roll(B, ROLLOUT("2"));
+    read_journals("A");
+    EXPECT(audit_export_outages, "duration_s bound end", "0 at_least open;");
+    read_journals("AB");
+    EXPECT(audit_export_outages, "duration_s bound end", "900 at_least open;");
+}
+
+/* More notes than a page holds, in the owner's operation, in none, and in one that began before the range. */
+static void an_owners_notes_are_found_among_other_operations(void **state)
+{
+    (void)state;
+    enum { OUTAGES = 600, LATER_S = 8 * 24 * 3600 };
+    int64_t operations[] = {roll(A, ROLLOUT("2")), 0, 0};
+    at(LATER_S);
+    operations[1] = begin(A, "scale", "{}");
+    int64_t other = append(A, (struct journal_entry){.kind = JOURNAL_BEGIN,
+                                                     .action = "rollout",
+                                                     .object = "NeoSet",
+                                                     .namespace = "db",
+                                                     .name = "other",
+                                                     .detail = "{}"});
+    CLEANUP_BUF struct buf expected = BUF_INIT(4096);
+    for (int i = 0; i < OUTAGES; i++) {
+        down(A, operations[i % 3], LATER_S + i, "");
+        for (int j = 0; j < (i > 550 ? i - 550 : 1); j++)
+            note(A, other, "trouble", "{\"owner\":\"NeoSet/other\"}");
+        up(A, operations[i % 3], LATER_S + i, LATER_S + i + 1, "");
+        buf_add_text(&expected, "1;");
+    }
+    read_journals("A");
+    world.filter = (struct audit_filter){.object = "NeoSet", .name = "db"};
+    EXPECT(audit_export_outages, "duration_s", buf_text(&expected));
+    world.filter.since_us = time_us(LATER_S);
+    EXPECT(audit_export_outages, "duration_s", buf_text(&expected));
+}
+
 static void a_completed_rollout_keeps_its_failures(void **state)
 {
     (void)state;
@@ -467,6 +513,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_part_without_identity_is_joined_by_its_goal, setup, teardown),
         cmocka_unit_test_setup_teardown(an_outage_that_spans_an_undo_counts_once, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unobserved_time_makes_a_bound, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_open_outage_lasts_only_while_a_leader_watched, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_owners_notes_are_found_among_other_operations, setup, teardown),
         cmocka_unit_test_setup_teardown(a_completed_rollout_keeps_its_failures, setup, teardown),
         cmocka_unit_test_setup_teardown(stats_give_percentiles_by_week, setup, teardown),
         cmocka_unit_test_setup_teardown(stats_state_a_pruned_range, setup, teardown),

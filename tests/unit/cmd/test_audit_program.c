@@ -246,6 +246,10 @@ static void tables_fit_the_terminal_and_only_the_terminal(void **state)
     assert_non_null(strstr(text, "\xe2\x80\xa6"));
     for (char *line = strtok(text, "\r\n"); line; line = strtok(NULL, "\r\n"))
         assert_true(text_width(line) <= 110);
+    stage->run.columns = 100;
+    CLEANUP_FREE char *narrow = xstrdup(run(stage, "list --journal JOURNAL")->output);
+    for (char *line = strtok(narrow, "\r\n"); line; line = strtok(NULL, "\r\n"))
+        assert_true(text_width(line) <= 100);
     stage->run.columns = 0;
     assert_null(strstr(run(stage, "list --journal JOURNAL")->output, "\xe2\x80\xa6"));
     assert_non_null(strstr(stage->run.output, "NeoSet/clickhouse"));
