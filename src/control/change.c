@@ -93,28 +93,46 @@ static uint32_t hash_cause(const char *cause)
     return 2 + ((uint32_t)digest[0] << 16 | (uint32_t)digest[1] << 8 | digest[2]);
 }
 
+/* A number or version with its unit, a ticket such as INC-42, or a switch. */
+static bool is_plain_value(const char *text)
+{
+    static const char *const switches[] = {"true", "false", "on", "off"};
+    size_t length = strcspn(text, " &");
+    while (length > 0 && strchr(".,;:)", text[length - 1]))
+        length--;
+    for (size_t i = 0; i < ARRAY_SIZE(switches); i++)
+        if (strlen(switches[i]) == length && strncasecmp(text, switches[i], length) == 0)
+            return true;
+    size_t project = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    size_t at = text[project] == '-' ? project + 1 : 0;
+    if (length > SETTING_MAX || !isdigit((unsigned char)text[at]))
+        return false;
+    at += strspn(text + at, "0123456789.");
+    return at + strspn(text + at, "kKMGTBismhd%") >= length;
+}
+
 /* cause[at] is "=". Only a short setting in a sentence or a link, such as max_connections=500, is harmless.
  */
 static bool may_assign_secret(const char *cause, size_t at)
 {
     static const char *const signs[] = {"kubectl", " --",   "env", "pass", "pw",
                                         "secret",  "token", "key", "auth", "cred"};
+    CLEANUP_FREE char *before = xstrndup(cause, at);
     for (size_t i = 0; i < ARRAY_SIZE(signs); i++) {
-        const char *found = strcasestr(cause, signs[i]);
-        if (found && found < cause + at)
+        if (strcasestr(before, signs[i]))
             return true;
     }
     for (size_t i = at; i > 0 && (isalnum((unsigned char)cause[i - 1]) || cause[i - 1] == '_'); i--)
         if (isupper((unsigned char)cause[i - 1]) && !islower((unsigned char)cause[i]))
             return true; /* an environment variable */
-    return strcspn(cause + at + 1, " &") > SETTING_MAX;
+    return !is_plain_value(cause + at + 1);
 }
 
 /* kubectl --record stores its command line without quotes, so the end of a value cannot be found. */
 static char *redact_cause(const char *cause)
 {
     size_t length = strcspn(cause, "={");
-    while (cause[length] == '=' && !may_assign_secret(cause, length))
+    while (cause[length] == '=' && length < TEXT_MAX && !may_assign_secret(cause, length))
         length += 1 + strcspn(cause + length + 1, "={");
     for (const char *url = strstr(cause, "://"); url; url = strstr(url + 3, "://"))
         if (url[3 + strcspn(url + 3, "@/ ")] == '@')
@@ -141,16 +159,24 @@ static bool was_announced(const struct change_observer *observer, const char *ca
            lead_us < observer->annotated_us - observer->unexplained_us;
 }
 
+bool change_cause_differs(const struct change_observer *before, const struct change_observer *after)
+{
+    return before->cause_hash ? before->cause_hash != after->cause_hash
+                              : before->redacted_hash && before->redacted_hash != after->redacted_hash;
+}
+
 struct change *change_observe(struct change_observer *observer, const cJSON *object, bool is_next,
                               int64_t wall_us)
 {
     const struct change_observer last = *observer;
     const char *cause = kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION);
     observer->generation = kube_object_generation(object);
+    CLEANUP_FREE char *redacted = cause ? redact_cause(cause) : NULL;
     observer->cause_hash = hash_cause(cause);
+    observer->redacted_hash = hash_cause(redacted);
     if (entries_of(object))
         observer->written_us = newest_write_us(object);
-    bool is_new_cause = cause && last.cause_hash && last.cause_hash != observer->cause_hash;
+    bool is_new_cause = cause && change_cause_differs(&last, observer);
     if (observer->generation == last.generation) {
         if (is_new_cause)
             observer->annotated_us = is_next ? wall_us : time_of(cause_entry(object));
@@ -165,7 +191,7 @@ struct change *change_observe(struct change_observer *observer, const cJSON *obj
         change->cause_us = time_of(cause_entry(object));
     if (is_new_cause ? change->seen_us || change->cause_us
                      : cause && (change->generation == 1 || was_announced(&last, cause, wall_us)))
-        change->cause = redact_cause(cause);
+        change->cause = STEAL(redacted);
     observer->annotated_us = 0;
     observer->unexplained_us = change->cause || !last.generation ? 0 : wall_us;
     return change;

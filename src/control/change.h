@@ -14,7 +14,8 @@ struct change_observer {
     int64_t written_us;     /* the newest time in managedFields */
     int64_t annotated_us;   /* when a new change-cause was seen without an edit; 0: not since the last edit */
     int64_t unexplained_us; /* when the last edit was seen, if it had no change-cause */
-    uint32_t cause_hash;    /* 0: unknown */
+    uint32_t cause_hash;    /* 0: unknown. Never store it: it would confirm a guess at a secret */
+    uint32_t redacted_hash; /* of the redacted change-cause; 0: unknown */
 };
 
 /* The evidence about one new generation. */
@@ -35,6 +36,8 @@ struct change *change_observe(struct change_observer *observer, const cJSON *obj
                               int64_t wall_us);
 /* Whether the change-cause that was just observed, without an edit, may describe the current generation. */
 bool change_cause_follows_edit(const struct change_observer *observer);
+/* False if the earlier change-cause is unknown. */
+bool change_cause_differs(const struct change_observer *before, const struct change_observer *after);
 void change_free(struct change *change);
 
 /* Compares two specs, or the same parts of them. Returns an object with `changes`, and with `actor`,

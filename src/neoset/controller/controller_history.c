@@ -144,7 +144,8 @@ static void load_baseline(struct set_history *history, const struct neoset_fact 
         inherit_running(history, json_get(stored, "running"));
     if (history->observer.generation < observed)
         history->observer = (struct change_observer){
-            .generation = observed, .cause_hash = is_valid ? (uint32_t)json_int64_or(stored, "cause", 0) : 0};
+            .generation = observed,
+            .redacted_hash = is_valid ? (uint32_t)json_int64_or(stored, "cause", 0) : 0};
     while (history->pending && history->pending->generation <= observed)
         drop_oldest(history);
 }
@@ -170,7 +171,7 @@ static void store_baseline(const struct recording *recording, cJSON *patch)
         if (!shows_finished(recording->set, status, detail->string))
             json_add_item(running, detail->string, shared_part(detail));
     CLEANUP_FREE char *running_text = json_print_sorted(running);
-    CLEANUP_FREE char *text = xasprintf("{\"cause\":%u,\"running\":%s,%s", history->observer.cause_hash,
+    CLEANUP_FREE char *text = xasprintf("{\"cause\":%u,\"running\":%s,%s", history->observer.redacted_hash,
                                         running_text, history->baseline + 1);
     if (text_hash64(text) != history->stored_hash)
         json_set_str(status, STATUS_FIELD, text);
@@ -427,14 +428,14 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
     if (observed > 0 && observed <= set->generation && (observed > history->generation || is_foreign))
         load_baseline(history, set, object, observed);
     history->stored_hash = stored_hash;
-    uint32_t old_cause = history->observer.cause_hash;
+    const struct change_observer before = history->observer;
     struct change *change = change_observe(&history->observer, object, is_next, env_wall_us(controller->env));
     if (change) {
         add_pending(history, change);
         /* A creation records nothing yet, and many new NeoSets should not each hold a copy of their spec. */
         if (!history->baseline)
             take_pending(&(struct recording){controller, set, history});
-    } else if (is_active && is_next && old_cause != history->observer.cause_hash) {
+    } else if (is_active && is_next && change_cause_differs(&before, &history->observer)) {
         CLEANUP_JSON cJSON *detail = change_describe_cause(object);
         if (detail && change_cause_follows_edit(&history->observer))
             add_identity(detail, HISTORY_FOLLOWS, set, set->generation);

@@ -98,6 +98,8 @@ static void a_cause_holds_no_values(void **state)
     EXPECT("cause", "Set DB_2=[redacted]", {1, 1, "Set DB_2=x", ""});
     EXPECT("cause", "x=[redacted]", {1, 1, "x=0123456789abcdef0123", ""});
     EXPECT("cause", "Use mysql://[redacted]", {1, 1, "Use mysql://root:x@db/a", ""});
+    EXPECT("cause", "dsn=[redacted]", {1, 1, "dsn=root:x@db", ""});
+    EXPECT("cause", "ssl=on, cache=2Gi, salt=[redacted]", {1, 1, "ssl=on, cache=2Gi, salt=1abc", ""});
     const char *sentence = "Set max_connections=500, maxUnavailable=2: https://example.com/?id=INC-42";
     EXPECT("cause", sentence, {1, 1, sentence, ""});
 }

@@ -120,6 +120,40 @@ static void an_edit_that_joins_a_rollout_is_recorded(void **state)
     assert_string_equal(sql(scene, NEWEST("edit", "to")), "spec.template.spec.subdomain");
 }
 
+static void scale_with_cause(struct scene *scene, int replicas, const char *cause)
+{
+    CLEANUP_FREE char *patch = xasprintf(
+        "{\"metadata\":{\"annotations\":{\"kubernetes.io/change-cause\":\"%s\"}},\"spec\":{\"replicas\":%d}}",
+        cause, replicas);
+    patch_set(scene, patch);
+    pass(scene, 60 * US_PER_S);
+}
+
+static int64_t stored_cause(struct scene *scene)
+{
+    CLEANUP_JSON cJSON *set = sim_server_get(scene->server, SET_PATH);
+    const char *text = json_path_str(set, "status", "observedSpec", NULL);
+    CLEANUP_JSON cJSON *stored = NULL;
+    assert_int_equal(json_parse(text, strlen(text), &stored, NULL), 0);
+    return json_int64_or(stored, "cause", 0);
+}
+
+/* The status is in the journal's request bodies, where such a hash would confirm a guess. */
+static void the_status_has_no_hash_of_a_redacted_value(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    scale_with_cause(scene, 4, "PASSWORD=one");
+    int64_t first = stored_cause(scene);
+    scale_with_cause(scene, 5, "PASSWORD=two");
+    assert_int_equal(stored_cause(scene), first);
+    assert_string_equal(sql(scene, NEWEST("scale", "cause")), "PASSWORD=[redacted]");
+    restart(scene);
+    assert_edits(scene, "");
+    scale_with_cause(scene, 6, "more traffic");
+    assert_int_not_equal(stored_cause(scene), first);
+}
+
 /* The leader dies in the middle of an operation, another journal finishes it, and the first leads again. */
 static void assert_failover(struct scene *scene, const char *identity_sql, const char *finished)
 {
@@ -171,6 +205,7 @@ int main(void)
         scene_test(edits_without_a_controller_are_found),
         scene_test(the_status_of_an_older_controller_yields_no_false_edit),
         scene_test(an_edit_that_joins_a_rollout_is_recorded),
+        scene_test(the_status_has_no_hash_of_a_redacted_value),
         scene_test(a_rollout_keeps_its_identity_across_a_failover),
         scene_test(a_new_leader_ends_an_operation_without_a_step),
     };
