@@ -109,7 +109,8 @@ static void visit_range(void *context, sqlite3_stmt *statement)
 static int narrow_by_time(struct journal_reader *reader, const struct journal_operation_filter *filter,
                           struct range *range, struct error **err)
 {
-    if (!filter->since_us && !filter->until_us)
+    /* One object has fewer operations than a time range. */
+    if (filter->name || (!filter->since_us && !filter->until_us))
         return 0;
     struct query query = QUERY_INIT;
     query_add(&query, "SELECT min(id), max(id) FROM operation WHERE 1");

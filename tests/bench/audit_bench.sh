@@ -119,6 +119,18 @@ report "stats by week" 1000 stats --by week
 report "list, 10,000 rows" 50 list --limit 10000
 report "export outages" 1000 export outages
 
+# An incident in a whole fleet: each of 10,000 outages ends outside its operation, so its end must be searched for.
+# Reports do not check the hashes.
+cat "$(dirname "$0")/../golden/journal-v1/journal.db" >"$scratch/fleet.db"
+sqlite3 "$scratch/fleet.db" "
+    DROP TRIGGER entry_in_order;
+    INSERT INTO entry (seq, kind, run, epoch, at_us, mono_us, operation, action, object, namespace, name, detail, hash)
+    SELECT seq + value + 1, 'note', run, epoch, at_us + value * 1000, mono_us,
+        iif(value % 2, NULL, (SELECT max(id) FROM operation)), iif(value % 2, 'up', 'down'), 'Pod', 'fleet', 'db-' || (value / 2),
+        json_object('down_us', at_us, 'up_us', at_us + value * 1000), hash
+    FROM (SELECT * FROM entry ORDER BY seq DESC LIMIT 1), generate_series(0, 19999)"
+journal=$scratch/fleet.db report "stats, 10,000 outages in 20 s" 1000 stats
+
 # Both in turns, so that a busy neighbour hits both.
 ours=
 shell=
