@@ -132,7 +132,7 @@ static bool may_assign_secret(const char *cause, size_t at)
 static char *redact_cause(const char *cause)
 {
     size_t length = strcspn(cause, "={");
-    while (cause[length] == '=' && length < TEXT_MAX && !may_assign_secret(cause, length))
+    while (length < TEXT_MAX && cause[length] == '=' && !may_assign_secret(cause, length))
         length += 1 + strcspn(cause + length + 1, "={");
     for (const char *url = strstr(cause, "://"); url; url = strstr(url + 3, "://"))
         if (url[3 + strcspn(url + 3, "@/ ")] == '@')
