@@ -11,6 +11,10 @@
 /* Keeps a hook Job or Pod until its result is in the GitLabCore's status. */
 #define RELEASE_HOOK_FINALIZER "gitlabcore.apps.gitlab.com/hook"
 
+/* The Secret that holds the objects with generated values. Its name starts with the GitLabCore's. */
+#define RELEASE_BACKUP_SUFFIX "-render-backup"
+#define RELEASE_BACKUP_TYPE "operator.gitlab.com/render-backup"
+
 #define RELEASE_NAME_LABEL "operator.gitlab.com/release-name"
 #define RELEASE_NAMESPACE_LABEL "operator.gitlab.com/release-namespace"
 #define RELEASE_UID_LABEL "operator.gitlab.com/release-uid"

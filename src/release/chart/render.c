@@ -189,19 +189,30 @@ int chart_render_parse(const char *text, size_t length, const char *namespace, s
     return result;
 }
 
-char *chart_render_differences(const struct chart_render *a, const struct chart_render *b)
+char *chart_render_mark_unstable(struct chart_render *a, const struct chart_render *b)
 {
     CLEANUP_BUF struct buf names = BUF_INIT(4096);
     size_t count = 0;
     for (size_t i = 0; i < a->count; i++) {
-        const struct chart_object *object = &a->objects[i];
+        struct chart_object *object = &a->objects[i];
         const struct chart_object *other = find_object(b, object, NULL);
-        if ((!other || !str_equal(object->json, other->json)) && count++ < DIFFERENCES_NAMED_MAX)
+        if (other && str_equal(object->json, other->json))
+            continue;
+        object->stability = other ? CHART_RANDOM_CONTENT : CHART_RANDOM_NAME;
+        if (count++ < DIFFERENCES_NAMED_MAX)
             buf_addf(&names, "%s%s/%s", count > 1 ? ", " : "", object->kind, object->name);
     }
     if (count > DIFFERENCES_NAMED_MAX)
         buf_addf(&names, " and %zu more", count - DIFFERENCES_NAMED_MAX);
     return count > 0 ? buf_take(&names) : NULL;
+}
+
+bool chart_render_is_unstable(const struct chart_render *render)
+{
+    for (size_t i = 0; i < render->count; i++)
+        if (render->objects[i].stability != CHART_STABLE)
+            return true;
+    return false;
 }
 
 struct chart_render *chart_render_ref(struct chart_render *render)
@@ -226,6 +237,7 @@ void chart_render_unref(struct chart_render *render)
     }
     free(render->objects);
     free(render->key);
+    free(render->origin);
     free(render->version);
     free(render->gitlab_version);
     free(render);

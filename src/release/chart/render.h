@@ -6,6 +6,9 @@
 
 #include "base/json.h"
 
+/* How an object differs between two renders of the same input. Render files store these numbers. */
+enum chart_stability { CHART_STABLE = 0, CHART_RANDOM_CONTENT = 1, CHART_RANDOM_NAME = 2 };
+
 struct chart_object {
     char *api_version;
     char *kind;
@@ -14,11 +17,13 @@ struct chart_object {
     char *source;    /* "gitlab/charts/gitlab/charts/webservice/templates/deployment.yaml"; may be "" */
     char *hook;      /* the annotation helm.sh/hook; NULL: not a hook */
     char *json;      /* the whole object: text takes a fraction of a tree's memory */
+    enum chart_stability stability;
 };
 
 /* Read only, and shared by counting references. */
 struct chart_render {
     char *key;                    /* a digest of all inputs: the same key means the same objects */
+    char *origin;                 /* a digest of the values and the archive alone */
     char *version;                /* of the chart */
     char *gitlab_version;         /* without "v"; "" when the chart does not say */
     struct chart_object *objects; /* in Helm's order */
@@ -33,8 +38,10 @@ cJSON *chart_object_tree(const struct chart_object *object);
  * that is rendered twice. namespace is the release's. Safe off the event loop. */
 int chart_render_parse(const char *text, size_t length, const char *namespace, struct chart_render **ret,
                        struct error **err);
-/* Names the objects that differ ("Secret/a, Deployment/b"); NULL when none does. The caller's. */
-char *chart_render_differences(const struct chart_render *a, const struct chart_render *b);
+/* Sets the stability of a's objects, and names those that differ in b ("Secret/a, Deployment/b"). NULL when
+ * none does. The caller frees it. */
+char *chart_render_mark_unstable(struct chart_render *a, const struct chart_render *b);
+bool chart_render_is_unstable(const struct chart_render *render);
 
 struct chart_render *chart_render_ref(struct chart_render *render);
 /* NULL is fine. */

@@ -166,6 +166,19 @@ static void load_file(void *context)
         (void)render_file_parse(&file, slot->namespace, slot->version.text, &slot->work->stored, NULL);
 }
 
+static void format_file(const struct render_slot *slot, const char *output, const char *second_output,
+                        struct buf *file)
+{
+    struct render_work *work = slot->work;
+    struct chart_render *first = NULL, *second = NULL;
+    if (second_output && chart_render_parse(output, strlen(output), slot->namespace, &first, NULL) == 0 &&
+        chart_render_parse(second_output, strlen(second_output), slot->namespace, &second, NULL) == 0)
+        work->unstable = chart_render_mark_unstable(first, second);
+    chart_render_unref(second);
+    render_file_format(work->inputs, work->setup, work->archive->app_version, output, first, file);
+    chart_render_unref(first);
+}
+
 /* Fills file and the work's render, or returns why the output cannot be used. */
 static char *parse_output(const struct render_slot *slot, struct buf *file)
 {
@@ -179,18 +192,13 @@ static char *parse_output(const struct render_slot *slot, struct buf *file)
                                             .problem = work->problem};
         return helm_failure(&result, work->values);
     }
-    render_file_format(work->inputs, work->setup, work->archive->app_version, output, file);
+    format_file(slot, output, second_output, file);
     free(STEAL(output));
     CLEANUP_ERROR struct error *err = NULL;
     if (render_file_parse(file, slot->namespace, slot->version.text, &work->stored, &err) < 0)
         return chart_redact(NULL, error_text(err), work->values);
     if (work->stored.render->count == 0)
         return xstrdup("Helm rendered no objects"); /* cleanup would delete the whole release */
-    struct chart_render *second = NULL;
-    if (second_output &&
-        chart_render_parse(second_output, strlen(second_output), slot->namespace, &second, NULL) == 0)
-        work->unstable = chart_render_differences(work->stored.render, second);
-    chart_render_unref(second);
     if (work->errors[0])
         work->warnings = chart_redact(work->errors_head, work->errors, work->values);
     return NULL;
@@ -261,11 +269,12 @@ static int poll_render(struct render_slot *slot, struct archive *archive, const 
                        const struct chart_request *request, const char *inputs, struct error **err)
 {
     CLEANUP_FREE char *kinds = chart_digest(request->api_versions, strlen(request->api_versions));
-    CLEANUP_FREE char *setup =
-        xasprintf("%s %s %s %s", archive->digest, helm_version, request->kube_version, kinds);
+    CLEANUP_FREE char *cluster = xasprintf(" %s %s", request->kube_version, kinds);
+    CLEANUP_FREE char *setup = xasprintf("%s %s%s", archive->digest, helm_version, cluster);
+    const struct stored_render *stored = &slot->stored;
     const struct render_work *failed = slot->failed;
     int64_t now_us = env_boot_us(shared_of(slot)->env);
-    if (str_equal(slot->stored.inputs, inputs) && str_equal(slot->stored.setup, setup))
+    if (str_equal(stored->inputs, inputs) && str_equal(stored->setup, setup) && !stored->unmarked_output)
         return 0;
     if (failed && str_equal(failed->inputs, inputs) && str_equal(failed->setup, setup) &&
         now_us < slot->retry_us) {
@@ -281,6 +290,10 @@ static int poll_render(struct render_slot *slot, struct archive *archive, const 
                                        .values = json_copy(request->values),
                                        .kube_version = xstrdup(request->kube_version),
                                        .api_versions = xstrdup(request->api_versions)};
+    /* Its passwords are in use, so it counts as the first of the two renders, even with a newer Helm. */
+    if (stored->unmarked_output && str_equal(stored->inputs, inputs) &&
+        str_starts_with(stored->setup, archive->digest) && str_ends_with(stored->setup, cluster))
+        slot->work->output = xstrdup(stored->unmarked_output);
     archive->readers++;
     run_helm(slot);
     return CHART_PENDING;

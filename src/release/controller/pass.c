@@ -167,6 +167,7 @@ static const struct {
     {task_preflight, SCOPE_CONVERGE},
     {task_render_running, SCOPE_REPAIR},
     {task_add_finalizer, SCOPE_CONVERGE},
+    {task_back_up, SCOPE_CONVERGE},
     {task_await_secrets, SCOPE_CONVERGE},
     {task_run_hooks, SCOPE_CONVERGE},
     {task_await_migration, SCOPE_CONVERGE},

@@ -70,7 +70,8 @@ struct rendering {
     bool is_started;
     struct charts_call *call;
     struct env_timer *timer;
-    struct object_set *chart; /* NULL without a reason: not ready yet */
+    struct chart_render *render; /* until it is prepared */
+    struct object_set *chart;    /* NULL without a reason: not ready yet */
     char *reason;
     char *message;
 };
@@ -206,6 +207,9 @@ enum progress apply_check_served(struct pass *pass, const struct object_set *set
 enum progress apply_check_owner(struct pass *pass, const struct kube_ref *ref, const cJSON *live);
 void apply_remember(struct pass *pass, const cJSON *live);
 
+/* backup.c: the snapshot to use with a render; the caller frees it. A stable render leaves *ret alone. */
+enum progress backup_read(struct pass *pass, const struct chart_render *render, cJSON **ret);
+
 /* jobs.c */
 bool job_is_recorded(const struct pass *pass, const struct release_object *job);
 enum progress job_record_completion(struct pass *pass, const struct release_object *job, const cJSON *live);
@@ -248,6 +252,7 @@ void rendering_clear(struct rendering *rendering);
 typedef bool pass_task(struct pass *pass);
 pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
 pass_task task_check_takeover;                                                   /* version.c */
+pass_task task_back_up;                                                          /* backup.c */
 pass_task task_await_secrets;                                                    /* apply.c */
 pass_task task_run_hooks;                                                        /* hooks.c */
 pass_task task_await_migration, task_plan, task_advance;                         /* advance.c */

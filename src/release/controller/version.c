@@ -5,6 +5,7 @@
 #include "release/chart/values.h"
 #include "release/controller/pass.h"
 #include "release/plan/prepare.h"
+#include "release/plan/unstable.h"
 
 /* After this long the pass goes on without the render, and a later pass collects it. */
 #define RENDER_PATIENCE_US (3 * US_PER_S)
@@ -93,33 +94,62 @@ void rendering_clear(struct rendering *rendering)
 {
     charts_cancel(&rendering->call);
     env_timer_cancel(rendering->pass->services->env, &rendering->timer);
+    chart_render_unref(rendering->render);
     object_set_unref(rendering->chart);
     free(rendering->reason);
     free(rendering->message);
 }
 
-static void prepare(struct rendering *rendering, const struct chart_render *render)
+static void prepare(struct rendering *rendering, const cJSON *snapshot)
 {
+    const struct chart_render *render = rendering->render;
+    CLEANUP_FREE char *digest = release_digest(snapshot);
+    CLEANUP_FREE char *key = xasprintf("%s%s", render->key, snapshot ? digest : "");
     struct release *release = rendering->pass->release;
     struct object_set *const known[] = {release->newest, release->running};
     for (size_t i = 0; i < ARRAY_SIZE(known); i++) {
-        if (known[i] && str_equal(known[i]->render_key, render->key)) {
+        if (known[i] && str_equal(known[i]->render_key, key)) {
             object_set_assign(&rendering->chart, known[i]);
             return;
         }
     }
     CLEANUP_ERROR struct error *err = NULL;
     const struct release_reconciler *reconciler = release->reconciler;
-    if (release_prepare(render, rendering->pass->core, reconciler->catalog, &reconciler->policy,
-                        &rendering->chart, &err) < 0) {
+    struct chart_render *restored = snapshot ? unstable_restore(render, snapshot, key) : NULL;
+    int result = release_prepare(restored ? restored : render, rendering->pass->core, reconciler->catalog,
+                                 &reconciler->policy, &rendering->chart, &err);
+    chart_render_unref(restored);
+    if (result < 0) {
         rendering->reason = xstrdup("RenderFailed");
         rendering->message = xstrdup(error_text(err));
-    } else if (rendering == &rendering->pass->next && rendering->chart->skipped > 0) {
+        return;
+    }
+    rendering->chart->snapshot = snapshot ? json_copy(snapshot) : NULL;
+    if (rendering == &rendering->pass->next && rendering->chart->skipped > 0) {
         release_event(
             release, false, "ObjectsSkipped",
             "Skipped %zu CRD and RBAC objects of chart %s. An administrator must create any that are needed.",
             rendering->chart->skipped, render->version);
     }
+}
+
+/* False while the render backup is being read. */
+static bool finish_rendering(struct rendering *rendering)
+{
+    if (!rendering->render)
+        return true;
+    CLEANUP_JSON cJSON *snapshot = NULL;
+    enum progress progress = backup_read(rendering->pass, rendering->render, &snapshot);
+    if (progress == PENDING)
+        return false;
+    if (progress == DONE) {
+        prepare(rendering, snapshot);
+    } else if (progress == FAILED) {
+        rendering->reason = xstrdup("ApplyFailed");
+        rendering->message = xstrdup(rendering->pass->why);
+    }
+    chart_render_unref(STEAL(rendering->render));
+    return true;
 }
 
 static void rendered(void *context, const struct chart_result *result)
@@ -133,12 +163,11 @@ static void rendered(void *context, const struct chart_result *result)
     if (result->unstable)
         release_event(
             pass->release, true, "UnstableRender",
-            "These objects differ on every render, so they change with the values, with the cluster's "
-            "version or CRDs, at a failover, and when the render cache is lost. Set their generated values "
-            "yourself: %s",
-            result->unstable);
+            "These objects differ on every render. Secret %s" RELEASE_BACKUP_SUFFIX " keeps them until the "
+            "values or the chart change. To keep them longer, set their generated values yourself: %s",
+            pass->release->name, result->unstable);
     if (result->render) {
-        prepare(rendering, result->render);
+        rendering->render = chart_render_ref(result->render);
     } else {
         rendering->reason = xstrdup(result->reason);
         rendering->message = xstrdup(result->message);
@@ -159,7 +188,7 @@ static void patience_ended(void *context)
 static bool render(struct rendering *rendering, const char *version)
 {
     if (rendering->is_started)
-        return true;
+        return finish_rendering(rendering);
     struct pass *pass = rendering->pass;
     const struct release_reconciler *reconciler = pass->release->reconciler;
     CLEANUP_JSON cJSON *values = chart_values(json_get(pass->core, "spec"));

@@ -161,6 +161,7 @@ void object_set_unref(struct object_set *set)
     free(set->version);
     free(set->gitlab_version);
     json_delete(set->unserved);
+    json_delete(set->snapshot);
     free(set);
 }
 

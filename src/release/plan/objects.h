@@ -48,6 +48,7 @@ struct object_set {
     size_t count;
     struct object_index *index;
     char *render_key;
+    cJSON *snapshot; /* see unstable.h; NULL: the chart generates no values */
     char *version;
     char *gitlab_version;
     cJSON *unserved;         /* "ServiceMonitor (monitoring.coreos.com/v1)"; such objects are not in items */

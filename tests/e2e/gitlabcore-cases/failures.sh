@@ -21,7 +21,7 @@ case_missing_role_binding() {
     eventually not k auth can-i list secrets --as "$ACCOUNT"
     create 9.9.1
     eventually core_is '.status.phase == "Failed"'
-    expect_match 'cannot get resource "configmaps".*namespace-rbac.yaml' message Initialized
+    expect_match 'cannot get resource "secrets".*namespace-rbac.yaml' message Initialized
     k apply -f deploy/gitlabcore/namespace-rbac.yaml
     eventually is_settled
     expect 1 core .status.hooks.attempt
@@ -149,6 +149,6 @@ END
     mark
     set_values 'gitlab: {migrations: {command: [changed]}, gitaly: {persistence: {size: 2Gi}}}'
     eventually core_is 'condition("Available").message | test("gitlab-gitaly.*frozen.*gitlab-migrations.*frozen")'
-    expect 'patch secrets/gitlab-random' written
+    expect $'patch secrets/gitlab-render-backup\npatch secrets/gitlab-random' written
     end_process resizer
 }
