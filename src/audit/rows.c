@@ -542,8 +542,10 @@ const struct audit_sheet audit_run_sheet = {run_columns, RUN_COLUMNS};
 void audit_row_of_run(const struct audit *audit, const struct audit_journal *journal,
                       const struct journal_run_record *run, struct audit_row *row)
 {
-    static const char *const ends[] = {
-        [JOURNAL_RUN_LIVES] = "lives", [JOURNAL_RUN_STOPPED] = "stopped", [JOURNAL_RUN_DIED] = "died"};
+    static const char *const ends[] = {[JOURNAL_RUN_LIVES] = "lives",
+                                       [JOURNAL_RUN_STOPPED] = "stopped",
+                                       [JOURNAL_RUN_DIED] = "died",
+                                       [JOURNAL_RUN_UNKNOWN] = "unknown"};
     struct sheet_cell *cells = row->cells;
     cells[RUN_ID] = audit_id_cell(audit, journal, run->run, &row->ids[0]);
     cells[RUN_BEGUN] = cell_number(run->begun_us);

@@ -49,6 +49,8 @@ static void add_run(const struct story *story, const struct journal_run_record *
         end = xasprintf("running since %s", at);
     else if (run->end == JOURNAL_RUN_STOPPED)
         end = xasprintf("stopped %s (%s)", at, run->stop_reason ? run->stop_reason : "on request");
+    else if (run->end == JOURNAL_RUN_UNKNOWN)
+        end = xasprintf("last entry in this backup %s", at);
     else
         end = xasprintf("died, last entry %s", at);
     story_add_field(out, name, "%s: %s, version %s, pid %" PRId64 ", epoch %" PRId64 ", %s", id.text,

@@ -247,7 +247,8 @@ static int take_snapshot(struct journal_reader *reader, struct error **err)
     reader->meta.path = reader->place.path;
     reader->meta.journal_id = reader->journal_id;
     reader->meta.lives = reader->meta.newest_run > 0 && lock_is_held(reader->place.lock_path);
-    notice_copy(reader, snapshot.ends_with_stop, is_wal_mode(reader));
+    reader->meta.is_backup = !is_wal_mode(reader);
+    notice_copy(reader, snapshot.ends_with_stop, !reader->meta.is_backup);
     return 0;
 }
 

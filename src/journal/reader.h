@@ -36,6 +36,7 @@ struct journal_meta {
     int64_t head_at_us;
     int64_t newest_run; /* seq of its start entry */
     bool lives;         /* somebody holds the lock beside the file: newest_run is a running process */
+    bool is_backup;     /* made by journal_backup(), and not written since */
     const char *
         notice; /* a sentence worth a warning (a plain copy without its -wal: rows may be missing), or NULL */
 };
@@ -184,6 +185,7 @@ enum journal_run_end {
     JOURNAL_RUN_LIVES,   /* the newest, and somebody holds the lock */
     JOURNAL_RUN_STOPPED, /* as asked: it wrote a stop entry */
     JOURNAL_RUN_DIED,    /* ended without one: killed, crashed, power lost */
+    JOURNAL_RUN_UNKNOWN, /* the newest in a backup, without one: it may still be running */
 };
 struct journal_run_record {
     int64_t run; /* seq of its start entry */

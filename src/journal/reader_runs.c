@@ -20,6 +20,8 @@ static int run_at(const struct journal_reader *reader, const struct run_visit *v
         run->stop_reason = visit->last.reason ? visit->last.reason : "";
     } else if (reader->meta.lives && run->run == reader->meta.newest_run) {
         run->end = JOURNAL_RUN_LIVES;
+    } else if (reader->meta.is_backup && run->run == reader->meta.newest_run) {
+        run->end = JOURNAL_RUN_UNKNOWN;
     } else {
         run->end = JOURNAL_RUN_DIED;
     }

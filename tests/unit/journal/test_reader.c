@@ -403,7 +403,7 @@ static void waits_come_with_budget_and_what_was_spent(void **state)
 
 static bool add_run(void *context, const struct journal_run_record *run)
 {
-    static const char *const ends[] = {"lives", "stopped", "died"};
+    static const char *const ends[] = {"lives", "stopped", "died", "unknown"};
     struct collected *collected = context;
     size_t length = strlen(collected->text);
     snprintf(collected->text + length, sizeof(collected->text) - length, "%s%lld:%s:%s:%s:%lld:%d%s%s",
@@ -629,6 +629,9 @@ static void a_backup_is_one_whole_file_that_reader_and_writer_take(void **state)
     assert_int_equal(stat(wal, &status), -1);
     struct journal_reader *reader = NULL;
     assert_int_equal(journal_reader_open(copy, &reader, NULL), 0);
+    struct collected runs = {0};
+    assert_int_equal(journal_read_runs(reader, 0, add_run, &runs, NULL), 0);
+    assert_string_equal(runs.text, "11:tester:1.0:unknown:17:2 1:tester:1.0:died:10:0");
     assert_int_equal(journal_reader_meta(reader)->head_seq, 17);
     assert_null(journal_reader_meta(reader)->notice);
     assert_false(journal_reader_meta(reader)->lives);
