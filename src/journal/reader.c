@@ -94,8 +94,8 @@ static bool is_wal_mode(const struct journal_reader *reader)
 static int refuse_unbegun(const char *path, struct error **err)
 {
     return error_set(err, ERROR_NOT_FOUND,
-                     "journal %s is empty: its creation was interrupted, so no cluster write was sent; the "
-                     "next writer will initialize it; if the disk is full, free space first",
+                     "journal %s is empty: its creation was interrupted, or it is a failed copy; repeat the "
+                     "copy, or start its writer; if the disk is full, free space first",
                      path);
 }
 

@@ -49,6 +49,15 @@ check "no controller" gives 1 'no pod in namespace other' -n other
 check "a missing value" gives 2 'needs a value' --dir
 check "a misplaced option" gives 2 'go after its command' --since 1h
 check "neoset-audit's exit code" gives 3 99999 show 99999
+check "a copy cannot be followed" gives 2 'exec LEADER_POD' tail -o jsonl -f
+check "backup names --dir" gives 2 '--dir DIR verify' backup file.db
+check "a command's help needs no controller" gives 0 --since -n other list --help
+
+# Each example runs as written, in a directory of its own.
+example_runs() { env -C "$(mktemp -d -p "$scratch")" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1; }
+while read -r example; do
+    check "$example" example_runs "$example"
+done < <(grep -h '^ *neoset-history ' tools/neoset-history deploy/docs/{availability,audit}.md)
 check "no temporary file remains" rmdir "$TMPDIR"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]
