@@ -263,7 +263,11 @@ int audit_runs(struct audit *audit, const struct audit_filter *filter, struct er
             break;
         struct run_list *list = &lists[i];
         ENSURE(list->items);
-        audit_row_of_run(audit, &audit->journals[i], list->items[list->next++], &printing.row);
+        const struct journal_run_record *run = list->items[list->next++];
+        if (run->end == JOURNAL_RUN_UNKNOWN)
+            audit_say(audit, "%s is a backup: its newest run shows as died, but may still be running",
+                      audit->journals[i].meta->path);
+        audit_row_of_run(audit, &audit->journals[i], run, &printing.row);
         goes_on = sheet_row(printing.sheet, printing.row.cells);
     }
     for (size_t i = 0; i < audit->count; i++) {

@@ -545,7 +545,7 @@ void audit_row_of_run(const struct audit *audit, const struct audit_journal *jou
     static const char *const ends[] = {[JOURNAL_RUN_LIVES] = "lives",
                                        [JOURNAL_RUN_STOPPED] = "stopped",
                                        [JOURNAL_RUN_DIED] = "died",
-                                       [JOURNAL_RUN_UNKNOWN] = "unknown"};
+                                       [JOURNAL_RUN_UNKNOWN] = "died"}; /* scripts know only these three */
     struct sheet_cell *cells = row->cells;
     cells[RUN_ID] = audit_id_cell(audit, journal, run->run, &row->ids[0]);
     cells[RUN_BEGUN] = cell_number(run->begun_us);

@@ -41,6 +41,8 @@ check "the journal verifies up to its head" verifies
 for table in entries operations steps; do
     check "export $table keeps its values" keeps_values "$table"
 done
+check "the newest run keeps its end" grep -q '^222,.*,"died",' <("$audit" runs -o csv)
+check "a notice says that this run may be alive" grep -q 'may still be running' <("$audit" runs 2>&1 >/dev/null)
 check "trouble is found without trouble notes" \
     test "$("$audit" list --troubled -o name | xargs)" = "461 432 392 372 196 152"
 check "failures are derived, and the outage stays unknown" \
