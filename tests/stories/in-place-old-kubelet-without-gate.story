@@ -32,5 +32,5 @@ delete quota q
 Then the pod is recreated with the gate, and the rollout does not fail
 wait_until completed db
 check pod_is db-0 '.spec.readinessGates | length' 1
-check event_says 'Recreating: .*cannot be verified'
+check event_says '(Recreating:|recreate it) .*cannot be verified'
 check not event_says RolloutFailed

@@ -25,3 +25,15 @@ Then that is done in place too
 wait_until completed db
 check uids_are db "$uids"
 check restarts_are db 2 2 2
+
+When the controller restarts between setting a gate False and patching the pod
+patch neoset db '{"spec":{"updateStrategy":{"inPlaceUpdateStrategy":{"gracePeriodSeconds":5}}}}'
+set_image db app:v2
+wait_until not pod_ready db-2
+kill_controller
+start_controller
+
+Then the previous update still counts as verified, and no pod is deleted
+wait_until 120 completed db
+check uids_are db "$uids"
+check restarts_are db 3 3 3

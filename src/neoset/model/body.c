@@ -235,10 +235,13 @@ cJSON *body_unknown_gate(const struct pod_fact *pod, int64_t wall_us)
     return gate_body(pod, "Unknown", "Verifying", "{}", wall_us);
 }
 
-cJSON *body_close_gate(const struct pod_fact *pod, const char *revision, int64_t wall_us)
+cJSON *body_close_gate(const struct pod_fact *pod, bool is_verified, const char *revision, int64_t wall_us)
 {
     CLEANUP_JSON cJSON *why = json_new_object();
     json_add_str(why, "target", revision);
+    /* This write replaces an old kubelet's acknowledgement, which a restarted controller would need. */
+    if (is_verified && completion_is_old_kubelet(pod) && pod->state && pod->state->step)
+        json_add_str(why, "verified", pod->state->step);
     CLEANUP_FREE char *message = json_print_sorted(why);
     return gate_body(pod, "False", "Updating", message, wall_us);
 }

@@ -20,7 +20,7 @@ cJSON *body_claim(const struct neoset_fact *set, const struct claim_template *te
  * completion_witness() said of the first version that the kubelet had seen; NULL: none. */
 cJSON *body_open_gate(const struct pod_fact *pod, const char *update, const cJSON *witness, int64_t wall_us);
 /* The same, False: it is taken out of service to be updated to revision. */
-cJSON *body_close_gate(const struct pod_fact *pod, const char *revision, int64_t wall_us);
+cJSON *body_close_gate(const struct pod_fact *pod, bool is_verified, const char *revision, int64_t wall_us);
 /* Starts the handshake with an old kubelet (completion.h). The pod stays out of service. */
 cJSON *body_unknown_gate(const struct pod_fact *pod, int64_t wall_us);
 /* {"metadata":{"ownerReferences":[...]}} as a strategic patch: takes the reference to uid release away (NULL:

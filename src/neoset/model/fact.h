@@ -243,6 +243,7 @@ struct pod_fact {
     bool gate_acknowledged : 1;   /* its reason is NEOSET_GATE_ACKNOWLEDGED */
     bool kubelet_saw_unknown : 1; /* the status of our gate from which the kubelet computed Ready */
     bool kubelet_saw_true : 1;
+    bool gate_says_verified : 1; /* it is False and names the update of the state annotation as verified */
     uint8_t container_count;
     uint8_t witness_count;
     struct in_place_state *state;       /* the state annotation; NULL: none or unreadable */

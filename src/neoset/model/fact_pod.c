@@ -182,6 +182,8 @@ static void read_drain(struct pod_fact *fact, const char *text)
     struct gate_message message;
     if (gate_message_parse(text, &message))
         fact->drained_for = intern_get(fact->pool, filled(message.target));
+    fact->gate_says_verified =
+        fact->state && message.verified && str_equal(message.verified, fact->state->step);
     gate_message_done(&message);
 }
 

@@ -212,7 +212,8 @@ static void fill_slot(struct plan *plan, struct slot *slot)
     slot->was_done = (str_equal(slot->carries, now->target) && ordinals_has(&now->done, pod->ordinal)) ||
                      (now->stable_proven && str_equal(slot->carries, now->stable) && slot->in_range &&
                       !ordinals_has(&now->left, pod->ordinal));
-    slot->proven = slot->live && (slot->completion.done || was_proven || slot->was_done);
+    slot->proven =
+        slot->live && (slot->completion.done || was_proven || slot->was_done || pod->gate_says_verified);
     /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
     bool heeds_gates = plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS;
     slot->awaits_gate = heeds_gates && pod->foreign_gate_down && ordinals_has(&now->left, pod->ordinal) &&

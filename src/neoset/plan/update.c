@@ -143,7 +143,7 @@ static void close_gate(struct plan *plan, const struct slot *slot)
     struct step_request *request =
         plan_request(plan, STEP_GATE, KUBE_POD, pod->name, pod->uid, pod->version, "rollout");
     request->subresource = xstrdup("status");
-    request->body = body_close_gate(pod, plan->target->name, plan->at->wall_us);
+    request->body = body_close_gate(pod, slot->proven, plan->target->name, plan->at->wall_us);
     request->fingerprint = xasprintf("drain/%s", plan->target->name);
     request->reason = xasprintf("%s: set readiness gate False before the update", pod->name);
     request->lowers_availability = true;
