@@ -189,12 +189,17 @@ static void adopt_terminated(struct instance *instance, const cJSON *terminated)
 
 /* The image string that it was started from is not in the status: the spec's when it means the same. */
 static const struct image *adopt_image(struct kubelet *kubelet, const struct pod *pod, size_t index,
-                                       const char *reported)
+                                       const cJSON *status)
 {
     const char *wanted = pod->current->containers[index].image;
+    const char *reported = json_str(status, "image");
+    unsigned behaviour = pod->current->behaviour;
     CLEANUP_FREE char *normal = image_normalise(wanted);
     bool same = !reported || strcmp(normal, reported) == 0;
-    struct image *image = image_get(kubelet, same ? wanted : reported, pod->current->behaviour);
+    /* Only the digest identifies a renamed image, unless all tags share it. */
+    if (!same && behaviour & BEHAVE_RENAME && !(behaviour & BEHAVE_SAME_DIGEST))
+        same = str_equal(image_get(kubelet, wanted, behaviour)->image_id, json_str(status, "imageID"));
+    struct image *image = image_get(kubelet, same ? wanted : reported, behaviour);
     image->is_present = true;
     return image;
 }
@@ -217,7 +222,7 @@ static void adopt_container(struct kubelet *kubelet, struct pod *pod, size_t ind
     }
     adopt_id(now->id, id);
     resize_apply(pod, pod->current, index);
-    now->image = adopt_image(kubelet, pod, index, json_str(tree, "image"));
+    now->image = adopt_image(kubelet, pod, index, tree);
     now->restarts = (int)json_int64_or(tree, "restartCount", 0);
     if (last && (running || terminated)) {
         adopt_terminated(&container->last, last);

@@ -562,6 +562,23 @@ static void a_kubelet_that_starts_again_takes_over_what_runs(void **state)
     world_free(world);
 }
 
+static void a_kubelet_that_starts_again_knows_a_renamed_image_by_its_digest(void **state)
+{
+    (void)state;
+    struct world *world = world_make(&plain);
+    create_behaving(world, "p", "app:unready", "rename");
+    create_behaving(world, "q", "app:v1", "rename");
+    run_for(world, US_PER_S);
+    kubelet_attach_free(world->kubelet);
+    world_set_image(world, "q", "containers", "m", "app:v2");
+    world->kubelet = kubelet_attach_make(world->sim, &plain, world->now_us, NULL, NULL);
+    run_for(world, 5 * US_PER_S);
+    assert_int_equal(restarts(world, "p"), 0);
+    assert_false(is_ready(world, "p"));
+    assert_int_equal(restarts(world, "q"), 1);
+    world_free(world);
+}
+
 static void a_watch_that_ends_is_opened_again_and_nothing_is_missed(void **state)
 {
     (void)state;
@@ -712,6 +729,7 @@ int main(void)
         cmocka_unit_test(a_throw_away_pod_tells_whether_an_image_is_there),
         cmocka_unit_test(a_pod_of_a_node_of_somebody_else_is_left_alone),
         cmocka_unit_test(a_kubelet_that_starts_again_takes_over_what_runs),
+        cmocka_unit_test(a_kubelet_that_starts_again_knows_a_renamed_image_by_its_digest),
         cmocka_unit_test(a_watch_that_ends_is_opened_again_and_nothing_is_missed),
         cmocka_unit_test(nothing_is_written_when_nothing_changes),
         cmocka_unit_test(two_runs_of_one_seed_are_the_same),
