@@ -30,6 +30,7 @@ struct options {
     bool planted; /* each plant until it is found */
     bool list, list_operations;
     bool go_on;
+    char replay[1024]; /* the options that decide what a seed means, each after a space */
 };
 
 /* Distinct states over all runs: open addressing, doubled when half full. */
@@ -138,11 +139,11 @@ static void tell_failure(struct world *world, const struct draw *draw)
     unsigned long long seed = draw->seed;
     printf("seed %llu breaks invariant %d: %s\n", seed, report->invariant, report->sentence);
     int count = shortest(world, draw);
-    printf("the shortest prefix that breaks it has %d operations: sim --seed %llu --operations %d\n", count,
-           seed, count);
+    printf("the shortest prefix that breaks it has %d operations: sim%s --seed %llu --operations %d\n", count,
+           options.replay, seed, count);
     uint64_t bits = fewest(world, draw, count);
-    printf("of these it needs %d: sim --seed %llu --operations %d --keep 0x%llx\n",
-           __builtin_popcountll(bits), seed, count, (unsigned long long)bits);
+    printf("of these it needs %d: sim%s --seed %llu --operations %d --keep 0x%llx\n",
+           __builtin_popcountll(bits), options.replay, seed, count, (unsigned long long)bits);
     for (int i = 0; i < count; i++) {
         CLEANUP_FREE char *told = operation_tell(&draw->operations[i]);
         printf("  %c %2d. after %.3f s %s\n", bits >> i & 1 ? '*' : ' ', i + 1,
@@ -373,6 +374,28 @@ static bool take_worlds(const char *word)
     return false;
 }
 
+static void keep_for_replay(const char *word)
+{
+    size_t used = strlen(options.replay);
+    snprintf(options.replay + used, sizeof(options.replay) - used, " %s", word);
+}
+
+static bool take_draw_option(const char *name, const char *value)
+{
+    keep_for_replay(name);
+    keep_for_replay(value);
+    if (strcmp(name, "--avoid") == 0)
+        return draw_avoid(value);
+    if (strcmp(name, "--worlds") == 0)
+        return take_worlds(value);
+    if (strcmp(name, "--with") == 0)
+        return draw_with(value);
+    if (strcmp(name, "--plant") != 0)
+        return false;
+    options.plant = value;
+    return plant_find(value) && plant_set(value);
+}
+
 static bool take_option(const char *name, const char *value)
 {
     if (strcmp(name, "--seed") == 0) {
@@ -389,17 +412,8 @@ static bool take_option(const char *name, const char *value)
     } else if (strcmp(name, "--jobs") == 0) {
         options.jobs = atoi(value);
         return options.jobs >= 1 && options.jobs <= JOBS_MAX;
-    } else if (strcmp(name, "--avoid") == 0) {
-        return draw_avoid(value);
-    } else if (strcmp(name, "--plant") == 0) {
-        options.plant = value;
-        return plant_find(value) && plant_set(value);
-    } else if (strcmp(name, "--worlds") == 0) {
-        return take_worlds(value);
-    } else if (strcmp(name, "--with") == 0) {
-        return draw_with(value);
     } else {
-        return false;
+        return take_draw_option(name, value);
     }
     return true;
 }
@@ -407,6 +421,7 @@ static bool take_option(const char *name, const char *value)
 /* Worlds as they were first. */
 static void be_plain(void)
 {
+    keep_for_replay("--plain");
     draw_plain();
     draw_only(WORLDS_NEOSET);
 }
