@@ -314,12 +314,12 @@ struct most {
 };
 
 /* A patched pod is proven only when nothing runs that it does not ask for any more; one that its kubelet has
- * forgotten is going. */
+ * forgotten is going. As in check_done, only the kubelet knows what a restored pod runs. */
 static bool may_be_proven(struct judge *judge, const struct seen_pod *pod)
 {
     struct kubelet_truth truth;
     const struct kubelet *kubelet = sim_server_kubelet(judge->world->server);
-    return !pod->unfinished || kubelet_see_truth(kubelet, pod->uid, &truth, 1) == 0 ||
+    return !pod->unfinished || pod->restored || kubelet_see_truth(kubelet, pod->uid, &truth, 1) == 0 ||
            !judge_runs_another(judge, pod, judge_pod_tree(judge, pod->name));
 }
 
