@@ -75,7 +75,8 @@ static bool may_be_available(const struct move *move, int ordinal)
     int64_t served_us = judge_now_us(judge) - pod->ready_since_us + US_PER_S;
     if (served_us < bounds.min_ready_least_s * US_PER_S && !judge->clock_jumped && move->since_us != NEVER_US)
         return false;
-    return judge_runs_its_spec(judge, pod, judge_pod_tree(judge, pod->name));
+    /* A restored pod is Ready until its kubelet has stopped the container of the lost history. */
+    return pod->restored || judge_runs_its_spec(judge, pod, judge_pod_tree(judge, pod->name));
 }
 
 #define PROVEN_AGAIN_US (25 * US_PER_S)
