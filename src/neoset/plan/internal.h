@@ -298,6 +298,8 @@ bool plan_prepare(struct plan *plan, struct slot *slot);
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
 /* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
 bool plan_hooks_hold_rollout(const struct plan *plan);
+/* A pod's update was called off, and its hook or reservation has yet to end. */
+bool plan_is_calling_off(const struct plan *plan);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
 /* Sets `available` from `settled` and plan->next. */
 void plan_withhold_availability(struct plan *plan);

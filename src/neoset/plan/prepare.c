@@ -70,6 +70,19 @@ bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
            !is_called_off(plan, slot);
 }
 
+/* Such a pod stays selected until then, so it takes up the partition. Its afterUpdate may also move the
+ * primary, which would call off the next update in turn. */
+bool plan_is_calling_off(const struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if ((slot->has_update_hook || slot->is_reserved) && slot->settled && !slot->updated &&
+            ordinals_has(&plan->next.selected, slot->ordinal) && is_called_off(plan, slot))
+            return true;
+    }
+    return false;
+}
+
 bool plan_hooks_hold_rollout(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->next.hooks.count; i++) {

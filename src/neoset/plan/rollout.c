@@ -145,6 +145,7 @@ struct search {
     int unavailable;
     int began_unavailable;
     int in_progress;
+    bool is_calling_off;
     /* Each search resumes at this position: choosing a pod never makes a skipped one eligible. */
     int next_fix, next_prepared, next_available;
 };
@@ -214,7 +215,7 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 
 static struct slot *find_available(struct plan *plan, struct search *search)
 {
-    if (plan->canary_due && search->in_progress > 0)
+    if ((plan->canary_due && search->in_progress > 0) || search->is_calling_off)
         return NULL;
     struct slot *prepared = find_prepared(plan, search);
     if (prepared)
@@ -288,7 +289,10 @@ static void start_updates(struct plan *plan)
     if (plan->refused || plan->pod_write_open || writes_pod(plan))
         return;
     plan_deselect_out_of_turn(plan);
-    struct search search = {plan->unavailable, plan->began_unavailable, plan->in_progress, 0, 0, 0};
+    struct search search = {.unavailable = plan->unavailable,
+                            .began_unavailable = plan->began_unavailable,
+                            .in_progress = plan->in_progress,
+                            .is_calling_off = plan_is_calling_off(plan)};
     struct slot *slot = find_next(plan, &search);
     if (!slot) {
         /* maxUnavailable or partition may have changed since pods were selected. */
