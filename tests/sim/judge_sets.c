@@ -257,11 +257,11 @@ static void check_stable_names(struct judge *judge, const struct seen_set *set, 
     }
 }
 
-/* Pods that have left stable come back on the target. */
+/* Pods that have left stable come back on the target. After a lost status there is no earlier one to keep. */
 static void check_new_target(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
                              const struct seen_status *now)
 {
-    if (old && old->present && old->proven && now->left && judge_is_misspelt(judge, now->target))
+    if (old && *old->target && old->proven && now->left && judge_is_misspelt(judge, now->target))
         judge_break(judge, 7, "the target of %s becomes %s, on which no lost pod can come back",
                     set_name(set->index), now->target);
 }

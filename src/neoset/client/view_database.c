@@ -36,7 +36,9 @@ static struct ordered_pod describe_pod(const struct set_view *set, const struct 
         .is_failing = pod->is_trouble,
         .is_updated = pod->version == POD_ON_UPDATE,
         .is_under_way = is_coming || (is_selected && !pod->is_ready) || has_update_hook(rollout, pod),
-        .has_left = is_coming || (!pod->is_missing && !str_equal(pod->revision, set->current_revision)) ||
+        .has_left = is_coming ||
+                    ((is_selected || pod->version == POD_ON_UPDATE) &&
+                     !str_equal(pod->revision, set->current_revision)) ||
                     (is_selected && str_equal(set->current_revision, set->update_revision)),
     };
 }

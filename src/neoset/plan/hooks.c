@@ -149,7 +149,13 @@ static void check_running(struct plan *plan, struct hook_run *run)
     const struct hook_spec *hook = &plan->set->hooks[run->kind];
     const struct cached_pod *pod = plan_find_hook_pod(plan, run->pod);
     if (!pod) {
-        check_rejection(plan, run);
+        struct neoset_open_step open;
+        /* A pod that is made from the edited hook would be stopped at once, as outdated. */
+        if (!str_equal(run->digest, hook->digest) &&
+            !plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open))
+            begin_again(plan, run);
+        else
+            check_rejection(plan, run);
         return;
     }
     const struct cached_container *container = hook_pod_container(pod);

@@ -24,14 +24,15 @@ static struct ordered_pod describe_pod(const struct plan *plan, const struct slo
     bool is_selected = ordinals_has(&plan->next.selected, slot->ordinal);
     bool is_down = slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
     bool is_coming = is_selected && !slot_is_live(slot);
+    bool is_updated = slot_has_revision(slot, plan->next.update_revision);
     return (struct ordered_pod){
         .is_primary = slot->is_primary && !PLANT("primary-not-last"),
         .is_failing = slot->failing && !slot_is_healthy(slot),
-        .is_updated = slot_has_revision(slot, plan->next.update_revision),
+        .is_updated = is_updated,
         .is_under_way =
             is_coming || (is_selected && is_down) || slot->has_update_hook || slot_is_resizing(slot),
         .has_left = is_coming ||
-                    (slot_is_ours(slot) && !slot_has_revision(slot, plan->next.current_revision)) ||
+                    ((is_selected || is_updated) && !slot_has_revision(slot, plan->next.current_revision)) ||
                     (is_selected && str_equal(plan->next.current_revision, plan->next.update_revision)),
     };
 }
