@@ -363,9 +363,9 @@ static void judge_create(const struct move *move)
     const struct seen_status *at = move->at;
     if (!at || strcmp(move->revision, at->stable) == 0)
         return;
-    /* A pod that awaits beforeScaleDown comes back on the revision that it had. */
-    bool may_depart =
-        !bounds.always_in_range && move->judge->world->draw->database.has_hook[HOOK_BEFORE_SCALE_DOWN];
+    /* The partition does not apply to a selected pod that awaits beforeScaleDown. */
+    bool may_depart = !bounds.always_in_range && (at->left & (1U << move->ordinal)) &&
+                      move->judge->world->draw->database.has_hook[HOOK_BEFORE_SCALE_DOWN];
     if (!may_depart && is_below(move, bounds.fence_least))
         judge_break(move->judge, 4, "%s is created on %s below the fence (%d), and stable is %s",
                     name_of(move), move->revision, bounds.fence_least, at->stable);

@@ -29,7 +29,7 @@ struct ordered_pod {
     bool is_failing;
     bool is_updated;
     bool is_under_way; /* its update has begun, or its hook has */
-    bool has_left;     /* a rollout took it off the current revision; not so if that one was deleted */
+    bool has_left;     /* it no longer runs the current revision */
     int position;      /* the result */
 };
 

@@ -150,10 +150,10 @@ static void check_running(struct plan *plan, struct hook_run *run)
     const struct cached_pod *pod = plan_find_hook_pod(plan, run->pod);
     if (!pod) {
         struct neoset_open_step open;
-        /* A pod that is made from the edited hook would be stopped at once, as outdated. */
+        /* The pod will be made from the edited hook, and must not be stopped as outdated. */
         if (!str_equal(run->digest, hook->digest) &&
             !plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open))
-            begin_again(plan, run);
+            str_replace(&run->digest, hook->digest);
         else
             check_rejection(plan, run);
         return;

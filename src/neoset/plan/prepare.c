@@ -76,7 +76,11 @@ bool plan_is_calling_off(const struct plan *plan)
 {
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        if ((slot->has_update_hook || slot->is_reserved) && slot->settled && !slot->updated &&
+        /* While the PodDisruptionBudget cannot be read, the next pod reports that. */
+        bool awaits_release =
+            slot->is_reserved &&
+            budget_lists(observed_budget(plan->snapshot->observed, plan->set->budget), slot->pod->name, NULL);
+        if ((slot->has_update_hook || awaits_release) && slot->settled && !slot->updated &&
             ordinals_has(&plan->next.selected, slot->ordinal) && is_called_off(plan, slot))
             return true;
     }

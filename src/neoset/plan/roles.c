@@ -24,15 +24,16 @@ static struct ordered_pod describe_pod(const struct plan *plan, const struct slo
     bool is_selected = ordinals_has(&plan->next.selected, slot->ordinal);
     bool is_down = slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
     bool is_coming = is_selected && !slot_is_live(slot);
-    bool is_updated = slot_has_revision(slot, plan->next.update_revision);
+    /* A pod whose revision was deleted may never have left it. */
+    bool runs_another = (is_selected || slot->revision) && slot_is_ours(slot) &&
+                        !slot_has_revision(slot, plan->next.current_revision);
     return (struct ordered_pod){
         .is_primary = slot->is_primary && !PLANT("primary-not-last"),
         .is_failing = slot->failing && !slot_is_healthy(slot),
-        .is_updated = is_updated,
+        .is_updated = slot_has_revision(slot, plan->next.update_revision),
         .is_under_way =
             is_coming || (is_selected && is_down) || slot->has_update_hook || slot_is_resizing(slot),
-        .has_left = is_coming ||
-                    ((is_selected || is_updated) && !slot_has_revision(slot, plan->next.current_revision)) ||
+        .has_left = is_coming || runs_another ||
                     (is_selected && str_equal(plan->next.current_revision, plan->next.update_revision)),
     };
 }

@@ -207,7 +207,8 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
         /* beforeUpdate may have drained the pod, so that it is no longer Ready. */
         bool is_drained = slot_is_live(slot) && !slot_is_healthy(slot) &&
                           plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
-        if ((slot->available || is_drained) && !slot->updating_now && plan_is_being_prepared(plan, slot))
+        if (((slot->available && !search->is_calling_off) || is_drained) && !slot->updating_now &&
+            plan_is_being_prepared(plan, slot))
             return slot;
     }
     return NULL;
@@ -215,12 +216,12 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 
 static struct slot *find_available(struct plan *plan, struct search *search)
 {
-    if ((plan->canary_due && search->in_progress > 0) || search->is_calling_off)
+    if (plan->canary_due && search->in_progress > 0)
         return NULL;
     struct slot *prepared = find_prepared(plan, search);
     if (prepared)
         return may_start(plan, prepared, search) ? prepared : NULL;
-    if (plan_hooks_hold_rollout(plan))
+    if (search->is_calling_off || plan_hooks_hold_rollout(plan))
         return NULL;
     while (search->next_available < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_available++];
