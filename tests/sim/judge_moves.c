@@ -254,6 +254,15 @@ static bool is_of_lost_history(const struct move *move)
     return judge->rewound_us > 0 && move->key->decided_us <= judge->rewound_us;
 }
 
+/* Its beforeUpdate began while currentPartition allowed it, and ordinals.start has risen since. */
+static bool was_prepared_in_turn(const struct move *move)
+{
+    const struct seen_hook *hook = &move->pod->member.hooks[HOOK_BEFORE_UPDATE];
+    return hook->name[0] && hook->epoch == move->at->epoch &&
+           bounds_of(move->set, move->ordinal, judge_since_us(move->judge, hook->decided_us)).index_most >=
+               move->at->stage;
+}
+
 static void check_decision(const struct move *move)
 {
     const struct seen_status *at = move->at;
@@ -267,7 +276,7 @@ static void check_decision(const struct move *move)
                     name_of(move), move->key->action);
     /* A new template cancels afterUpdate, and updates that pod first. */
     if (is_below(move, at->stage) && !(at->owed & (1U << move->ordinal)) && !may_be_broken(move) &&
-        !may_be_past_proof(move))
+        !may_be_past_proof(move) && !was_prepared_in_turn(move))
         judge_break(move->judge, 10, "%s is moved (%s) below the stage, which is %d", name_of(move),
                     move->key->action, at->stage);
 }
