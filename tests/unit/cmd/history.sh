@@ -49,6 +49,8 @@ for behavior in unreachable cut:0 cut:8192 cut:-4096 cut:-1; do
     SECOND=$behavior check "$behavior" gives 69 'INCOMPLETE: cannot copy the journal of c-1.*rollout'
 done
 check "no controller" gives 1 'no pod in namespace other' -n other
+version=$(neoset-audit --version | awk 'NR == 1 { print $2 }')
+check "the version is neoset-audit's, and needs no controller" gives 0 "^neoset-history ${version//+/[+]}"$'\n' -n other --version
 check "a missing value" gives 2 'needs a value' --dir
 check "a misplaced option" gives 2 'go after its command' --since 1h
 check "neoset-audit's exit code" gives 3 99999 show 99999
