@@ -18,6 +18,8 @@
 #define RETRY_MOST_US (300 * US_PER_S)
 /* The primary's label must follow a successful hook within this time. */
 #define SWITCHOVER_US (60 * US_PER_S)
+/* Another controller replica may have stored a time, and its clock may be this far ahead. */
+#define CLOCK_SKEW_US (60 * US_PER_S)
 
 bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
 {
@@ -72,12 +74,18 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind)
         str_replace(&run->revision, plan->next.update_revision);
 }
 
+bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us)
+{
+    return run->since_us > plan->snapshot->wall_us + CLOCK_SKEW_US ||
+           plan_has_passed(plan, run->since_us + duration_us);
+}
+
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
     return run && run->state == HOOK_FAILED &&
-           !plan_has_passed(plan,
-                            run->since_us + refusals_backoff_us(RETRY_FIRST_US, RETRY_MOST_US, run->attempt));
+           !plan_hook_state_lasted(plan, run,
+                                   refusals_backoff_us(RETRY_FIRST_US, RETRY_MOST_US, run->attempt));
 }
 
 void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind)
@@ -182,7 +190,7 @@ static void check_switchover(struct plan *plan, struct hook_run *run)
 {
     const struct slot *slot = plan_find_slot(plan, run->ordinal);
     if (run->kind != HOOK_AFTER_UPDATE && slot && plan_must_switch_over(plan, slot) &&
-        plan_has_passed(plan, run->since_us + SWITCHOVER_US))
+        plan_hook_state_lasted(plan, run, SWITCHOVER_US))
         fail(plan, run,
              xasprintf("it succeeded, but the pod was still the primary (%s) %lld s later",
                        plan->set->primary_text, (long long)(SWITCHOVER_US / US_PER_S)));

@@ -279,6 +279,8 @@ bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum 
 /* Enters the hook as due, which stops an attempt that runs. */
 void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
+/* Also true if the clock was set back past the start of that state. */
+bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
 /* Starts the next attempt, unless one runs, has succeeded or has failed too recently. */
 void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Notes the results of attempts. */
@@ -296,6 +298,8 @@ bool plan_takes_down(struct plan *plan, const struct slot *slot);
 bool plan_prepare(struct plan *plan, struct slot *slot);
 /* The outdated pod has a hook or is resizing, and goes before all other healthy pods. */
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
+/* Its beforeUpdate has succeeded, and it is no longer Ready. */
+bool plan_is_drained(const struct plan *plan, const struct slot *slot);
 /* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */

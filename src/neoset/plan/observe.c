@@ -241,11 +241,11 @@ static bool has_abandoned_revision(const struct plan *plan, const struct slot *s
     return !was_ready && !cached_pod_probes_ready(slot->pod);
 }
 
-/* beforeUpdate may drain the pod until it is not Ready, and has a timeout of its own. */
+/* The hook's timeout applies only once its pod exists. */
 static bool is_before_update_running(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
-    return run && run->state == HOOK_RUNNING;
+    return run && run->state == HOOK_RUNNING && plan_find_hook_pod(plan, run->pod);
 }
 
 /* A pod that is not Ready is failing if a container waits with an error, if its update is unfinished or
@@ -259,9 +259,11 @@ static void observe_failure(struct plan *plan, struct slot *slot)
         if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
             slot->failing_container = container;
     }
+    slot->is_draining = !slot->failing_container && is_before_update_running(plan, slot);
+    if (slot->is_draining)
+        return;
     slot->failing = slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot);
-    if (slot->failing || !slot->seen || slot->seen->not_ready_boot_us == NEOSET_NEVER ||
-        is_before_update_running(plan, slot))
+    if (slot->failing || !slot->seen || slot->seen->not_ready_boot_us == NEOSET_NEVER)
         return;
     int64_t at_us = slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S;
     slot->failing = plan->snapshot->boot_us >= at_us;

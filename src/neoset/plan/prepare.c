@@ -44,8 +44,8 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
 {
     if (!is_downtime_next(plan, slot))
         return true;
-    if (!slot_is_healthy(slot)) /* nothing may keep a fix from it */
-        return owe_after_update(plan, slot);
+    if (!slot_is_healthy(slot)) /* nothing else may keep a fix from it */
+        return !slot->is_draining && owe_after_update(plan, slot);
     const struct hook_run *after = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if ((after && after->state != HOOK_DUE) || plan_hook_backs_off(plan, slot, HOOK_BEFORE_UPDATE) ||
         !plan_reserve(plan, slot))
@@ -68,6 +68,12 @@ bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
 {
     return (slot->has_update_hook || slot_is_resizing(slot)) && !slot->updated && !slot_update_began(slot) &&
            !is_called_off(plan, slot);
+}
+
+bool plan_is_drained(const struct plan *plan, const struct slot *slot)
+{
+    return slot_is_live(slot) && !slot_is_healthy(slot) &&
+           plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
 }
 
 /* Such a pod stays selected until then, so it takes up the partition. Its afterUpdate may also move the
@@ -134,7 +140,7 @@ static bool follow_before(struct plan *plan, const struct slot *slot)
     if (!run)
         return false;
     bool has_expired = run->state == HOOK_SUCCEEDED && slot->phase != PHASE_LEAVING_SERVICE &&
-                       plan_has_passed(plan, run->since_us + RESULT_VALID_US);
+                       plan_hook_state_lasted(plan, run, RESULT_VALID_US);
     if (has_expired || !awaits_update(slot) || !str_equal(run->revision, plan->next.update_revision) ||
         (run->state != HOOK_RUNNING && is_called_off(plan, slot)))
         hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);

@@ -204,11 +204,8 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 {
     for (; search->next_prepared < plan->spec->replicas; search->next_prepared++) {
         struct slot *slot = plan->order[search->next_prepared];
-        /* beforeUpdate may have drained the pod, so that it is no longer Ready. */
-        bool is_drained = slot_is_live(slot) && !slot_is_healthy(slot) &&
-                          plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
-        if (((slot->available && !search->is_calling_off) || is_drained) && !slot->updating_now &&
-            plan_is_being_prepared(plan, slot))
+        if (((slot->available && !search->is_calling_off) || plan_is_drained(plan, slot)) &&
+            !slot->updating_now && plan_is_being_prepared(plan, slot))
             return slot;
     }
     return NULL;

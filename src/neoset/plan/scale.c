@@ -39,16 +39,17 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
  * not count: scaling down may be its remedy. */
 static bool waits_for_update(struct plan *plan, const struct slot *victim)
 {
-    if (!victim->pod || victim->pod->ready != IS_TRUE || plan->began_unavailable == 0 ||
-        plan->failure != FAILURE_NONE || plan->spec->pause || plan->priority >= MESSAGE_BLOCKED)
+    if (!victim->pod || victim->pod->ready != IS_TRUE ||
+        (plan->began_unavailable == 0 && plan->stored.hooks.count == 0) || plan->failure != FAILURE_NONE ||
+        plan->spec->pause || plan->priority >= MESSAGE_BLOCKED)
         return false;
     int down = 0;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         bool is_stuck = slot_is_live(slot) && (slot->pod->unschedulable || slot->failing_container ||
                                                (slot->failing && slot_is_verified(slot)));
-        down += slot_update_began(slot) && !slot->serving && !is_stuck &&
-                !ordinals_has(&plan->next.done, slot->ordinal);
+        bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
+        down += has_begun && !slot->serving && !is_stuck && !ordinals_has(&plan->next.done, slot->ordinal);
     }
     if (down >= plan->spec->max_unavailable)
         plan_report(plan, MESSAGE_CREATING,

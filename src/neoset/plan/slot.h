@@ -78,6 +78,7 @@ struct slot {
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
+    bool is_draining;     /* not Ready while its beforeUpdate runs: the hook's timeout applies */
     bool has_update_hook; /* the stored status has its beforeUpdate or afterUpdate */
     bool is_reserved;     /* the PodDisruptionBudget has our entry for it, or has yet to be read */
 
