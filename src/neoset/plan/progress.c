@@ -77,8 +77,32 @@ static const struct cached_revision *lowest_revision(const struct plan *plan)
     return NULL;
 }
 
+/* With a primary, the partition holds pods at any ordinals. Returns the revision of an outdated primary, or
+ * of other outdated pods if they fill the partition, or NULL. */
+static const struct cached_revision *held_revision(const struct plan *plan)
+{
+    if (!order_uses_roles(plan->spec) || plan->spec->partition == 0)
+        return NULL;
+    const struct cached_revision *first = NULL;
+    int count = 0;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->is_desired || !slot_is_ours(slot) || !slot->revision ||
+            str_equal(slot->revision->template_digest, plan->set->template_digest))
+            continue;
+        if (slot->is_primary)
+            return slot->revision;
+        first = first ? first : slot->revision;
+        count++;
+    }
+    return count >= MIN(plan->spec->partition, plan->spec->replicas - 1) ? first : NULL;
+}
+
 static const struct cached_revision *guess_current(const struct plan *plan)
 {
+    const struct cached_revision *held = held_revision(plan);
+    if (held)
+        return held;
     const struct cached_revision *lowest = lowest_revision(plan);
     return lowest && !str_equal(lowest->template_digest, plan->set->template_digest)
                ? lowest

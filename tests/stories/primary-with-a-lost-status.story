@@ -1,0 +1,27 @@
+# With a primary, the lowest ordinal may be updated while other pods are held back. A lost status does not release them.
+needs behaviours
+
+Given a partition that holds back the primary, at the highest ordinal
+neoset db replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)"
+wait_until settled db
+promote db-1
+current=$(status db currentRevisionName)
+set_image db app:v2
+wait_until status_is db doneOrdinals '[0]'
+When the NeoSet is created again without its status
+delete neoset db orphan
+wait_until gone neoset db
+neoset db replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)" image=app:v2
+Then the primary keeps the current revision
+wait_until status_is db doneOrdinals '[0]'
+check status_is db currentRevisionName "$current"
+stays 3 images_are db app:v2 app:v1
+When that happens again after the updated pod was promoted
+promote db-0
+delete neoset db orphan
+wait_until gone neoset db
+neoset db replicas=2 podManagementPolicy=Parallel partition=1 "$(primary)" image=app:v2
+Then the replica keeps it
+wait_until status_is db doneOrdinals '[0]'
+check status_is db currentRevisionName "$current"
+stays 3 images_are db app:v2 app:v1
