@@ -25,6 +25,31 @@ const char *growth_text(enum growth growth)
     return growths[growth].text;
 }
 
+char *growth_describe(enum growth growth, const char *driver_message)
+{
+    return driver_message && growth != GROWTH_UNANSWERED
+               ? xasprintf("%s; driver message: %s", growth_text(growth), driver_message)
+               : xstrdup(growth_text(growth));
+}
+
+char *growth_describe_infeasible(const char *namespace, const char *name, const char *request,
+                                 const char *driver_message, const char *remedy)
+{
+    CLEANUP_FREE char *state = growth_describe(GROWTH_INFEASIBLE, driver_message);
+    return xasprintf("%s requests %s: %s. %s. For details: kubectl describe pvc %s -n %s", name, request,
+                     state, remedy, name, namespace);
+}
+
+char *growth_describe_progress(size_t done, size_t count)
+{
+    return xasprintf("%zu of %zu PVCs have the requested size", done, count);
+}
+
+bool growth_is_provided(enum growth growth)
+{
+    return growth == GROWTH_DONE || growth == GROWTH_NODE || growth == GROWTH_NODE_FAILED;
+}
+
 const char *growth_request(const cJSON *claim)
 {
     return json_path_str(claim, "spec", "resources", "requests", "storage", NULL);

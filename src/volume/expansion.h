@@ -12,7 +12,10 @@
     X(UNANSWERED, "the storage driver has not started the expansion yet", false)                             \
     X(CONTROLLER, "the storage driver is expanding the volume", false)                                       \
     X(RESIZING, "the storage driver has not finished (for errors, see `kubectl describe pvc`)", false)       \
-    X(NODE, "file system resize is pending on the node (a pod must mount the volume)", false)                \
+    X(NODE,                                                                                                  \
+      "file system resize is pending on the node (a pod must mount the volume; if this lasts more than "     \
+      "five minutes, restart that pod)",                                                                     \
+      false)                                                                                                 \
     X(STUCK, "the expansion has stalled (see `kubectl describe pvc`)", false)                                \
     X(NOBODY, "the expansion has not started: check that the CSI driver's external-resizer is running",      \
       false)                                                                                                 \
@@ -29,6 +32,16 @@ enum growth {
 /* since_us: how long the caller has been waiting for this PVC. */
 enum growth growth_of(const cJSON *claim, int64_t since_us);
 const char *growth_text(enum growth growth);
+/* The state, with the driver's message unless that is NULL or about an earlier request. The caller frees it.
+ */
+char *growth_describe(enum growth growth, const char *driver_message);
+/* The same for a PVC whose size is infeasible. remedy has no final period. */
+char *growth_describe_infeasible(const char *namespace, const char *name, const char *request,
+                                 const char *driver_message, const char *remedy);
+/* "1 of 2 PVCs have the requested size". The caller frees it. */
+char *growth_describe_progress(size_t done, size_t count);
+/* The volume has the requested size, though its file system may not. */
+bool growth_is_provided(enum growth growth);
 /* Whether the storage controller has responded to the request. */
 bool growth_is_answered(enum growth growth);
 /* The size may yet turn out infeasible: patch no other PVC, and keep the StatefulSet. */

@@ -402,9 +402,7 @@ static const struct refusal *refusal_of(const struct volumes *volumes)
 
 static char *expansion_state(const struct cached_claim *claim)
 {
-    const char *state = growth_text((enum growth)claim->growth);
-    bool is_current = claim->resize_error && claim->growth != GROWTH_UNANSWERED;
-    return is_current ? xasprintf("%s; driver message: %s", state, claim->resize_error) : xstrdup(state);
+    return growth_describe((enum growth)claim->growth, claim->resize_error);
 }
 
 static void report_shrink(struct plan *plan, const struct claims *claims)
@@ -459,16 +457,15 @@ static void report_progress(struct volumes *volumes)
 {
     struct plan *plan = volumes->plan;
     const struct cached_claim *infeasible = first_infeasible(volumes);
-    char *progress = xasprintf("%zu of %zu PVCs have the requested size", volumes->done, volumes->count);
+    char *progress = growth_describe_progress(volumes->done, volumes->count);
     if (infeasible) {
         plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s requests %s: %s.", infeasible->name,
                    infeasible->request, growth_text(GROWTH_INFEASIBLE));
-        CLEANUP_FREE char *state = expansion_state(infeasible);
         set_condition(
             plan, "Infeasible", MESSAGE_BLOCKED,
-            xasprintf("%s requests %s: %s. No other PVC of its template is expanded. Lower the request in "
-                      "volumeClaimTemplates. For details: kubectl describe pvc %s -n %s",
-                      infeasible->name, infeasible->request, state, infeasible->name, plan->set->namespace));
+            growth_describe_infeasible(
+                plan->set->namespace, infeasible->name, infeasible->request, infeasible->resize_error,
+                "No other PVC of its template is expanded. Lower the request in volumeClaimTemplates"));
         set_refused_claim(plan, infeasible);
     } else if (refusal_of(volumes)) {
         set_condition(plan, "Refused", MESSAGE_NOTHING, /* plan_emit() reports it */

@@ -124,7 +124,8 @@ static void one_claim_grows_alone_then_the_others(void **state)
     assert_string_equal(volumes_reason(fake), "Resizing");
     assert_string_equal(volumes_message(fake),
                         "0 of 3 PVCs have the requested size; data-db-0: file system resize is pending on "
-                        "the node (a pod must mount the volume).");
+                        "the node (a pod must mount the volume; if this lasts more than five minutes, "
+                        "restart that pod).");
     assert_string_equal(fake_text(fake, "message"), volumes_message(fake));
     bind_all(fake, "2Gi");
     fake_settle(fake);
