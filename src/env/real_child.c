@@ -243,40 +243,66 @@ static bool same_name(const char *a, const char *b)
     return strcspn(b, "=") == length && strncmp(a, b, length) == 0;
 }
 
-/* Ours, with the additions in front and what they replace left out. The strings are borrowed. */
+static bool is_replaced(const char *variable, const char *const *by)
+{
+    for (; by && *by; by++)
+        if (same_name(variable, *by))
+            return true;
+    return false;
+}
+
+/* Ours with the additions, of which the last of a name wins. The strings are borrowed. */
 static char **merge_environment(const char *const *added)
 {
     size_t additions = count(added);
     char **merged = xreallocarray(NULL, additions + count((const char *const *)environ) + 1, sizeof(*merged));
     size_t length = 0;
     for (size_t i = 0; i < additions; i++)
-        merged[length++] = (char *)added[i];
-    for (char **ours = environ; ours && *ours; ours++) {
-        bool replaced = false;
-        for (size_t i = 0; i < additions && !replaced; i++)
-            replaced = same_name(added[i], *ours);
-        if (!replaced)
+        if (!is_replaced(added[i], added + i + 1))
+            merged[length++] = (char *)added[i];
+    for (char **ours = environ; ours && *ours; ours++)
+        if (!is_replaced(*ours, added))
             merged[length++] = *ours;
-    }
     merged[length] = NULL;
     return merged;
 }
 
-static int spawn(struct env_child *child, const char *const *argv, char **environment)
+static bool is_inherited(const struct env_child *child, int fd)
+{
+    return (fd == PIPE_ERR && child->terminal != CHILD_DETACHED) ||
+           (fd == PIPE_IN && child->terminal == CHILD_SHARES_STDIN_AND_STDERR);
+}
+
+/* libuv's own "pipes" are sockets, which a script cannot open as /dev/stdin, /dev/stdout or /dev/stderr. */
+static int open_pipe(struct env_child *child, int fd, int *ret_child_end)
+{
+    uv_file ends[2];
+    int result = uv_pipe(ends, 0, 0);
+    if (result < 0)
+        return result;
+    *ret_child_end = ends[fd == PIPE_IN ? 0 : 1];
+    ENSURE(uv_pipe_open(&child->pipes[fd], ends[fd == PIPE_IN ? 1 : 0]) == 0);
+    return 0;
+}
+
+static int spawn(struct env_child *child, const char *program, const char *const *argv, char **environment)
 {
     uv_stdio_container_t stdio[PIPE_COUNT];
-    for (int i = 0; i < PIPE_COUNT; i++) {
-        unsigned flags = UV_CREATE_PIPE | (i == PIPE_IN ? UV_READABLE_PIPE : UV_WRITABLE_PIPE);
-        stdio[i].flags = (uv_stdio_flags)flags;
-        stdio[i].data.stream = (uv_stream_t *)&child->pipes[i];
+    CLEANUP_CLOSE int input = -1;
+    CLEANUP_CLOSE int output = -1;
+    CLEANUP_CLOSE int errors = -1;
+    int *const child_ends[PIPE_COUNT] = {&input, &output, &errors};
+    for (int fd = 0; fd < PIPE_COUNT; fd++) {
+        bool inherits = is_inherited(child, fd);
+        int result = inherits ? 0 : open_pipe(child, fd, child_ends[fd]);
+        if (result < 0)
+            return result;
+        stdio[fd] =
+            (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = inherits ? fd : *child_ends[fd]};
     }
-    if (child->terminal != CHILD_DETACHED)
-        stdio[PIPE_ERR] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO};
-    if (child->terminal == CHILD_SHARES_STDIN_AND_STDERR)
-        stdio[PIPE_IN] = (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = STDIN_FILENO};
     uv_process_options_t options = {
         .exit_cb = on_child_exit,
-        .file = argv[0],
+        .file = program,
         .args = (char **)argv,
         .env = environment,
         .flags = child->terminal == CHILD_DETACHED ? UV_PROCESS_DETACHED : 0,
@@ -291,13 +317,7 @@ static int spawn(struct env_child *child, const char *const *argv, char **enviro
     return uv_spawn(&child->real->loop, &child->process, &options);
 }
 
-static int spawn_plain(struct env_child *child, const struct child_spec *spec)
-{
-    CLEANUP_FREE char **environment = merge_environment(spec->environment);
-    return spawn(child, spec->argv, environment);
-}
-
-/* The path of a program in our PATH, which a child with limits does not get. NULL: there is none. */
+/* The path of a program in our PATH, whatever the child's is. NULL: there is none. */
 static char *find_program(const char *name)
 {
     if (strchr(name, '/'))
@@ -311,6 +331,14 @@ static char *find_program(const char *name)
             return STEAL(path);
     }
     return NULL;
+}
+
+static int spawn_plain(struct env_child *child, const struct child_spec *spec)
+{
+    const char *name = spec->argv[0];
+    CLEANUP_FREE char *program = strchr(name, '/') ? xstrdup(name) : find_program(name);
+    CLEANUP_FREE char **environment = merge_environment(spec->environment);
+    return program ? spawn(child, program, spec->argv, environment) : UV_ENOENT;
 }
 
 /* libuv has no hook between fork and exec, so two programs set the limits, and each executes the next. */
@@ -334,7 +362,7 @@ static int spawn_limited(struct env_child *child, const struct child_spec *spec)
     memcpy(argv, prefix, sizeof(prefix));
     memcpy(argv + ARRAY_SIZE(prefix), spec->argv + 1, rest * sizeof(*argv));
     char *empty[] = {NULL};
-    return spawn(child, argv, spec->environment ? (char **)spec->environment : empty);
+    return spawn(child, setpriv, argv, spec->environment ? (char **)spec->environment : empty);
 }
 
 static void feed(struct env_child *child)

@@ -352,6 +352,35 @@ static void a_child_gets_its_input_and_hands_back_what_it_wrote(void **state)
     forget(&scene);
 }
 
+static void a_script_can_open_its_streams_by_name(void **state)
+{
+    (void)state;
+    CLEANUP_ENV struct env *env = env_real_make();
+    struct child_scene scene = {.env = env};
+    run_shell(&scene, "set -e; read -r line </dev/stdin; echo $line >/dev/stdout; echo note >/dev/stderr",
+              (struct child_spec){.input = "in\n"});
+    assert_int_equal(scene.exit_code, 0);
+    assert_string_equal(scene.output, "in\n");
+    assert_string_equal(scene.errors, "note\n");
+    forget(&scene);
+}
+
+static void a_program_is_found_in_our_path_and_gets_the_last_given_one(void **state)
+{
+    (void)state;
+    CLEANUP_ENV struct env *env = env_real_make();
+    struct child_scene scene = {.env = env};
+    const char *const argv[] = {"printenv", "PATH", NULL};
+    const char *const added[] = {"PATH=/first", "PATH=/last", NULL};
+    struct child_spec spec = {
+        .argv = argv, .environment = added, .output_max = 100, .timeout_us = 60 * US_PER_S};
+    scene.child = env_child_start(env, &spec, child_done, &scene);
+    env_run(env);
+    assert_int_equal(scene.exit_code, 0);
+    assert_string_equal(scene.output, "/last\n");
+    forget(&scene);
+}
+
 static void a_large_input_does_not_block(void **state)
 {
     (void)state;
@@ -567,6 +596,8 @@ int main(void)
         cmocka_unit_test(the_end_drops_what_was_not_done),
         cmocka_unit_test(the_end_waits_for_the_running_job),
         cmocka_unit_test(a_child_gets_its_input_and_hands_back_what_it_wrote),
+        cmocka_unit_test(a_script_can_open_its_streams_by_name),
+        cmocka_unit_test(a_program_is_found_in_our_path_and_gets_the_last_given_one),
         cmocka_unit_test(a_large_input_does_not_block),
         cmocka_unit_test(a_child_that_cannot_be_started_says_so),
         cmocka_unit_test(time_and_output_are_bounded),
