@@ -108,7 +108,11 @@ $(KUBESIM_LIBRARY): $(call object,$(KUBESIM_SOURCES))
 $(TEST_LIBRARY): $(call object,$(TEST_LIBRARY_SOURCES)) $(BASE)/gen/left-out
 	$(archive)
 
+# Other TLS libraries cannot take a kubeconfig's certificates from memory, or report errors differently.
+CURL_TLS = $(shell curl-config --ssl-backends 2>/dev/null)
+CURL_REFUSAL = libcurl uses $(CURL_TLS), but neoset needs its OpenSSL build; on Debian, run: apt-get install libcurl4-openssl-dev
 define link
+	$(if $(findstring OpenSSL,$(or $(CURL_TLS),OpenSSL)),,$(error $(CURL_REFUSAL)))
 	@mkdir -p $(@D)
 	@echo "  LINK  $@"
 	@$(CC) $(ALL_CFLAGS) $(LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) $(EXTRA_LIBS) $(LDLIBS) -o $@

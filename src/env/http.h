@@ -14,7 +14,7 @@ enum http_pool { HTTP_POOL_REQUEST, HTTP_POOL_WATCH, HTTP_POOL_LEASE, HTTP_POOL_
 /* How to reach and trust one server. Owned by the caller, must outlive requests that point to it. */
 struct http_server {
     char *base_url;        /* "https://10.0.0.1:6443", no trailing slash */
-    char *ca_pem;          /* NULL: the system's store */
+    char *ca_pem;          /* the only authorities that are trusted; NULL: the system's (authorities.h) */
     char *certificate_pem; /* NULL: none */
     char *key_pem;
     char *server_name; /* name to verify and to send as SNI instead of the URL's host; NULL: the URL's */
@@ -66,8 +66,8 @@ struct http_answer {
     const char *warnings;   /* the Warning headers, joined by commas; may be NULL */
     const char *problem;    /* a sentence when not ANSWERED, or when the body is not whole; else NULL */
     /* NONE when whole. UNREACHABLE; TIMED_OUT; TOO_LARGE; CANCELLED: by before_send or on_data; FORBIDDEN:
-     * the server's certificate is not trusted; INVALID: the request or the credentials cannot be used, or it
-     * is not HTTP. */
+     * the server's certificate or ours is not trusted; INVALID: the request or the credentials cannot be
+     * used, or it is not HTTP. */
     enum error_code code;
 };
 

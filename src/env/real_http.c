@@ -6,17 +6,24 @@
  * every one that it has whenever a byte comes, and starts those that lack a connection all over again. */
 #include "env/real_http.h"
 
+#include <stdio.h>
+
 /* Connections to one server, by pool. HTTP/2 needs one for about 100 requests; a server without it needs one
- * a request, and a watch holds its own for minutes. */
+ * a request. Watches have no limit: they last for minutes, so one that waited for another would starve. */
+enum { UNLIMITED = 0 };
 static const long connections_max[HTTP_POOL_COUNT] = {
-    [HTTP_POOL_REQUEST] = 8, [HTTP_POOL_WATCH] = 32, [HTTP_POOL_LEASE] = 2, [HTTP_POOL_DOWNLOAD] = 8};
+    [HTTP_POOL_REQUEST] = 8, [HTTP_POOL_WATCH] = UNLIMITED, [HTTP_POOL_LEASE] = 2, [HTTP_POOL_DOWNLOAD] = 8};
 /* Requests side by side; a server that multiplexes takes more of them than it has connections. */
 enum { STREAMS_MAX = 32 };
+/* CURLMOPT_QUICK_EXIT, which replaces CURLOPT_QUICK_EXIT from libcurl 8.20 on. The library that runs may be
+ * newer than its headers were, and an older one refuses the option without harm. */
+enum { MULTI_OPTION_QUICK_EXIT = CURLOPTTYPE_LONG + 21 };
 
 struct socket_poll {
     struct http_set *set;
     uv_poll_t poll;
     curl_socket_t fd;
+    int events;
 };
 
 static void settle(struct http_set *set);
@@ -49,14 +56,27 @@ static void drain(struct http_set *set)
     }
 }
 
+/* After an error of the multi handle, none of its transfers can continue. */
+static void fail_running(struct http_set *set, CURLMcode code)
+{
+    retire(set);
+    while (set->running) {
+        struct env_http *http = set->running;
+        snprintf(http->error_text, sizeof(http->error_text), "libcurl failed: %s", curl_multi_strerror(code));
+        finish(http, CURLE_RECV_ERROR);
+    }
+}
+
 /* Lets libcurl act, hands out what is complete, then does what had to wait. */
 static void act(struct http_set *set, curl_socket_t fd, int events)
 {
     PRE(!set->busy);
     int running;
     set->busy = true;
-    curl_multi_socket_action(set->multi, fd, events, &running);
+    CURLMcode code = curl_multi_socket_action(set->multi, fd, events, &running);
     drain(set);
+    if (code != CURLM_OK)
+        fail_running(set, code);
     set->busy = false;
     settle(set);
 }
@@ -81,8 +101,14 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *context)
 static void on_socket_event(uv_poll_t *poll, int status, int events)
 {
     const struct socket_poll *watched = poll->data;
+    /* A response may have arrived before the error, and CURL_CSELECT_ERR would discard it. libcurl finds the
+     * error when it has read the rest. That can take several turns, but libuv has stopped polling. */
+    if (status < 0) {
+        events = UV_READABLE | UV_WRITABLE;
+        ENSURE(uv_poll_start(poll, watched->events, on_socket_event) == 0);
+    }
     int flags = (events & UV_READABLE ? CURL_CSELECT_IN : 0) | (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
-    act(watched->set, watched->fd, status < 0 ? CURL_CSELECT_ERR : flags);
+    act(watched->set, watched->fd, flags);
 }
 
 static void on_poll_closed(uv_handle_t *handle)
@@ -111,8 +137,8 @@ static int on_socket_change(CURL *easy, curl_socket_t fd, int what, void *contex
         watched->poll.data = watched;
         curl_multi_assign(set->multi, fd, watched);
     }
-    int events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);
-    ENSURE(uv_poll_start(&watched->poll, events, on_socket_event) == 0);
+    watched->events = (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0);
+    ENSURE(uv_poll_start(&watched->poll, watched->events, on_socket_event) == 0);
     return 0;
 }
 
@@ -130,6 +156,7 @@ static struct http_set *make_set(struct real_http *all, enum http_pool pool)
     curl_multi_setopt(set->multi, CURLMOPT_PIPELINING, CURLPIPE_MULTIPLEX);
     curl_multi_setopt(set->multi, CURLMOPT_MAX_HOST_CONNECTIONS, connections_max[pool]);
     curl_multi_setopt(set->multi, CURLMOPT_MAXCONNECTS, connections_max[pool]);
+    curl_multi_setopt(set->multi, (CURLMoption)MULTI_OPTION_QUICK_EXIT, 1L);
     DL_APPEND(all->sets, set);
     return set;
 }
@@ -166,8 +193,10 @@ static void add_now(struct http_set *set, struct env_http *http)
 
 static bool has_room(const struct http_set *set, const struct env_http *http)
 {
+    if (connections_max[set->pool] == UNLIMITED)
+        return true;
     long max =
-        http->multiplexes ? MAX(connections_max[set->pool], (long)STREAMS_MAX) : connections_max[set->pool];
+        http->uses_tls ? MAX(connections_max[set->pool], (long)STREAMS_MAX) : connections_max[set->pool];
     return set->running_count < max;
 }
 
@@ -312,5 +341,6 @@ void real_http_free(struct real_http *http)
     }
     curl_global_cleanup();
     http_address_done(&http->address);
+    free(http->system_authorities);
     free(http);
 }

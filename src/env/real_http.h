@@ -8,6 +8,8 @@
 
 #include <curl/curl.h>
 
+#define SET(option, value) ENSURE(curl_easy_setopt(http->easy, option, value) == CURLE_OK)
+
 enum {
     /* Header bytes of one answer, interim ones included; libcurl itself bounds a single line only. */
     HTTP_HEADERS_MAX = 256 * 1024,
@@ -53,6 +55,7 @@ struct http_address {
 struct real_http {
     struct real *real;
     struct http_address address; /* the last one that was used */
+    char *system_authorities;    /* PEM; NULL until a request needs them */
     struct http_set *current[HTTP_POOL_COUNT];
     struct http_set *sets;   /* all, the retired ones included */
     struct env_http *failed; /* could not be set up; the next turn of the loop says so */
@@ -72,7 +75,8 @@ struct env_http {
     void *context;
     bool once;
     bool has_cluster_proxy;   /* for error messages */
-    bool multiplexes;         /* the connection may carry many at once (HTTP/2) */
+    bool is_download;         /* for error messages */
+    bool uses_tls;            /* so the connection may carry many requests at once (HTTP/2) */
     int64_t timeout_us;       /* for sentences */
     int64_t idle_timeout_us;  /* 0: none */
     int64_t deadline_us;      /* on the boot clock; INT64_MAX: none */
@@ -118,6 +122,9 @@ void http_request_arm(struct env_http *http);
 void http_request_end(struct env_http *http, CURLcode code);
 
 void http_address_done(struct http_address *address);
+
+/* real_http_tls.c: whom the request trusts, and its client certificate. May set setup_problem. */
+void http_request_set_tls(struct env_http *http, const struct http_server *server);
 
 /* real_http.c: ends a request whose time is over. */
 void http_request_expire(struct env_http *http);

@@ -120,10 +120,30 @@ static struct verdict broken(const struct env_http *http, CURLcode code)
     return (struct verdict){ERROR_UNREACHABLE, xasprintf("request to %s failed: %s", host, words)};
 }
 
+/* libcurl has no code for the alert with which a server refuses a client certificate. With TLS 1.3 the alert
+ * arrives after the handshake, as a failed read. */
+static bool is_client_certificate_refused(const struct env_http *http)
+{
+    static const char *const alerts[] = {"alert unknown ca", "alert bad certificate", "alert certificate ",
+                                         "alert unsupported certificate"};
+    for (size_t i = 0; i < ARRAY_SIZE(alerts); i++)
+        if (strstr(http->error_text, alerts[i]))
+            return !http->is_download;
+    return false;
+}
+
 static struct verdict judge(const struct env_http *http, CURLcode code)
 {
     CLEANUP_FREE char *words = detail(http, code);
     const char *host = http->host;
+    if (is_client_certificate_refused(http))
+        return (struct verdict){ERROR_FORBIDDEN,
+                                xasprintf("%s rejected the client certificate, or requires one; renew it, or "
+                                          "check the kubeconfig's user (%s)",
+                                          host, words)};
+    /* A newer libcurl calls a key that OpenSSL refuses a bad argument. */
+    if (code == CURLE_BAD_FUNCTION_ARGUMENT && strstr(words, "private key"))
+        code = CURLE_SSL_CERTPROBLEM;
     switch (code) {
     case CURLE_OPERATION_TIMEDOUT:
         return timed_out(http);

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define SET(option, value) ENSURE(curl_easy_setopt(http->easy, option, value) == CURLE_OK)
-
 static void touch(struct env_http *http)
 {
     http->last_byte_us = real_boot_us();
@@ -235,54 +233,6 @@ static void set_method(struct env_http *http, const struct http_request *request
         SET(CURLOPT_ACCEPT_ENCODING, "gzip");
 }
 
-static void set_blob(struct env_http *http, CURLoption option, const char *pem)
-{
-    if (!pem)
-        return;
-    struct curl_blob blob = {.data = (void *)pem, .len = strlen(pem), .flags = CURL_BLOB_COPY};
-    SET(option, &blob);
-}
-
-/* Parsing the system's bundle of authorities blocks the loop for tens of milliseconds on each new connection.
- * Its directory holds the same certificates, and only the one that is needed is read. */
-static void prefer_ca_directory(struct env_http *http)
-{
-    char *directory = NULL;
-    if (curl_easy_getinfo(http->easy, CURLINFO_CAPATH, &directory) == CURLE_OK && directory)
-        SET(CURLOPT_CAINFO, NULL);
-}
-
-static void set_tls(struct env_http *http, const struct http_server *server)
-{
-    SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    if (server->ca_pem) {
-        set_blob(http, CURLOPT_CAINFO_BLOB, server->ca_pem);
-        SET(CURLOPT_CAPATH, NULL); /* else the system's authorities would be trusted too */
-    }
-    set_blob(http, CURLOPT_SSLCERT_BLOB, server->certificate_pem);
-    set_blob(http, CURLOPT_SSLKEY_BLOB, server->key_pem);
-    SET(CURLOPT_KEYPASSWD,
-        ""); /* else OpenSSL asks for an encrypted key's on the terminal, and all stands still */
-    if (server->insecure) {
-        SET(CURLOPT_SSL_VERIFYPEER, 0L);
-        SET(CURLOPT_SSL_VERIFYHOST, 0L);
-    }
-}
-
-/* client-go uses the cluster's TLS settings for an HTTPS proxy too. The system's authorities stay trusted for
- * the proxy. */
-static void set_proxy_tls(struct env_http *http, const struct http_server *server)
-{
-    set_blob(http, CURLOPT_PROXY_CAINFO_BLOB, server->ca_pem);
-    set_blob(http, CURLOPT_PROXY_SSLCERT_BLOB, server->certificate_pem);
-    set_blob(http, CURLOPT_PROXY_SSLKEY_BLOB, server->key_pem);
-    SET(CURLOPT_PROXY_KEYPASSWD, "");
-    if (server->insecure) {
-        SET(CURLOPT_PROXY_SSL_VERIFYPEER, 0L);
-        SET(CURLOPT_PROXY_SSL_VERIFYHOST, 0L);
-    }
-}
-
 /* --- the address ---------------------------------------------------------------------------------------- */
 
 /* The name to verify takes the host's place in the URL, the connection still goes to the host, and the Host
@@ -391,7 +341,7 @@ static void set_url(struct env_http *http, const struct http_request *request)
      */
     SET(CURLOPT_HTTP_VERSION, (long)(address->tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
     SET(CURLOPT_PIPEWAIT, address->tls ? 1L : 0L);
-    http->multiplexes = address->tls;
+    http->uses_tls = address->tls;
     CLEANUP_FREE char *url = xasprintf("%s%s", address->prefix, request->path);
     SET(CURLOPT_URL, url);
 }
@@ -456,14 +406,12 @@ struct env_http *http_request_make(struct real *real, const struct http_request 
     set_callbacks(http);
     set_headers(http, request);
     set_method(http, request);
-    set_tls(http, request->server);
-    http->has_cluster_proxy = request->server->proxy_url && request->pool != HTTP_POOL_DOWNLOAD;
-    if (http->has_cluster_proxy)
-        set_proxy_tls(http, request->server);
-    if (request->pool == HTTP_POOL_DOWNLOAD)
-        prefer_ca_directory(http);
+    http->is_download = request->pool == HTTP_POOL_DOWNLOAD;
+    http->has_cluster_proxy = request->server->proxy_url && !http->is_download;
     if (!http->setup_problem)
         set_url(http, request);
+    if (!http->setup_problem)
+        http_request_set_tls(http, request->server);
     SET(CURLOPT_HTTPHEADER, http->headers);
     return http;
 }

@@ -66,13 +66,13 @@ static void a_request_arrives_as_it_was_given(void **state)
     static const struct http_header headers[] = {
         {"Content-Type", "application/merge-patch+json"}, {"Audit-ID", "neo-x-1"}, {"X-Empty", ""}};
     scene.post.method = "PATCH";
-    scene.post.path = "/a/../b/%2e%2e/c?x=%20y";
+    scene.post.path = "/a/../b/%2E%2E/c?x=%20y";
     scene.post.headers = headers;
     scene.post.header_count = ARRAY_SIZE(headers);
     CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.post);
     assert_int_equal(heard.answer.status, 200);
     CLEANUP_FREE char *text = hostile_request(scene.server, 0);
-    assert_non_null(strstr(text, "PATCH /a/../b/%2e%2e/c?x=%20y HTTP/1.1\r\n"));
+    assert_non_null(strstr(text, "PATCH /a/../b/%2E%2E/c?x=%20y HTTP/1.1\r\n"));
     assert_non_null(strstr(text, "\r\nContent-Type: application/merge-patch+json\r\n"));
     assert_non_null(strstr(text, "\r\nAudit-ID: neo-x-1\r\n"));
     assert_non_null(strstr(text, "\r\nX-Empty:\r\n"));

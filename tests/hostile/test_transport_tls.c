@@ -101,7 +101,10 @@ static void anyone_else_is_not(void **state)
     (void)state;
     const char *ca = made.authority.certificate_pem;
     expect_distrust(&made.foreign, ca, ERROR_FORBIDDEN, "certificate-authority");
-    expect_distrust(&made.stranger, ca, ERROR_FORBIDDEN, "certificate-authority");
+    struct hostile_identity self_signed;
+    hostile_identity_make(&self_signed, "server", "IP:127.0.0.1", NULL, -1, 30);
+    expect_distrust(&self_signed, ca, ERROR_FORBIDDEN, "certificate-authority");
+    hostile_identity_done(&self_signed);
     expect_distrust(&made.other_name, ca, ERROR_FORBIDDEN, "tls-server-name");
     expect_distrust(&made.expired, ca, ERROR_FORBIDDEN, "has expired");
     expect_distrust(&made.future, ca, ERROR_FORBIDDEN, "not valid yet");

@@ -224,6 +224,10 @@ static void *run_connection(void *argument)
         connection->tls = SSL_new(server->tls);
         ENSURE(connection->tls && SSL_set_fd(connection->tls, connection->fd) == 1);
         good = wait_for(connection, POLLIN, -1) && SSL_accept(connection->tls) == 1;
+        /* Closing with unread bytes would send a reset, which can overtake the alert. */
+        char unread[4096];
+        while (!good && wait_for(connection, POLLIN, -1) && read(connection->fd, unread, sizeof(unread)) > 0)
+            ;
     }
     if (good)
         server->options.serve(connection, server->options.context);

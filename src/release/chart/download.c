@@ -140,8 +140,9 @@ static int take_response(struct download *download, const struct http_answer *an
                          result->body.max >> 20);
     if (answer->code == ERROR_FORBIDDEN)
         return error_set(err, ERROR_INVALID,
-                         "the server's certificate is expired, for another host, or not trusted (name a "
-                         "private authority in DYNAMIC_CHART_CA_FILE)");
+                         "the %s certificate is expired, for another host, or not trusted (name a "
+                         "private authority in DYNAMIC_CHART_CA_FILE)",
+                         download->server.proxy_url ? "server's or the proxy's" : "server's");
     if (!answer->body_whole)
         return error_set(err, answer->code == ERROR_INVALID ? ERROR_INVALID : ERROR_UNREACHABLE, "%s",
                          answer->problem);
