@@ -147,7 +147,10 @@ static void a_write_on_a_connection_that_dies_is_sent_once_and_in_doubt(void **s
     write_and_wait(scene.client, &seen);
     assert_int_equal(seen.outcome, KUBE_NO_ANSWER);
     assert_int_equal(hostile_request_count(scene.server), 2);
-    assert_int_equal(hostile_connection_count(scene.server), 1);
+    /* libcurl connects again in order to repeat the write, and is stopped before its first byte. */
+    read_and_wait(scene.client, &seen, 10 * US_PER_S);
+    assert_int_equal(seen.outcome, KUBE_OK);
+    assert_int_equal(hostile_request_count(scene.server), 3);
     end(&scene);
 }
 
