@@ -7,6 +7,7 @@ Helm must never delete a CRD, which would delete the workloads, nor the admissio
   {{- $file := printf "manifests/%s" (index . 1) }}
   {{- $namespace := index . 2 }}
   {{- $text := $top.Files.Get $file | replace ":neoset-system:" (printf ":%s:" $top.Release.Namespace) }}
+  {{- $text = replace "serviceAccount('neoset-system'" (printf "serviceAccount('%s'" $top.Release.Namespace) $text }}
   {{- range regexSplit `(?m)^---\s*$` $text -1 }}
     {{- $object := fromYaml . }}
     {{- if not $object.kind }}{{ fail (printf "the chart's file %s is missing or is not a manifest" $file) }}{{ end }}
@@ -26,6 +27,26 @@ Helm must never delete a CRD, which would delete the workloads, nor the admissio
 ---
 {{ toYaml $object }}
       {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{/*
+(list $ NAMESPACE): whether the controller gets the addons role there. Up to 0.3 it had those permissions in each of
+gitlabcore.namespaces, and a release may depend on them. By default a namespace therefore keeps what this Helm release
+gave it. `helm template` cannot look that up, and assumes that it did.
+*/}}
+{{- define "neoset.hasAddons" }}
+  {{- $top := first . }}
+  {{- $namespace := last . }}
+  {{- if kindIs "slice" $top.Values.gitlabcore.addonNamespaces }}
+    {{- if has $namespace $top.Values.gitlabcore.addonNamespaces }}true{{ end }}
+  {{- else if eq (toString ($top.Values.rbac | default dict).create) "false" }}
+  {{- else if not (lookup "v1" "Namespace" "" "kube-system") }}true
+  {{- else }}
+    {{- range list "neoset-gitlabcore-release" "neoset-gitlabcore-addons" }}
+      {{- $binding := lookup "rbac.authorization.k8s.io/v1" "RoleBinding" $namespace . }}
+      {{- if eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $binding) $top.Release.Name }}true{{ end }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -11,6 +11,14 @@
       {{- fail (printf "gitlabcore.namespaces names %s, but watchNamespace is %s; remove one of them" . $.Values.watchNamespace) }}
     {{- end }}
     {{- include "neoset.manifest" (list $ "gitlabcore/namespace-rbac.yaml" .) }}
+    {{- if include "neoset.hasAddons" (list $ .) }}
+      {{- include "neoset.manifest" (list $ "gitlabcore/addons-rbac.yaml" .) }}
+    {{- end }}
+  {{- end }}
+  {{- range .Values.gitlabcore.addonNamespaces }}
+    {{- if not (has . ($.Values.gitlabcore.namespaces | default list)) }}
+      {{- fail (printf "gitlabcore.addonNamespaces names %s, but gitlabcore.namespaces does not; add it there too" .) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- range $files }}

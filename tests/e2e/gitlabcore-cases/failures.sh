@@ -17,7 +17,7 @@ case_missing_permission() {
 }
 
 case_missing_role_binding() {
-    k delete rolebinding neoset-gitlabcore-release
+    k delete rolebinding neoset-gitlabcore-base
     eventually not k auth can-i list secrets --as "$ACCOUNT"
     create 9.9.1
     eventually core_is '.status.phase == "Failed"'
@@ -81,6 +81,7 @@ has_stale_group() {
 
 case_unserved_kinds_and_a_stale_group() {
     local api=monitoring.coreos.com/v1 uid
+    k apply -f deploy/gitlabcore/addons-rbac.yaml
     create 9.9.1 "$(extras "{apiVersion: $api, kind: PrometheusRule, metadata: {name: a}},
         {apiVersion: $api, kind: ServiceMonitor, metadata: {name: a}},
         '{{ if .Capabilities.APIVersions.Has \"$api/ServiceMonitor\" }} {apiVersion: v1, kind: ConfigMap, metadata: {name: monitored}} {{ end }}'")"

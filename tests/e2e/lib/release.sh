@@ -51,22 +51,23 @@ prepare_releases() {
 }
 
 # Kills the controller and starts another. NEOSET_CRASH selects the build with crash points.
-restart() {
+# shellcheck disable=SC2120 # few callers have flags
+restart() { # [FLAG...]
     local leaders
     kill_controller
     leaders=$(count_leaders)
     start_process controller env HELM_BINARY="$state/bin/helm" ENABLE_BRIDGE="${bridge:-true}" ENABLE_DYNAMIC_CHART_PULL=false \
         HELM_CHARTS="$state/charts" "$build${NEOSET_CRASH:+-crash}/neoset-controller" --listen "127.0.0.1:$port" \
-        --kubeconfig "$state/account.kubeconfig" --journal "$state/journal.db" --log-level debug
+        --kubeconfig "$state/account.kubeconfig" --journal "$state/journal.db" --log-level debug "$@"
     # A controller that is killed before it has the Lease makes the next one wait until the Lease expires.
     eventually not prints "$leaders" count_leaders
 }
 count_leaders() { grep -c 'leading, epoch' "$state/log/controller.log" || true; }
 
-enter_namespace() { # NAME
+enter_namespace() { # NAME [TREE]
     ns=$1
     k create namespace "$ns"
-    k apply -f deploy/gitlabcore/namespace-rbac.yaml
+    k apply -f "${2:-.}/deploy/gitlabcore/namespace-rbac.yaml"
     eventually k auth can-i list secrets --as "$ACCOUNT"
 }
 
@@ -155,7 +156,7 @@ requests() { # CONDITION: "VERB RESOURCE/NAME" for each match in the API server'
             select(.objectRef.resource != "leases" and ('"$1"')) | "\(.verb) \(.objectRef.resource)/\(.objectRef.name // "")"'
 }
 # Writes to the release's objects, whatever the response.
-written() { requests 'write and (.objectRef.resource | IN("events", "gitlabcores") | not) and (.requestURI | contains("dryRun") | not)'; }
+written() { requests 'write and (.objectRef.resource | IN("events", "gitlabcores", "selfsubjectrulesreviews") | not) and (.requestURI | contains("dryRun") | not)'; }
 # FILTER gets every watch event of the namespace's Jobs and Deployments, in etcd's order.
 watched() {
     local log

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Chart values can make the controller write any object that its role neoset-gitlabcore-release allows. These policies
-# admit only users who could already do that themselves. They need Kubernetes 1.30 or later.
+# Chart values can make the controller write any object that the roles neoset-gitlabcore-base and -addons allow. These
+# policies admit only users who could already do that themselves. They need Kubernetes 1.30 or later.
+# If the controller runs in another namespace, replace every neoset-system below.
 #
-# CEL's cost limits allow 2 permission checks in an expression and 28 in a policy, so the role takes three policies.
+# CEL's cost limits allow 2 permission checks in an expression and 28 in a policy, so the roles take four policies.
 # tests/unit/release/test_admission_policy.c keeps them in step with rbac.yaml.
 #
 # This first policy covers GitLabSecrets too, and the annotation that continues an upgrade.
@@ -29,6 +30,12 @@ spec:
         oldObject == null || object.spec != oldObject.spec ||
         object.metadata.?labels != oldObject.metadata.?labels ||
         object.metadata.?annotations != oldObject.metadata.?annotations
+  variables:
+    # The controller creates and extends the Secrets that a GitLabSecrets names, and copies its labels to them.
+    - name: writesSecrets
+      expression: >-
+        request.resource.resource == 'gitlabsecrets' &&
+        (oldObject == null || object.spec != oldObject.spec || object.metadata.?labels != oldObject.metadata.?labels)
   validations:
     - expression: authorizer.group('apps').resource('deployments').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
@@ -36,6 +43,14 @@ spec:
     - expression: authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden
       message: writing this resource requires permission to get secrets in its namespace
+    - expression: >-
+        !variables.writesSecrets || authorizer.group('').resource('secrets').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: writing this resource requires permission to create secrets in its namespace
+    - expression: >-
+        !variables.writesSecrets || authorizer.group('').resource('secrets').namespace(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      message: writing this resource requires permission to patch secrets in its namespace
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -45,7 +60,7 @@ spec:
   policyName: neoset-gitlabcore-writers
   validationActions: [Deny]
 ---
-# The role's permissions for configuration, storage and networking.
+# The base role's permissions for configuration, storage and networking.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -134,7 +149,7 @@ spec:
   policyName: neoset-gitlabcore-writers-config
   validationActions: [Deny]
 ---
-# The role's permissions for workloads.
+# The base role's permissions for workloads.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -229,7 +244,7 @@ spec:
   policyName: neoset-gitlabcore-writers-workloads
   validationActions: [Deny]
 ---
-# The role's permissions for the Gateway API and the Prometheus Operator.
+# The addons role's permissions for the Gateway API. A writer needs only those that the controller has in the namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -242,66 +257,52 @@ spec:
   matchConditions:
     - name: sets-the-spec
       expression: oldObject == null || object.spec != oldObject.spec
-    # The built-in admin role lacks these kinds. Adding them to it would grant them in every namespace. This exception
-    # reaches only the namespaces where a cluster administrator has bound the release role.
-    - name: not-a-namespace-admin
-      expression: >-
-        !authorizer.group('rbac.authorization.k8s.io').resource('rolebindings').namespace(request.namespace).check('create').allowed()
   validations:
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed()
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create gateways.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed()
+      message: setting this spec requires permission to create gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch gateways.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed()
+      message: setting this spec requires permission to patch gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete gateways.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed()
+      message: setting this spec requires permission to delete gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create httproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed()
+      message: setting this spec requires permission to create httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch httproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed()
+      message: setting this spec requires permission to patch httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete httproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed()
+      message: setting this spec requires permission to delete httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create tcproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed()
+      message: setting this spec requires permission to create tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch tcproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed()
+      message: setting this spec requires permission to patch tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete tcproutes.gateway.networking.k8s.io in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to create servicemonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to patch servicemonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to delete servicemonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to create podmonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to patch podmonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to delete podmonitors.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to create prometheusrules.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to patch prometheusrules.monitoring.coreos.com in its namespace
-    - expression: authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed()
-      reason: Forbidden
-      message: setting this spec requires permission to delete prometheusrules.monitoring.coreos.com in its namespace
+      message: setting this spec requires permission to delete tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -309,4 +310,72 @@ metadata:
   name: neoset-gitlabcore-writers-addons
 spec:
   policyName: neoset-gitlabcore-writers-addons
+  validationActions: [Deny]
+---
+# The same for the Prometheus Operator.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: neoset-gitlabcore-writers-monitoring
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [apps.gitlab.com], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [gitlabcores]}
+  matchConditions:
+    - name: sets-the-spec
+      expression: oldObject == null || object.spec != oldObject.spec
+  validations:
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to create servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to patch servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to delete servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to create podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to patch podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to delete podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to create prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to patch prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+    - expression: >-
+        authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed() ||
+        !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed()
+      reason: Forbidden
+      message: setting this spec requires permission to delete prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: neoset-gitlabcore-writers-monitoring
+spec:
+  policyName: neoset-gitlabcore-writers-monitoring
   validationActions: [Deny]

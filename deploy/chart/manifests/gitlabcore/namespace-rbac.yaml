@@ -4,17 +4,18 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: neoset-gitlabcore-release
+  name: neoset-gitlabcore-base
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: neoset-gitlabcore-release
+  name: neoset-gitlabcore-base
 subjects:
   - kind: ServiceAccount
     name: neoset-controller
     namespace: neoset-system
 ---
 # The chart's shared-secrets hook runs under this ServiceAccount. The controller never applies the chart's own RBAC.
+# Whoever can create a pod in the namespace can use it too.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

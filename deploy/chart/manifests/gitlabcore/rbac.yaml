@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # What neoset-controller needs for GitLabCore and GitLabSecrets, in addition to ../rbac.yaml. Apply once per cluster.
+#
+# A release never writes with this first role.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -49,7 +51,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: neoset-gitlabcore-release
+  name: neoset-gitlabcore-base
 rules:
   - apiGroups: [""]
     resources: [secrets, persistentvolumeclaims]
@@ -81,15 +83,41 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]
     verbs: [get, list, create, patch, delete]
+  - apiGroups: [apps.gitlab.com]
+    resources: [gitlabsecrets]
+    verbs: [get, list, create, patch, delete]
+---
+# Kinds that the built-in admin role lacks. addons-rbac.yaml binds this role in a namespace whose values render them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-gitlabcore-addons
+rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gateways, httproutes, tcproutes]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [servicemonitors, podmonitors, prometheusrules]
     verbs: [get, list, create, patch, delete]
-  - apiGroups: [apps.gitlab.com]
-    resources: [gitlabsecrets]
-    verbs: [create, delete]
+---
+# The two roles above in one. Up to 0.3, namespace-rbac.yaml bound this role, and those releases may use any of its kinds.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: neoset-gitlabcore-release
+rules:
+  - {apiGroups: [""], resources: [secrets, persistentvolumeclaims], verbs: [get, list, create, patch]}
+  - {apiGroups: [""], resources: [configmaps], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [""], resources: [pods, services, serviceaccounts], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [""], resources: [resourcequotas, limitranges, events], verbs: [list]}
+  - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [apps.gitlab.com], resources: [gitlabsecrets], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [gateways, httproutes, tcproutes], verbs: [get, list, create, patch, delete]}
+  - {apiGroups: [monitoring.coreos.com], resources: [servicemonitors, podmonitors, prometheusrules], verbs: [get, list, create, patch, delete]}
 ---
 # For users: the built-in view, edit and admin roles can read GitLabCores. A GitLabSecrets can hold a secret's value.
 apiVersion: rbac.authorization.k8s.io/v1
