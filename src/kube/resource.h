@@ -26,6 +26,8 @@
     X(GITLABSECRETS, "GitLabSecrets", "apps.gitlab.com", "v2alpha1", "gitlabsecrets", true)                  \
     X(BUDGET, "PodDisruptionBudget", "policy", "v1", "poddisruptionbudgets", true)                           \
     X(USER_REVIEW, "SelfSubjectReview", "authentication.k8s.io", "v1", "selfsubjectreviews", false)          \
+    X(RULES_REVIEW, "SelfSubjectRulesReview", "authorization.k8s.io", "v1", "selfsubjectrulesreviews",       \
+      false)                                                                                                 \
     X(SELF_REVIEW, "SelfSubjectAccessReview", "authorization.k8s.io", "v1", "selfsubjectaccessreviews", false)
 
 enum kube_resource {

@@ -109,6 +109,8 @@ static const struct builtin builtins[] = {
      "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition"},
     {"authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", NULL, KIND_REVIEW,
      NULL, plain_fields, "io.k8s.api.authorization.v1.SelfSubjectAccessReview"},
+    {"authorization.k8s.io", "v1", "SelfSubjectRulesReview", "selfsubjectrulesreviews", NULL, KIND_REVIEW,
+     NULL, plain_fields, "io.k8s.api.authorization.v1.SelfSubjectRulesReview"},
     {"authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", NULL, KIND_REVIEW, NULL,
      plain_fields, "io.k8s.api.authentication.v1.SelfSubjectReview"},
 };

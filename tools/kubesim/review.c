@@ -13,6 +13,12 @@ int review_create(struct call *call)
         cJSON *info = json_add_object(status, "userInfo");
         json_add_str(info, "username", call->request->user ? call->request->user : "kubesim");
         json_append_str(json_add_array(info, "groups"), "system:masters");
+    } else if (strcmp(call->kind->name, "SelfSubjectRulesReview") == 0) {
+        cJSON *rule = json_new_object();
+        json_append_str(json_add_array(rule, "apiGroups"), "*");
+        json_append_str(json_add_array(rule, "resources"), "*");
+        json_append_str(json_add_array(rule, "verbs"), "*");
+        json_append_item(json_add_array(status, "resourceRules"), rule);
     } else {
         bool allowed = !call->sim->options.deny_reviews;
         json_add_bool(status, "allowed", allowed);

@@ -18,7 +18,7 @@ int ctl_object_parse(const char *text, enum kube_resource *ret_resource, const c
                          text);
     CLEANUP_FREE char *kind = xstrndup(text, (size_t)(slash - text));
     if (kube_resource_by_name(kind, ret_resource) < 0 || *ret_resource == KUBE_SELF_REVIEW ||
-        *ret_resource == KUBE_USER_REVIEW)
+        *ret_resource == KUBE_USER_REVIEW || *ret_resource == KUBE_RULES_REVIEW)
         return error_set(err, ERROR_USAGE,
                          "unsupported kind %s: use one of pod, neoset, statefulset, persistentvolumeclaim, "
                          "controllerrevision, lease",

@@ -126,7 +126,9 @@ static bool is_allowed(const struct unjournaled_request *request)
         return on_object && request->name &&
                preconditions_check_orphan_delete(request->body, true, NULL) == 0;
     case UNJOURNALED_REVIEW:
-        return (request->resource == KUBE_SELF_REVIEW || request->resource == KUBE_USER_REVIEW) && on_object;
+        return (request->resource == KUBE_SELF_REVIEW || request->resource == KUBE_USER_REVIEW ||
+                request->resource == KUBE_RULES_REVIEW) &&
+               on_object;
     case UNJOURNALED_KIND_COUNT:
         break;
     }

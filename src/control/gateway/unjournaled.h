@@ -14,7 +14,7 @@
     X(LEASE, "lease", "POST PATCH", HTTP_POOL_LEASE)         /* acquire, renew, release */                   \
     X(DRY_RUN, "dry-run", "POST PATCH", HTTP_POOL_REQUEST)   /* dryRun=All in the query: stores nothing */   \
     X(DRY_DELETE, "dry-delete", "DELETE", HTTP_POOL_REQUEST) /* an orphan delete, dryRun in its body */      \
-    X(REVIEW, "review", "POST", HTTP_POOL_REQUEST)           /* SelfSubjectAccessReview */
+    X(REVIEW, "review", "POST", HTTP_POOL_REQUEST)           /* who we are, and what we may do */
 
 enum unjournaled_kind {
 #define X(name, text, methods, pool) UNJOURNALED_##name,

@@ -238,8 +238,11 @@ static enum progress apply_form(struct pass *pass, const struct release_object *
 {
     struct applied *applied = release_applied(pass->release, object->key);
     bool is_current = !kube_object_is_deleting(live) && is_unchanged(applied, object, live);
-    if (!is_current)
+    if (!is_current) {
+        /* Before a dry run or a volume expansion, which write.c does not see. */
+        AWAIT(permissions_require(pass, &(struct write){OPERATION_RELEASE, &object->ref, live, NULL}));
         AWAIT(apply_check_owner(pass, &object->ref, live));
+    }
     AWAIT(obstacles_take_additions(pass, object, live));
     if (!is_current)
         return apply_changed(pass, object, live);

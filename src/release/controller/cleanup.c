@@ -20,8 +20,9 @@ void kinds_add(cJSON *kinds, const struct pass *pass, const struct object_set *s
     }
 }
 
-/* By group and kind, because the recorded version may no longer be served. */
-static enum progress list_recorded(struct pass *pass, const char *entry)
+/* By group and kind, because the recorded version may no longer be served. A kind is recorded before it is
+ * applied, so also one that was never granted. Such an entry is added to `forbidden`, and is no failure. */
+static enum progress list_recorded(struct pass *pass, const char *entry, cJSON *forbidden)
 {
     const struct release_reconciler *reconciler = pass->release->reconciler;
     const char *first = strchr(entry, '/'), *last = strrchr(entry, '/'), *at = strchr(entry, '@');
@@ -36,7 +37,12 @@ static enum progress list_recorded(struct pass *pass, const char *entry)
     const char *namespace = at ? at + 1 : pass->release->namespace;
     if (!policy_allows(&reconciler->policy, pass->core, info, namespace))
         return DONE;
-    return pass_list_own(pass, resource, info->namespaced ? namespace : NULL, NULL);
+    int http = 0;
+    enum progress progress = pass_list_own(pass, resource, info->namespaced ? namespace : NULL, &http);
+    if (http != 403)
+        return progress;
+    json_append_str(forbidden, entry);
+    return DONE;
 }
 
 static enum progress prune(struct pass *pass, const struct response *object)
@@ -51,6 +57,10 @@ static enum progress prune(struct pass *pass, const struct response *object)
     const cJSON *live = NULL;
     AWAIT(pass_get(pass, ref, &live));
     if (!policy_may_prune(pass->core, ref->resource, live))
+        return DONE;
+    bool is_refused = false;
+    AWAIT(permissions_check(pass, &(struct write){OPERATION_CLEANUP, ref, live, NULL}, &is_refused));
+    if (is_refused)
         return DONE;
     if (ref->resource == KUBE_JOB &&
         (workload_is_running_migration(live) || workload_is_running_registry_migration(live)))
@@ -89,11 +99,17 @@ static enum progress record_cleanup(struct pass *pass)
 
 static enum progress clean_up(struct pass *pass)
 {
+    CLEANUP_JSON cJSON *forbidden = json_new_array();
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, json_get(pass_status(pass), "renderedKinds"))
         if (cJSON_IsString(entry))
-            pass_collect(pass, list_recorded(pass, entry->valuestring));
+            pass_collect(pass, list_recorded(pass, entry->valuestring, forbidden));
     AWAIT(pass_visit_objects(pass, prune));
+    cJSON_ArrayForEach (entry, forbidden)
+        release_event(pass->release, true, "CleanupSkipped",
+                      "The chart no longer renders %s, and the controller may not list that kind. Delete any "
+                      "that have the label " RELEASE_UID_LABEL "=%s yourself.",
+                      entry->valuestring, kube_object_uid(pass->core));
     AWAIT(record_cleanup(pass));
     release_prune_applied(pass->release, pass->chart);
     operations_end(pass, "cleanup", "completed", NULL);

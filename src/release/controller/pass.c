@@ -264,6 +264,7 @@ void pass_free(struct pass *pass)
     responses_free(&pass->whole_objects);
     responses_free(&pass->lists);
     responses_free(&pass->dry_runs);
+    responses_free(&pass->reviews);
     cJSON *const trees[] = {pass->core,  pass->values,     pass->kept,  pass->failures,
                             pass->waits, pass->conditions, pass->status};
     for (size_t i = 0; i < ARRAY_SIZE(trees); i++)

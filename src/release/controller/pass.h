@@ -110,6 +110,7 @@ struct pass {
     struct response *whole_objects;
     struct response *lists;
     struct response *dry_runs;
+    struct response *reviews;
     struct writing writing;
 
     cJSON *core;
@@ -172,6 +173,8 @@ enum progress pass_dry_run(struct pass *pass, const struct release_object *objec
                            bool *ret_is_immutable);
 /* The same under the object's own name. *ret_causes is NULL unless the server finds the object invalid. */
 enum progress pass_validate(struct pass *pass, const struct release_object *object, const cJSON **ret_causes);
+/* The controller's RBAC rules in a namespace: status.resourceRules of a SelfSubjectRulesReview. */
+enum progress pass_review_rules(struct pass *pass, const char *namespace, const cJSON **ret);
 struct response *pass_object(struct pass *pass, const struct kube_ref *ref);
 /* NULL: the next pass_get() asks the server. */
 void response_set(struct response *response, const cJSON *object);
@@ -197,6 +200,8 @@ enum progress pass_patch_metadata(struct pass *pass, const struct write *write, 
                                   const char *field, const cJSON *value);
 enum progress pass_set_finalizer(struct pass *pass, const struct write *write, const char *finalizer,
                                  bool is_wanted);
+/* Removes the GitLabCore's owner reference, and this label unless it is NULL. */
+enum progress pass_disown(struct pass *pass, const struct write *write, const char *label);
 /* DONE when the object is gone or terminating. */
 enum progress pass_delete(struct pass *pass, const struct write *write);
 /* Merges fields that later decisions read into the status. */
@@ -208,6 +213,12 @@ enum progress pass_record_optional(struct pass *pass, enum pass_operation operat
 /* Adds a field for a merge patch; NULL and "" remove it. */
 void status_set_text(cJSON *fields, const char *key, const char *text);
 void writing_clear(struct pass *pass);
+
+/* permissions.c: a release never writes with the controller's own roles. write.c checks each write. */
+/* A refused object that an older controller took over is disowned. */
+enum progress permissions_check(struct pass *pass, const struct write *write, bool *ret_is_refused);
+/* The same, but FAILED for a refused object. */
+enum progress permissions_require(struct pass *pass, const struct write *write);
 
 /* operations.c */
 /* The edit behind the work of this pass, as members of journal/history.h. The caller frees it. */

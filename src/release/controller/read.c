@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The gets, lists and dry runs of a pass. Each is sent once, and its response remembered. */
+ * The gets, lists, reviews and dry runs of a pass. Each is sent once, and its response remembered. */
 #include "control/gateway/response.h"
 #include "kube/list.h"
+#include "kube/manifest.h"
 #include "release/controller/pass.h"
 #include "release/plan/refusal.h"
 #include "release/plan/workload.h"
@@ -10,11 +11,13 @@
 
 char *request_problem(const char *what, const char *namespace, int http, const char *summary)
 {
-    if (http == 403 && strstr(summary, " cannot ") && namespace)
-        return xasprintf(
-            "Cannot %s: %s. Apply deploy/gitlabcore/namespace-rbac.yaml in namespace %s, or grant "
-            "this permission with a Role.",
-            what, summary, namespace);
+    if (http == 403 && strstr(summary, " cannot ") && namespace) {
+        bool is_addon =
+            strstr(summary, "\"gateway.networking.k8s.io\"") || strstr(summary, "\"monitoring.coreos.com\"");
+        return xasprintf("Cannot %s: %s. Apply deploy/gitlabcore/%s-rbac.yaml in namespace %s, or grant "
+                         "this permission with a Role.",
+                         what, summary, is_addon ? "addons" : "namespace", namespace);
+    }
     const char *remedy = "";
     if (http == 403 && strstr(summary, " cannot "))
         remedy = " Grant this permission with a ClusterRole.";
@@ -196,6 +199,38 @@ enum progress pass_list_own(struct pass *pass, enum kube_resource resource, cons
         }
     }
     return progress;
+}
+
+/* --- the controller's permissions --- */
+
+static void reviewed(void *context, const struct kube_answer *answer)
+{
+    struct response *response = context;
+    const cJSON *status = answer->outcome == KUBE_OK ? json_get(answer->body, "status") : NULL;
+    response->body = status ? json_copy(status) : NULL;
+    arrived(response, answer, status != NULL, "create");
+}
+
+enum progress pass_review_rules(struct pass *pass, const char *namespace, const cJSON **ret)
+{
+    struct response *response =
+        find_or_add(pass, &pass->reviews, namespace, &(struct kube_ref){KUBE_RULES_REVIEW, NULL, NULL});
+    if (!response->is_known) {
+        PRE(pass->pending == 0);
+        CLEANUP_JSON cJSON *body = json_new_object();
+        kube_add_type(body, KUBE_RULES_REVIEW);
+        json_add_str(json_add_object(body, "spec"), "namespace", namespace);
+        const struct unjournaled_request request = {.kind = UNJOURNALED_REVIEW,
+                                                    .method = "POST",
+                                                    .resource = KUBE_RULES_REVIEW,
+                                                    .content_type = KUBE_JSON,
+                                                    .body = body,
+                                                    .timeout_us = RELEASE_READ_US};
+        pass->pending++;
+        unjournaled_write(pass->services->unjournaled, &request, reviewed, response);
+    }
+    *ret = json_get(response->body, "resourceRules");
+    return progress_of(response);
 }
 
 /* --- dry runs --- */

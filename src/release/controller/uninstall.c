@@ -41,14 +41,8 @@ static void list_everything(struct pass *pass)
 /* For an object that was given the keep policy by hand, after it got its owner reference. */
 static enum progress disown(struct pass *pass, const struct kube_ref *ref, const cJSON *live)
 {
-    CLEANUP_JSON cJSON *owners = json_new_array();
-    const cJSON *owner = NULL;
-    cJSON_ArrayForEach (owner, json_path(live, "metadata", "ownerReferences", NULL))
-        if (!str_equal(json_str(owner, "uid"), kube_object_uid(pass->core)))
-            json_append_item(owners, json_copy(owner));
     CLEANUP_FREE char *reason = xasprintf("Keep %s %s", kube_resource_info(ref->resource)->kind, ref->name);
-    return pass_patch_metadata(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason},
-                               STEP_PATCH_METADATA, "ownerReferences", owners);
+    return pass_disown(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason}, NULL);
 }
 
 static enum progress remove_object(struct pass *pass, const struct response *object)
@@ -63,6 +57,10 @@ static enum progress remove_object(struct pass *pass, const struct response *obj
     if (is_owned && policy_keeps(ref->resource, live))
         return disown(pass, ref, live);
     if (pass->is_orphaned || !policy_may_prune(pass->core, ref->resource, live))
+        return DONE;
+    bool is_refused = false;
+    AWAIT(permissions_check(pass, &(struct write){OPERATION_UNINSTALL, ref, live, NULL}, &is_refused));
+    if (is_refused)
         return DONE;
     CLEANUP_FREE char *reason = xasprintf("Delete %s %s", kube_resource_info(ref->resource)->kind, ref->name);
     return pass_delete(pass, &(struct write){OPERATION_UNINSTALL, ref, live, reason});

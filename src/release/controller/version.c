@@ -344,6 +344,7 @@ bool task_check_takeover(struct pass *pass)
 
 static enum progress try_object(struct pass *pass, const struct release_object *object)
 {
+    AWAIT(permissions_require(pass, &(struct write){.ref = &object->ref}));
     if (object->role == ROLE_HOOK || object->ref.resource == KUBE_JOB)
         return job_try_replacement(pass, object);
     bool is_immutable = false;

@@ -84,8 +84,8 @@ void pass_wake(struct pass *pass)
 
 void pass_unblocks(struct pass *pass, const char *key)
 {
-    PRE(pass->writing.attempt);
-    pass->writing.unblocks = xasprintf("%s ", key);
+    if (pass->writing.attempt) /* otherwise it waits for the rules review */
+        pass->writing.unblocks = xasprintf("%s ", key);
 }
 
 static void forget_refusals(struct pass *pass)
@@ -146,11 +146,23 @@ static enum progress not_accepted(struct pass *pass, int result, const char *wha
                         parked ? parked : "an earlier write has no outcome yet");
 }
 
+/* The GitLabCore's status and finalizer, and the removal of our marks: no chart decides what these contain.
+ */
+static bool is_bookkeeping(enum step_kind kind)
+{
+    return kind == STEP_ADVANCE || kind == STEP_PATCH_METADATA || kind == STEP_REMOVE_FINALIZER;
+}
+
 /* Takes request over. */
 static enum progress submit(struct pass *pass, const struct write *write, struct step_request *request,
                             const char *verb, const char *digest)
 {
     PRE(pass->pending == 0);
+    enum progress permitted = is_bookkeeping(request->kind) ? DONE : permissions_require(pass, write);
+    if (permitted != DONE) {
+        step_request_free(request);
+        return permitted;
+    }
     struct response *target = pass_object(pass, write->ref);
     CLEANUP_FREE char *what =
         xasprintf("%s %s %s", verb, kube_resource_info(write->ref->resource)->kind, target->name);
@@ -249,6 +261,20 @@ enum progress pass_set_finalizer(struct pass *pass, const struct write *write, c
         json_append_str(finalizers, finalizer);
     return pass_patch_metadata(pass, write, is_wanted ? STEP_PATCH_METADATA : STEP_REMOVE_FINALIZER,
                                "finalizers", finalizers);
+}
+
+enum progress pass_disown(struct pass *pass, const struct write *write, const char *label)
+{
+    cJSON *body = json_new_object();
+    cJSON *metadata = json_add_object(body, "metadata");
+    cJSON *owners = json_add_array(metadata, "ownerReferences");
+    const cJSON *owner = NULL;
+    cJSON_ArrayForEach (owner, json_path(write->live, "metadata", "ownerReferences", NULL))
+        if (!str_equal(json_str(owner, "uid"), kube_object_uid(pass->core)))
+            json_append_item(owners, json_copy(owner));
+    if (label)
+        json_add_item(json_add_object(metadata, "labels"), label, cJSON_CreateNull());
+    return submit(pass, write, make_request(write, STEP_PATCH_METADATA, body), "patch", NULL);
 }
 
 enum progress pass_delete(struct pass *pass, const struct write *write)
