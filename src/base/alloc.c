@@ -128,6 +128,23 @@ bool str_ends_with(const char *text, const char *suffix)
     return length >= tail && memcmp(text + length - tail, suffix, tail) == 0;
 }
 
+char *str_shell_word(const char *text)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    static const char quote[] = "'\\''";
+    if (*text && !text[strspn(text, plain)])
+        return xstrdup(text);
+    char *word = xcalloc(strlen(text) + 1, sizeof(quote)), *at = word;
+    *at++ = '\'';
+    for (; *text; text++)
+        if (*text == '\'')
+            at = stpcpy(at, quote);
+        else
+            *at++ = *text;
+    *at = '\'';
+    return word;
+}
+
 bool str_has_control_character(const char *text)
 {
     for (; *text; text++)

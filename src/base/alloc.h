@@ -44,6 +44,8 @@ void str_replace(char **slot, const char *text);
 bool str_equal(const char *a, const char *b);
 bool str_starts_with(const char *text, const char *prefix);
 bool str_ends_with(const char *text, const char *suffix);
+/* The text as one word of a shell command, in quotes if it needs them. The caller frees it. */
+char *str_shell_word(const char *text);
 /* Holds a byte below U+0020 or U+007F: a line break could smuggle something into a header. */
 bool str_has_control_character(const char *text);
 

@@ -47,11 +47,11 @@ static void fuzz_claim(struct intern *pool, const cJSON *object, const char *tex
 static void fuzz_state(struct intern *pool, const cJSON *object, const char *text)
 {
     (void)object;
-    struct in_place_state *state = in_place_state_parse(pool, text);
+    struct in_place_state *state = in_place_state_parse(pool, text, "uid");
     if (!state)
         return;
     CLEANUP_FREE char *printed = in_place_state_print(state);
-    struct in_place_state *again = in_place_state_parse(pool, printed);
+    struct in_place_state *again = in_place_state_parse(pool, printed, "uid");
     ENSURE(again && again->container_count == state->container_count && again->at_us == state->at_us);
     CLEANUP_FREE char *twice = in_place_state_print(again);
     ENSURE(strcmp(printed, twice) == 0);

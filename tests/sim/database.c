@@ -7,6 +7,7 @@
 #define SETS_PATH "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
 #define PODS_PATH "/api/v1/namespaces/default/pods"
 #define BUDGETS_PATH "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
+#define CLAIMS_PATH "/api/v1/namespaces/default/persistentvolumeclaims"
 #define MERGE "application/merge-patch+json"
 
 #define ELECTION_US (3 * US_PER_S)
@@ -168,6 +169,68 @@ static void allow_disruptions(struct world *world, int count)
         (void)world_ask(world, "POST", BUDGETS_PATH, "application/json", body);
 }
 
+/* --- mistakes ------------------------------------------------------------------------------------------- */
+
+static void patch_set(struct world *world, int set, const char *type, const char *body)
+{
+    CLEANUP_FREE char *path = xasprintf(SETS_PATH "/%s", set_name(set));
+    (void)world_ask(world, "PATCH", path, type, body);
+}
+
+/* The mistake is the label of the set's pods, on a hook's pod or in the primary's selector. */
+static void set_bad_setting(struct world *world, int set, bool is_bad)
+{
+    const struct database_draw *database = &world->draw->database;
+    CLEANUP_FREE char *app = is_bad ? xasprintf("\"%s\"", world_label(world, set)) : xstrdup("null");
+    CLEANUP_FREE char *body = NULL;
+    for (int i = 0; i < HOOK_KIND_COUNT && !body; i++) {
+        enum hook_kind kind = (enum hook_kind)((world->draw->seed + (uint64_t)i) % HOOK_KIND_COUNT);
+        if (database->has_hook[kind] &&
+            !(database->has_primary && dice_one_in(&(struct dice){world->draw->seed}, 3)))
+            body = xasprintf(
+                "{\"spec\":{\"hooks\":{\"%s\":{\"template\":{\"metadata\":{\"labels\":{\"app\":%s}}}}}}}",
+                hook_kind_name(kind), app);
+    }
+    if (!body && database->has_primary)
+        body =
+            xasprintf("{\"spec\":{\"updateStrategy\":{\"primary\":{\"selector\":{\"matchLabels\":{\"app\":%s,"
+                      "\"role\":%s}}}}}}",
+                      app, is_bad ? "null" : "\"primary\"");
+    if (body)
+        patch_set(world, set, MERGE, body);
+}
+
+bool database_has_bad_setting(const cJSON *spec)
+{
+    const cJSON *hook = NULL;
+    cJSON_ArrayForEach (hook, json_get(spec, "hooks"))
+        if (json_path(hook, "template", "metadata", "labels", "app", NULL))
+            return true;
+    return json_path(spec, "updateStrategy", "primary", "selector", "matchLabels", "app", NULL) != NULL;
+}
+
+/* The PVCs have no StorageClass, so they cannot be expanded. */
+static void set_size(struct world *world, int set, const char *size)
+{
+    CLEANUP_FREE char *body =
+        xasprintf("[{\"op\":\"replace\",\"path\":\"/spec/volumeClaimTemplates/0/spec/resources/"
+                  "requests/storage\",\"value\":\"%s\"}]",
+                  size);
+    if (world->draw->sets[set].claims)
+        patch_set(world, set, "application/json-patch+json", body);
+}
+
+static void create_foreign_claim(struct world *world, int set)
+{
+    CLEANUP_FREE char *body = xasprintf(
+        "{\"metadata\":{\"name\":\"data-%s-%d\",\"labels\":{\"app\":\"" DATABASE_FOREIGN "\"}},\"spec\":{"
+        "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Mi\"}}}}",
+        set_name(set), POD_ORDINALS_MAX);
+    (void)world_ask(world, "POST", CLAIMS_PATH, "application/json", body);
+}
+
+/* --- operations ----------------------------------------------------------------------------------------- */
+
 void database_begin(struct world *world)
 {
     allow_disruptions(world, 1);
@@ -188,6 +251,15 @@ bool database_do(struct world *world, const struct operation *operation)
     case DO_ALLOW_DISRUPTIONS:
         allow_disruptions(world, operation->a);
         return true;
+    case DO_BAD_SETTING:
+        set_bad_setting(world, operation->set, !operation->a);
+        return true;
+    case DO_REFUSED_SIZE:
+        set_size(world, operation->set, "2Gi");
+        return true;
+    case DO_FOREIGN_CLAIM:
+        create_foreign_claim(world, operation->set);
+        return true;
     default:
         return false;
     }
@@ -196,6 +268,13 @@ bool database_do(struct world *world, const struct operation *operation)
 void database_heal(struct world *world)
 {
     allow_disruptions(world, 1);
+    for (int i = 0; i < world->draw->count; i++) {
+        const struct operation *operation = &world->draw->operations[i];
+        if (operation->kind == DO_BAD_SETTING)
+            set_bad_setting(world, operation->set, false);
+        if (operation->kind == DO_REFUSED_SIZE)
+            set_size(world, operation->set, "1Gi");
+    }
     for (int set = 0; set < world->draw->set_count; set++)
         for (int i = 0; i < HOOK_KIND_COUNT; i++)
             set_hook_image(world, set, i, HOOK_IMAGE);

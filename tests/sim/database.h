@@ -18,5 +18,9 @@ bool database_do(struct world *world, const struct operation *operation);
 /* Hooks succeed, and the PDB allows a disruption. */
 void database_heal(struct world *world);
 
+/* The label `app` of another workload's PVC. */
+#define DATABASE_FOREIGN "foreign"
+
+bool database_has_bad_setting(const cJSON *spec);
 bool database_is_primary(const cJSON *pod);
 bool database_is_hook_name(const char *name);

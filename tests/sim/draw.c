@@ -517,6 +517,9 @@ static const char *const kind_names[OPERATION_KIND_COUNT] = {
     [DO_HOOK_IMAGE] = "hook-image",
     [DO_EVICT_HOOKS] = "evict-hooks",
     [DO_ALLOW_DISRUPTIONS] = "allow-disruptions",
+    [DO_BAD_SETTING] = "bad-setting",
+    [DO_REFUSED_SIZE] = "refused-size",
+    [DO_FOREIGN_CLAIM] = "foreign-claim",
 };
 
 const char *retention_text(int bits)
@@ -650,6 +653,9 @@ char *operation_tell(const struct operation *operation)
     case DO_HOOK_IMAGE:
     case DO_EVICT_HOOKS:
     case DO_ALLOW_DISRUPTIONS:
+    case DO_BAD_SETTING:
+    case DO_REFUSED_SIZE:
+    case DO_FOREIGN_CLAIM:
         return database_operation_tell(operation);
     default:
         return resize_operation_tell(operation);

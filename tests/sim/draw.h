@@ -85,6 +85,9 @@ enum operation_kind {
     DO_HOOK_IMAGE,        /* the image of hook a is text */
     DO_EVICT_HOOKS,       /* every hook pod is deleted */
     DO_ALLOW_DISRUPTIONS, /* maxUnavailable of the PDB is a; -1: the PDB is deleted */
+    DO_BAD_SETTING,       /* a hook, or else the primary's selector, is invalid; a: it is corrected */
+    DO_REFUSED_SIZE,      /* the claim template asks for more than its PVCs can get */
+    DO_FOREIGN_CLAIM,     /* another workload's PVC has one of the set's PVC names */
     OPERATION_KIND_COUNT,
 };
 

@@ -44,6 +44,24 @@ static void draw_operation(struct dice *dice, const struct draw *draw, struct op
     }
 }
 
+/* A third of the worlds get these, by dice of their own, so that the other seeds keep their meaning. */
+static void draw_mistakes(struct draw *draw)
+{
+    static const struct kind_weight kinds[] = {
+        {DO_BAD_SETTING, 4}, {DO_REFUSED_SIZE, 2}, {DO_FOREIGN_CLAIM, 1}, {DO_SCALE, 3}, {DO_IMAGE, 2}};
+    struct dice dice = {.state = draw->seed * 0xA24BAED4963EE407ULL + 51};
+    for (int left = dice_one_in(&dice, 3) ? 6 : 0; left > 0; left--) {
+        struct operation operation = {.after_us = (int64_t)dice_below(&dice, 4000) * US_PER_MS,
+                                      .kind = dice_kind(&dice, kinds, ARRAY_SIZE(kinds))};
+        operation.set = (int)dice_below(&dice, (uint32_t)draw->set_count);
+        operation.a = operation.kind == DO_SCALE ? (int)dice_below(&dice, 5)
+                                                 : operation.kind == DO_BAD_SETTING && dice_one_in(&dice, 3);
+        if (operation.kind == DO_IMAGE)
+            operation_say(&operation, "db:v15");
+        draw_insert(draw, (int)dice_below(&dice, (uint32_t)draw->count + 1), &operation);
+    }
+}
+
 void draw_database(struct draw *draw)
 {
     struct dice dice = {.state = draw->seed * 0xA24BAED4963EE407ULL + 31};
@@ -61,6 +79,7 @@ void draw_database(struct draw *draw)
         draw_operation(&dice, draw, &operation);
         draw_insert(draw, (int)dice_below(&dice, (uint32_t)draw->count + 1), &operation);
     }
+    draw_mistakes(draw);
 }
 
 const char *hook_kind_name(enum hook_kind kind)
@@ -83,6 +102,13 @@ char *database_operation_tell(const struct operation *operation)
     case DO_ALLOW_DISRUPTIONS:
         return operation->a < 0 ? xstrdup("a person deletes the PDB")
                                 : xasprintf("a person sets maxUnavailable of the PDB to %d", operation->a);
+    case DO_BAD_SETTING:
+        return xasprintf("a person %s of %s",
+                         operation->a ? "corrects the settings" : "makes a mistake in a setting", set);
+    case DO_REFUSED_SIZE:
+        return xasprintf("a person asks for PVCs of %s that cannot be had", set);
+    case DO_FOREIGN_CLAIM:
+        return xasprintf("another workload creates a PVC with a name of %s", set);
     default:
         UNREACHABLE();
     }

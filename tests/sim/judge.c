@@ -164,6 +164,8 @@ void judge_take_change(struct judge *judge, const struct kubesim_change *change)
         judge_take_set(judge, change);
     else if (str_equal(change->kind, "ControllerRevision"))
         judge_take_revision(judge, change);
+    else if (str_equal(change->kind, "PersistentVolumeClaim") && key)
+        judge_claim_write(judge, change);
     else if (str_equal(change->kind, "PodDisruptionBudget"))
         judge_take_budget(judge, change);
 }

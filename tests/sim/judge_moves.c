@@ -212,12 +212,23 @@ static void check_once(const struct move *move)
     *epoch = move->at->epoch;
 }
 
+static const char *state_of(const cJSON *pod)
+{
+    return json_path_str(pod, "metadata", "annotations", "apps.neo.io/in-place-state", NULL);
+}
+
 static void check_retry(const struct move *move)
 {
     const struct seen_pod *pod = move->pod;
     if (!move->at || strcmp(pod->revision, move->at->target) != 0)
         return;
-    if (move->at->done & (1U << move->ordinal))
+    const char *state = state_of(move->change->before);
+    bool crashes_after_rollback = state && strstr(state, "\"rollback\":true") && !pod->ready;
+    if (!pod->serving) {
+        judge_retry(move->judge, move->set, move->key, move->since_us);
+        move->pod->retried_us = judge_now_us(move->judge);
+    }
+    if ((move->at->done & (1U << move->ordinal)) && !crashes_after_rollback)
         judge_break(move->judge, 15, "%s is deleted for a target on which it is done", name_of(move));
     /* Of which of two updates its container is may be told by nothing that its kubelet reports. */
     if (pod->serving && pod->served_us < move->since_us && !pod->stacked &&
@@ -289,6 +300,8 @@ static void judge_update(const struct move *move)
         judge_break(move->judge, 1, "%s is touched (%s) for a template on which it cannot come back",
                     name_of(move), move->key->action);
     check_fence(move);
+    if (move->pod->serving && move->pod->served_us < move->since_us)
+        judge_healthy_pod_write(move->judge, move->set, move->key, move->since_us);
     check_decision(move);
     check_once(move);
     check_availability(move);
@@ -328,6 +341,11 @@ static void judge_delete(const struct move *move)
     bool departs = !bounds.always_in_range || is_decommissioned;
     if (departs && move->pod->serving)
         move->pod->scaled_away_us = move->key->decided_us;
+    if (bounds.never_in_range && !is_decommissioned && move->pod->serving &&
+        move->pod->served_us < move->since_us) {
+        judge_healthy_pod_write(move->judge, move->set, move->key, move->since_us);
+        judge_departure(move->judge, move->set, move->key, move->since_us);
+    }
     if ((bounds.never_in_range || is_decommissioned) && !move->pod->ended)
         judge_database_scale_down(move->judge, move->set, move->ordinal, move->change, move->since_us);
     if (departs || move->pod->ended)
@@ -428,11 +446,6 @@ static const char *revision_of(const cJSON *pod)
 {
     const char *revision = json_path_str(pod, "metadata", "labels", "controller-revision-hash", NULL);
     return revision ? revision : "";
-}
-
-static const char *state_of(const cJSON *pod)
-{
-    return json_path_str(pod, "metadata", "annotations", "apps.neo.io/in-place-state", NULL);
 }
 
 static enum move_kind kind_of(const struct kubesim_change *change)

@@ -20,7 +20,7 @@ struct seen_spec {
     int64_t at_us;
     bool there; /* and not being deleted */
     int replicas, start, budget, fence, min_ready_s, timeout_s, grace_s, history;
-    bool pause, recreate;
+    bool pause, recreate, has_bad_setting;
     int64_t generation;
 };
 
@@ -88,6 +88,7 @@ struct seen_pod {
     bool moved_available;
     int patched_epoch, deleted_epoch; /* of this uid */
     int64_t moved_us;                 /* last patch or creation that put it on its revision */
+    int64_t retried_us;               /* when we last deleted it on the update revision; 0: never */
     char deleted_uid[48];             /* the last one that we deleted */
     bool waits, scheduled;
     int64_t waited_us;   /* moved, and not in service, while time counts */
@@ -289,6 +290,21 @@ bool judge_reports_failed_hook(const struct seen_set *set, const cJSON *object);
 void judge_database_done(struct judge *judge, const struct seen_set *set, const struct seen_pod *pod);
 /* Its beforeScaleDown has succeeded, so it is deleted even if replicas has risen again. */
 bool judge_is_decommissioned(const struct judge *judge, const struct seen_pod *pod);
+
+/* judge_safety.c */
+/* Our write to a PVC of a NeoSet. */
+void judge_claim_write(struct judge *judge, const struct kubesim_change *change);
+/* A change of a hook or prefetch pod. */
+void judge_helper_pod(struct judge *judge, const struct kubesim_change *change);
+/* Our write updates or scales away a pod that serves. */
+void judge_healthy_pod_write(struct judge *judge, const struct seen_set *set, const struct seen_key *key,
+                             int64_t since_us);
+/* We scale away a pod that serves. */
+void judge_departure(struct judge *judge, const struct seen_set *set, const struct seen_key *key,
+                     int64_t since_us);
+/* We delete a pod that is on the update revision already. */
+void judge_retry(struct judge *judge, const struct seen_set *set, const struct seen_key *key,
+                 int64_t since_us);
 
 /* judge_resize.c */
 void judge_take_statefulset(struct judge *judge, const struct kubesim_change *change);

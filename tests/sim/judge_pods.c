@@ -180,8 +180,10 @@ static bool is_prefetch(struct judge *judge, const struct kubesim_change *change
 
 static void check_name(struct judge *judge, const struct kubesim_change *change)
 {
-    if (is_prefetch(judge, change) || judge_take_hook_pod(judge, change))
+    if (is_prefetch(judge, change) || judge_take_hook_pod(judge, change)) {
+        judge_helper_pod(judge, change);
         return;
+    }
     for (int i = 0; i < judge->world->draw->set_count; i++)
         if (change->after && is_owned_by(change->after, judge->sets[i].uid))
             judge_break(judge, 5, "pod %s belongs to %s, and its name is none of its names", change->name,

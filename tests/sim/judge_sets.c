@@ -4,6 +4,8 @@
  * done only what is done (14). */
 #include "judge_parts.h"
 
+#include "database.h"
+
 #include "kube/object.h"
 #include "kubesim/model.h"
 
@@ -44,6 +46,7 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
         .history = (int)json_int64_or(spec, "revisionHistoryLimit", 10),
         .pause = json_bool_or(strategy, "pause", false),
         .recreate = str_equal(json_str(strategy, "type"), "Recreate"),
+        .has_bad_setting = database_has_bad_setting(spec),
         .generation = json_int64_or(metadata, "generation", 0),
     };
     const struct seen_spec *last = seen_spec_now(set);
@@ -447,7 +450,8 @@ static void take_phase(struct judge *judge, struct seen_set *set, const cJSON *o
         str_equal(json_str(kube_object_condition(object, "Progressing"), "reason"), "TemplateRefused") &&
         (judge_template_is_refused(judge, object) || json_has_str(judge->refused, now->target) ||
          (!now->proven && json_has_str(judge->refused, now->stable)));
-    is_refused = is_refused || judge_reports_failed_hook(set, object);
+    is_refused = is_refused || judge_reports_failed_hook(set, object) ||
+                 str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), "InvalidSpec");
     if (!phase || (strcmp(set->phase_text, phase) == 0 && set->is_refused == is_refused))
         return;
     report_tell(judge->report, "    %s is %s: %s", set_name(set->index), phase,

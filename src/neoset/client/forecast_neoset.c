@@ -104,7 +104,7 @@ static void add_deletion(struct plan *plan, const struct slot *slot, struct fore
     for (size_t i = 0; plan->spec->delete_claims_scaled && i < plan->set->claim_template_count; i++) {
         CLEANUP_FREE char *name = body_claim_name(plan->set, &plan->set->claim_templates[i], slot->ordinal);
         const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
-        if (claim && !claim->controller_uid)
+        if (claim && !claim->controller_uid && plan_owns_claim(plan, claim))
             forecast_note(row, "deletes PVC %s", name);
     }
     if (slot->is_primary)
@@ -363,8 +363,8 @@ void forecast_neoset_pods(const struct forecast_input *input, struct forecast *f
 {
     CLEANUP_REHEARSAL struct rehearsal rehearsal;
     rehearsal_begin(&rehearsal, input);
-    if (rehearsal.set->problem) {
-        add_message(forecast, FORECAST_REFUSED, NULL, rehearsal.set->problem);
+    if (cached_set_invalid(rehearsal.set)) {
+        add_message(forecast, FORECAST_REFUSED, NULL, cached_set_invalid(rehearsal.set));
     } else if (accepts_template(&rehearsal, forecast)) {
         add_scaling(&rehearsal.plan, forecast);
         check_new_pod(&rehearsal, forecast);

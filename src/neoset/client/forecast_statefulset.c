@@ -131,7 +131,7 @@ void forecast_statefulset_pods(const struct forecast_input *input, struct foreca
                               .name = kube_object_name(input->object),
                               .template = json_get(spec, "template")};
     CLEANUP_FREE char *problem = cJSON_IsObject(set.template) ? NULL : xstrdup("spec.template is required.");
-    neoset_spec_read(spec, &set.spec, &problem);
+    neoset_spec_read(spec, &set.spec, &problem, &problem);
     if (problem) {
         forecast_add(forecast, FORECAST_REFUSED, NULL, "%.*s", (int)strlen(problem) - 1, problem);
         return;

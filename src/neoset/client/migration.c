@@ -160,15 +160,22 @@ void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
 
 static const char *const metadata_maps[] = {"labels", "annotations"};
 
-static bool is_helm_release(const cJSON *statefulset)
+bool migration_is_tracked_by_argo(const cJSON *statefulset)
 {
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL)) {
         const char *manager = json_str(entry, "manager");
         if (manager && str_starts_with(manager, "argocd"))
-            return false;
+            return true;
     }
-    return kube_object_annotation(statefulset, "meta.helm.sh/release-name") != NULL;
+    return kube_object_label(statefulset, "argocd.argoproj.io/instance") ||
+           kube_object_annotation(statefulset, "argocd.argoproj.io/tracking-id");
+}
+
+static bool is_helm_release(const cJSON *statefulset)
+{
+    return kube_object_annotation(statefulset, "meta.helm.sh/release-name") &&
+           !migration_is_tracked_by_argo(statefulset);
 }
 
 /* Argo CD prunes an object that has such a key and is not in its repository. */

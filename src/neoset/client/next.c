@@ -81,7 +81,14 @@ static char *next_of_unseen(const struct set_view *set, const struct journals_vi
         set->namespace);
 }
 
-/* Under OnDelete: the highest pod that is not updated. NULL while any pod is unavailable. */
+static char *next_of_invalid(const struct set_view *set)
+{
+    return xasprintf("kubectl edit neo/%s -n %s   (fix the field named in the message)", set->name,
+                     set->namespace);
+}
+
+/* Under OnDelete: the highest pod that is not updated, and the primary last. NULL while any pod is
+ * unavailable. */
 static const struct pod_view *next_to_delete(const struct pod_views *pods)
 {
     const struct pod_view *next = NULL;
@@ -89,7 +96,7 @@ static const struct pod_view *next_to_delete(const struct pod_views *pods)
         const struct pod_view *pod = &pods->items[i];
         if (pod->state != POD_HELD && pod->state != POD_DONE)
             return NULL;
-        if (pod->state == POD_HELD && (!next || pod->ordinal > next->ordinal))
+        if (pod->state == POD_HELD && (!next || (next->is_primary && !pod->is_primary)))
             next = pod;
     }
     return next;
@@ -118,6 +125,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (shows how to resume or undo the unfinished adoption)",
                          set->namespace);
+    if (set->is_invalid)
+        return next_of_invalid(set);
     if (set->template_waits && set->is_stalled && set->available > 0)
         return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo)",
                          set->name, set->namespace);
@@ -132,11 +141,12 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (trouble)
         return next_of_trouble(set, trouble);
     if (str_equal(set->phase, "Failed"))
-        return xasprintf("kubectl edit neo/%s -n %s   (fix the field named in the message)", set->name,
-                         set->namespace);
+        return next_of_invalid(set);
     const struct pod_view *held = is_held && set->is_on_delete ? next_to_delete(pods) : NULL;
     if (held)
-        return xasprintf("kubectl delete pod %s -n %s   (updates it)", held->name, set->namespace);
+        return xasprintf("kubectl delete pod %s -n %s   (updates it%s)", held->name, set->namespace,
+                         held->is_primary && set->desired > 1 ? "; it is the primary, so switch over first"
+                                                              : "");
     if (is_held && !set->is_on_delete)
         return xasprintf("kubectl patch neo/%s -n %s --type merge -p "
                          "'{\"spec\":{\"updateStrategy\":%s}}'   (updates the remaining pods)",

@@ -34,7 +34,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
     const cJSON *status = json_get(object, "status");
     struct neoset_spec spec = {0};
     CLEANUP_FREE char *problem = NULL; /* the controller reports it in status */
-    neoset_spec_read(json_get(object, "spec"), &spec, &problem);
+    neoset_spec_read(json_get(object, "spec"), &spec, &problem, &problem);
     /* Without replicas, currentPartition is INT32_MAX. */
     int64_t current_partition = MIN(json_int64_or(status, "currentPartition", 0), spec.replicas);
     *ret = (struct set_view){
@@ -69,6 +69,8 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .max_unavailable = json_int64_or(status, "effectiveMaxUnavailable", spec.max_unavailable),
         .is_paused = spec.pause,
         .is_stalled = kube_object_condition_is_true(object, "Stalled"),
+        .is_invalid =
+            str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_INVALID_SPEC),
         .lacks_room =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
         .volumes_grow =
@@ -238,6 +240,8 @@ static void phrase_of_old(const struct set_view *set, const struct pod_view *pod
         buf_add_text(text, "updated when you delete it");
     else if (pod->is_held)
         buf_addf(text, "held back by partition %" PRId64, set->partition);
+    else if (set->is_invalid)
+        buf_add_text(text, "to be updated once the spec is valid");
     else if (set->is_paused)
         buf_add_text(text, "to be updated; the NeoSet is paused");
     else if (pod->is_queued)

@@ -39,6 +39,7 @@ struct set_view {
         *database_wait; /* the reason of Ready if a hook, a role or the budget is waited for; or NULL */
     bool owes_hooks;    /* status.hooks is not empty */
     bool is_stalled;
+    bool is_invalid;     /* the controller rejects the spec, or a part of it */
     bool lacks_room;     /* the disk of the controller's journal is full */
     bool volumes_grow;   /* VolumesConverged is False */
     bool is_adopting;    /* the adoption of a StatefulSet is unfinished */

@@ -126,14 +126,21 @@ static char *logs_of_failed(const struct set_view *set, const cJSON *object)
     return xasprintf("kubectl logs %s -n %s", kube_object_name(object), set->namespace);
 }
 
-static char *phrase_of_hook(const struct hook_run *run)
+static bool has_started(const cJSON *hook_pod)
+{
+    const char *phase = json_path_str(hook_pod, "status", "phase", NULL);
+    return phase && !str_equal(phase, "Pending");
+}
+
+static char *phrase_of_hook(const struct hook_run *run, const cJSON *hook_pod)
 {
     const char *kind = hook_kind_text(run->kind), *failure = run->failure ? run->failure : "no reason given";
     int failures = hook_run_failures(run);
     if (failures == 0)
-        return xasprintf("%s hook is running in pod %s", kind, run->pod);
+        return xasprintf("%s hook %s in pod %s", kind,
+                         has_started(hook_pod) ? "is running" : "has not started yet", run->pod);
     return xasprintf("%s hook failed (attempt %d): %s%s", kind, failures, failure,
-                     run->state == HOOK_RUNNING ? "; it is running again" : "");
+                     has_started(hook_pod) ? "; it is running again" : "");
 }
 
 /* Takes phrase, which may be NULL. */
@@ -158,7 +165,7 @@ static void add_hook(const struct set_view *set, const cJSON *objects, const str
     pod->hook_pod = run->state == HOOK_RUNNING ? find_hook_pod(objects, run->pod) : NULL;
     if (!is_live(pod) || pod->is_trouble) /* the pod's own problem matters more */
         return;
-    set_phrase(pod, phrase_of_hook(run));
+    set_phrase(pod, phrase_of_hook(run, pod->hook_pod));
     pod->state = pod->hook_has_failed ? POD_HOOK_FAILED : POD_IN_HOOK;
     pod->since_us = MAX(run->since_us, 0);
     pod->until_us = 0; /* time in a hook does not count against the readiness deadline */
@@ -185,6 +192,13 @@ static char *next_of_hook(const struct set_view *set, const struct pod_views *po
     const struct pod_view *running = NULL;
     for (size_t i = 0; i < pods->count; i++) {
         const struct pod_view *pod = &pods->items[i];
+        if (pod->hook_has_failed && str_equal(pod->hook, hook_kind_text(HOOK_BEFORE_SCALE_DOWN)) &&
+            spec_has_ordinal(&set->spec, pod->ordinal))
+            return xasprintf(
+                "kubectl patch neo/%s -n %s --type merge -p "
+                "'{\"spec\":{\"hooks\":{\"beforeScaleDown\":null}}}'   (keeps %s; save the hook first, "
+                "and add it back afterwards)",
+                set->name, set->namespace, pod->name);
         if (pod->hook_logs)
             return xasprintf("%s   (output of the failed %s hook)", pod->hook_logs, pod->hook);
         if (pod->hook_has_failed)
@@ -196,7 +210,7 @@ static char *next_of_hook(const struct set_view *set, const struct pod_views *po
     if (!running)
         return NULL;
     const char *name = kube_object_name(running->hook_pod);
-    if (str_equal(json_path_str(running->hook_pod, "status", "phase", NULL), "Pending"))
+    if (!has_started(running->hook_pod))
         return xasprintf("kubectl describe pod %s -n %s   (the %s hook has not started)", name,
                          set->namespace, running->hook);
     return xasprintf("kubectl logs -f %s -n %s   (output of the running %s hook)", name, set->namespace,
@@ -211,9 +225,10 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
         return xasprintf("kubectl get pods -n %s --show-labels   (compare them with "
                          "spec.updateStrategy.primary.selector)",
                          set->namespace);
+    CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))
         return xasprintf("kubectl get pdb -n %s   (%s must select the pods and allow a disruption)",
-                         set->namespace, set->budget ? set->budget : "it");
+                         set->namespace, budget);
     if (str_equal(wait, NEOSET_AWAITING_SWITCHOVER))
         return xasprintf("neosetctl status %s -n %s -w   (continues once the database has another primary)",
                          set->name, set->namespace);

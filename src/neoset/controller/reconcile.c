@@ -18,6 +18,12 @@ static const struct cached_claim *view_claim(void *context, const char *name)
     return cache_find_claim(view->controller->store, view->group->namespace, name);
 }
 
+static bool view_claim_has_other_user(void *context, const char *name)
+{
+    const struct view *view = context;
+    return cache_claim_has_other_user(view->controller->store, view->group->namespace, name);
+}
+
 static bool view_open_step(void *context, enum kube_resource resource, const char *name,
                            struct neoset_open_step *ret)
 {
@@ -137,6 +143,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
         .pod_count = group->pod_count,
         .observed = group->observed,
         .claim = view_claim,
+        .claim_has_other_user = view_claim_has_other_user,
         .open_step = view_open_step,
         .availability_in_doubt = view_availability_in_doubt,
         .set_was_read = controller_state_of(group)->set_was_read,

@@ -4,6 +4,7 @@
 #include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
+#include "neoset/model/claim_protection.h"
 #include "neoset/model/completion.h"
 #include "neoset/model/defaults.h"
 
@@ -68,12 +69,12 @@ void body_restore_identity(cJSON *labels, const struct cached_pod *pod)
     json_set_str(labels, NEOSET_POD_NAME_LABEL, pod->name);
 }
 
-static void add_gate(cJSON *spec)
+void body_add_gate(cJSON *spec, const char *type)
 {
     cJSON *gates = json_get(spec, "readinessGates");
     const cJSON *item = NULL;
     cJSON_ArrayForEach (item, gates) {
-        if (str_equal(json_str(item, "conditionType"), NEOSET_GATE))
+        if (str_equal(json_str(item, "conditionType"), type))
             return;
     }
     if (!cJSON_IsArray(gates)) {
@@ -81,7 +82,7 @@ static void add_gate(cJSON *spec)
         gates = json_add_array(spec, "readinessGates");
     }
     cJSON *gate = json_new_object();
-    json_add_str(gate, "conditionType", NEOSET_GATE);
+    json_add_str(gate, "conditionType", type);
     json_append_item(gates, gate);
 }
 
@@ -169,7 +170,7 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
         json_add_str(spec, "subdomain", set->service_name);
     add_claim_volumes(spec, set, ordinal);
     if (!set->spec.no_gate && !PLANT("no-gate-in-new-pods"))
-        add_gate(spec);
+        body_add_gate(spec, NEOSET_GATE);
     return pod;
 }
 
@@ -182,6 +183,7 @@ cJSON *body_claim(const struct cached_set *set, const struct claim_template *tem
     const cJSON *annotations = json_path(tree, "metadata", "annotations", NULL);
     if (cJSON_IsObject(annotations))
         json_add_item(metadata, "annotations", json_copy(annotations));
+    claim_protection_add(claim);
     const cJSON *labels = json_path(tree, "metadata", "labels", NULL);
     cJSON *all = cJSON_IsObject(labels) ? json_copy(labels) : json_new_object();
     json_add_item(metadata, "labels", all);

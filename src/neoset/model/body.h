@@ -16,6 +16,8 @@ cJSON *body_pod_from_template(const struct cached_set *set, const char *template
 /* A pod from a revision's template (compact JSON). If name is NULL, the pod is named after its ordinal. */
 cJSON *body_pod(const struct cached_set *set, const char *template_text, const char *revision, int ordinal,
                 const char *name);
+/* Adds a readiness gate to a pod's spec, unless it has it. */
+void body_add_gate(cJSON *spec, const char *type);
 /* Adds the name and index labels to a patch, if the pod lacks one. */
 void body_restore_identity(cJSON *labels, const struct cached_pod *pod);
 cJSON *body_claim(const struct cached_set *set, const struct claim_template *template, int ordinal);

@@ -82,11 +82,14 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
     if (json_int64_or(status, "disruptionsAllowed", 0) > 0)
         return NULL;
     const cJSON *condition = object_find_item(json_get(status, "conditions"), "type", "DisruptionAllowed");
+    const char *cause = json_str(condition, "message");
+    CLEANUP_FREE char *word = str_shell_word(budget->name);
     if (str_equal(json_str(condition, "reason"), "SyncFailed"))
-        return xasprintf("the PodDisruptionBudget %s allows no disruption, because Kubernetes could not "
-                         "count its pods (SyncFailed). That happens shortly after a CRD is installed. To "
-                         "retry: kubectl annotate pdb %s -n %s --overwrite retry=$RANDOM.",
-                         budget->name, budget->name, pod->namespace);
+        return xasprintf(
+            "the PodDisruptionBudget %s allows no disruption, because Kubernetes could not "
+            "count its pods (SyncFailed): %.300s. Once that cause is gone, have them counted again: "
+            "kubectl annotate pdb %s -n %s --overwrite retry=$RANDOM.",
+            budget->name, cause && *cause ? cause : "no reason given", word, pod->namespace);
     long long healthy = json_int64_or(status, "currentHealthy", 0);
     long long needed = json_int64_or(status, "desiredHealthy", 0);
     bool is_full = healthy >= json_int64_or(status, "expectedPods", 0);
@@ -94,7 +97,7 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
                      "%lld). %s (kubectl describe pdb %s -n %s).",
                      budget->name, healthy, needed,
                      is_full ? "Add a replica, or relax it" : "The update continues once its pods are Ready",
-                     budget->name, pod->namespace);
+                     word, pod->namespace);
 }
 
 cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t wall_us)

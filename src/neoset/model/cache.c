@@ -288,6 +288,7 @@ void cache_drop(struct neoset_cache *cache, enum kube_resource resource, const c
         if (group && group->set && str_equal(group->set->uid, uid))
             remove_set(cache, group);
     } else if (resource == KUBE_POD) {
+        cache_note_mounts(cache, last_state, false, 0);
         cache_drop_pod(cache, namespace, name, uid);
     } else if (resource == KUBE_CLAIM) {
         struct claim_slot *slot = cache_find_claim_slot(cache, namespace, name);
@@ -343,6 +344,7 @@ void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32
         sweep_sets(cache, mark, list_version);
     } else if (resource == KUBE_POD) {
         cache_sweep_pods(cache, mark, list_version);
+        cache_sweep_mounts(cache, mark);
     } else if (resource == KUBE_CLAIM) {
         struct claim_slot *slot = NULL, *next = NULL;
         HASH_ITER (hh, cache->claims, slot, next) {
@@ -414,6 +416,7 @@ void cache_free(struct neoset_cache *cache)
     free_selectors(cache);
     free_groups(cache);
     cache_free_claims(cache);
+    cache_free_mounts(cache);
     cache_free_revisions(cache);
     intern_free(cache->pool);
     free(cache);

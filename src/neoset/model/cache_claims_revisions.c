@@ -3,7 +3,7 @@
 
 #include "kube/object.h"
 
-static void notify_claim_changed(struct neoset_cache *cache, const char *namespace, const char *claim_name)
+void cache_notify_claim_changed(struct neoset_cache *cache, const char *namespace, const char *claim_name)
 {
     size_t position = 0;
     char *set_name = NULL;
@@ -113,7 +113,7 @@ void cache_take_claim(struct neoset_cache *cache, const cJSON *object, uint32_t 
     slot->cached = cached;
     if (is_new)
         index_claim(cache, slot, true);
-    notify_claim_changed(cache, cached->namespace, cached->name);
+    cache_notify_claim_changed(cache, cached->namespace, cached->name);
 }
 
 static void claim_slot_free(struct claim_slot *slot)
@@ -127,7 +127,7 @@ void cache_remove_claim(struct neoset_cache *cache, struct claim_slot *slot)
 {
     index_claim(cache, slot, false);
     HASH_DEL(cache->claims, slot); /* NOLINT(clang-analyzer-unix.Malloc): does not follow uthash */
-    notify_claim_changed(cache, slot->cached->namespace, slot->cached->name);
+    cache_notify_claim_changed(cache, slot->cached->namespace, slot->cached->name);
     claim_slot_free(slot);
 }
 

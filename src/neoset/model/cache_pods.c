@@ -162,6 +162,9 @@ void cache_take_pod(struct neoset_cache *cache, const cJSON *object, uint32_t ma
     int ordinal = -1;
     const char *name = kube_object_name(object);
     size_t length = 0;
+    if (name && !cache_is_older(kube_object_version(object),
+                                cache_pod_version(cache, kube_object_namespace(object), name)))
+        cache_note_mounts(cache, object, true, mark);
     if (name && neoset_split_helper_name(name, &length)) {
         take_helper(cache, object, mark, boot_us);
         return;

@@ -225,6 +225,19 @@ static bool all_containers_run(const struct cached_pod *pod)
     return true;
 }
 
+/* The kubelet reports each container's present values, so it will report the new ones. */
+static bool reports_resources(const struct pod_change *change, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < change->resize_count; i++) {
+        const char *name = change->resizes[i].container;
+        struct resources reported;
+        if (cached_pod_container(pod, name) &&
+            !resources_list_find(pod->resources, RESOURCES_STATUS, name, &reported))
+            return false;
+    }
+    return true;
+}
+
 static void check_pod(struct pod_change *change, const struct change_input *input)
 {
     const struct cached_pod *pod = input->pod;
@@ -235,6 +248,8 @@ static void check_pod(struct pod_change *change, const struct change_input *inpu
         change_recreate_because(change, "it cannot be resized while a container is not running");
     else if (pod->observed_generation == 0)
         change_recreate_because(change, "its kubelet is too old to verify a resize");
+    else if (!reports_resources(change, pod))
+        change_recreate_because(change, "its kubelet reports no resources, so a resize cannot be verified");
     else if (input->is_unverified)
         change_recreate_because(change, "it cannot be resized while an earlier update is unfinished");
     else if (pod->resize != POD_RESIZE_NONE && input->resize.state == RESIZE_NONE)

@@ -240,6 +240,20 @@ void completion_check(const struct cached_pod *pod, const struct pod_observation
         ret->again_boot_us = INT64_MAX;
 }
 
+const struct cached_container *completion_find_exited(const struct cached_pod *pod, bool is_verified)
+{
+    for (size_t i = 0; pod->state && i < pod->state->container_count; i++) {
+        const struct cached_container *container = cached_pod_container(pod, pod->state->containers[i].name);
+        if (!container || !container->container_id)
+            continue;
+        bool has_exited =
+            container->state == CONTAINER_TERMINATED || str_equal(container->reason, "CrashLoopBackOff");
+        if (has_exited && (is_verified || is_witnessed(pod, container)))
+            return container;
+    }
+    return NULL;
+}
+
 /* --- the update annotation ------------------------------------------------------------------------------ */
 
 static bool pull_failed(const struct cached_container *container)
@@ -300,6 +314,7 @@ struct in_place_state *completion_baselines(const struct cached_pod *pod, bool v
                                             size_t change_count, int64_t wall_us)
 {
     struct in_place_state *state = in_place_state_make(pod->pool, target, wall_us);
+    state->pod_uid = xstrdup_or_null(pod->uid);
     state->gate_was_false = pod->has_gate && pod->gate == IS_FALSE;
     state->restarts = cached_pod_restarts(pod);
     if (!may_have_started(pod))

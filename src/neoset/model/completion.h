@@ -64,6 +64,9 @@ bool completion_has_started_up(const struct cached_container *container,
 cJSON *completion_witness(const struct cached_pod *pod);
 /* The reported container predates the last patch, so its crash is not the new image's. For messages only. */
 bool completion_is_previous(const struct cached_pod *pod, const struct cached_container *container);
+/* A container that is known to have started from the last patch and has exited since, or NULL. is_verified:
+ * the update was complete at some time. */
+const struct cached_container *completion_find_exited(const struct cached_pod *pod, bool is_verified);
 /* The kubelet has posted status, but no observedGeneration (1.33 and earlier). */
 bool completion_is_old_kubelet(const struct cached_pod *pod);
 /* An old kubelet is known to have seen the last patch. */

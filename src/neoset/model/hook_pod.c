@@ -79,6 +79,7 @@ cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const 
     json_set_str(json_ensure_object(metadata, "annotations"), NEOSET_DEFAULT_CONTAINER_ANNOTATION,
                  json_str(containers->child, "name"));
     json_set_str(spec, "restartPolicy", "Never");
+    body_add_gate(spec, NEOSET_HELPER_GATE);
     CLEANUP_JSON cJSON *variables = variables_of(set, run, target);
     add_variables(containers, variables);
     add_variables(json_get(spec, "initContainers"), variables);

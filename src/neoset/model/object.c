@@ -5,6 +5,7 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/model/admission.h"
+#include "neoset/model/claim_protection.h"
 #include "neoset/model/defaults.h"
 #include "neoset/model/object_read.h"
 #include "neoset/model/selector.h"
@@ -78,6 +79,11 @@ struct cached_claim *cached_claim_make(struct intern *pool, const cJSON *object)
     CLEANUP_FREE char *suffix = json_str(pod, "name") ? xasprintf("-%s", json_str(pod, "name")) : NULL;
     cached->pod_owner_uid = intern_get(pool, json_str(pod, "uid"));
     cached->is_owned_by_its_pod = cached->pod_owner_uid && suffix && str_ends_with(name, suffix);
+    CLEANUP_FREE char *labels = labels_print(json_get(metadata, "labels"));
+    cached->labels = intern_get(pool, labels);
+    CLEANUP_JSON cJSON *missing = claim_protection_missing(object);
+    CLEANUP_FREE char *unprotected = missing ? json_print(missing) : NULL;
+    cached->unprotected = intern_get(pool, unprotected);
     read_volume(cached, object);
     return cached;
 }
@@ -90,6 +96,8 @@ void cached_claim_free(struct cached_claim *cached)
     intern_put(cached->pool, cached->controller_uid);
     intern_put(cached->pool, cached->set_owner_uid);
     intern_put(cached->pool, cached->pod_owner_uid);
+    intern_put(cached->pool, cached->labels);
+    intern_put(cached->pool, cached->unprotected);
     intern_put(cached->pool, cached->class);
     intern_put(cached->pool, cached->phase);
     intern_put(cached->pool, cached->capacity);

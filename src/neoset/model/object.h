@@ -2,7 +2,7 @@
  *
  * Cached objects: one small struct for each NeoSet, pod, PVC and ControllerRevision, read once from its JSON.
  * Reading fails only if the name is missing. A malformed field is left out, and a NeoSet with an invalid spec
- * says so in `problem`. No I/O, no clock, no decisions.
+ * says so in `problem` or `bad_setting`. No I/O, no clock, no decisions.
  *
  * Strings marked "pool" are shared: free every cached object before its pool. Strings marked "inline" are in
  * the pod's own allocation. A string is NULL, and a time 0, if the object lacks the field. Times are wall
@@ -23,6 +23,9 @@
 #define NEOSET_GATE STEP_GATE_CONDITION
 #define NEOSET_STATE_ANNOTATION STEP_STATE_ANNOTATION
 #define NEOSET_STEP_ANNOTATION STEP_ANNOTATION
+/* The readiness gate of hook and prefetch pods. Nothing sets it, so whatever their labels, no
+ * PodDisruptionBudget counts them as healthy and no Service sends them traffic. */
+#define NEOSET_HELPER_GATE "apps.neo.io/never-ready"
 #define NEOSET_GATE_ACKNOWLEDGED "Acknowledged"
 /* Set by `neosetctl adopt`: the UID of the StatefulSet, followed by NEOSET_ADOPTS_GONE once it is deleted. */
 #define NEOSET_ADOPTS_ANNOTATION "apps.neo.io/adopts"
@@ -36,9 +39,12 @@
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
 /* On a revision: the version of the rules that its template is compared by. Absent means 1. */
 #define NEOSET_COMPARISON_ANNOTATION "apps.neo.io/template-comparison"
+/* A condition that exists only while it is True. */
+#define NEOSET_RETRIES_SUSPENDED "RetriesSuspended"
 /* Condition reasons that are read back. */
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
 #define NEOSET_TEMPLATE_PENDING "TemplatePending"
+#define NEOSET_INVALID_SPEC "InvalidSpec"
 #define NEOSET_JOURNAL_FULL "JournalFull"
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 #define NEOSET_HOOK_FAILED "HookFailed"
@@ -68,8 +74,8 @@ struct claim_template {
 
 /* One of spec.hooks. */
 struct hook_spec {
-    char *template_text; /* as compact JSON; NULL if the hook is not set */
-    char *digest;        /* of the whole hook */
+    char *template_text; /* as compact JSON; NULL if the hook is not set, or invalid */
+    char *digest;        /* of the whole hook; NULL if it is not set */
     int64_t timeout_seconds;
 };
 
@@ -89,7 +95,8 @@ struct cached_set {
     int64_t generation;
     bool deleting;
     bool waits_for_pods; /* the StatefulSet that it adopts still exists, so no pod is created */
-    char *problem;       /* why the spec is invalid, or NULL */
+    char *problem;       /* why the spec does not say which pods to run, or NULL; nothing is decided then */
+    char *bad_setting;   /* why an optional field is invalid or unknown, or NULL; see plan_holds_pod() */
     struct neoset_spec spec;
     char *service_name;       /* "" when absent */
     char *selector_text;      /* for status.labelSelector: "app=mysql,tier in (a,b)" */
@@ -100,7 +107,7 @@ struct cached_set {
     char *first_image;        /* the first container's, redacted; or "" */
     struct claim_template *claim_templates;
     size_t claim_template_count;
-    char *primary;      /* updateStrategy.primary.selector as compact JSON, or NULL */
+    char *primary;      /* updateStrategy.primary.selector as compact JSON; NULL if unset or invalid */
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */
     struct hook_spec hooks[HOOK_KIND_COUNT];
@@ -117,8 +124,15 @@ struct cached_set {
     char *refusal;             /* the message, while the template of this generation is rejected */
     bool shows_primaries;      /* status has primaryPods */
     bool retries_exhausted;    /* a pod of this generation failed all its recreations */
+    bool retries_suspended;    /* status has that condition */
     bool has_retries_field;    /* the CRD has retriesExhaustedGeneration */
 };
+
+/* Why the spec is invalid in either way, or NULL. */
+static inline const char *cached_set_invalid(const struct cached_set *cached)
+{
+    return cached->problem ? cached->problem : cached->bad_setting;
+}
 
 struct cached_set *cached_set_make(struct intern *pool, const cJSON *object);
 /* Rereads metadata and status. Returns false, and changes nothing, if the UID or generation differs. */
@@ -128,6 +142,8 @@ bool cached_set_was_available_on(const struct cached_set *cached, const char *re
 /* The template of a PVC named <template>-<set>-<ordinal>, or NULL. */
 const struct claim_template *cached_set_claim_template(const struct cached_set *cached, const char *claim,
                                                        int *ret_ordinal);
+/* The PVC has the labels that the NeoSet gives its PVCs: selector.matchLabels. False if there are none. */
+bool cached_set_labels_claim(const struct cached_set *cached, const char *claim_labels);
 void cached_set_free(struct cached_set *cached);
 
 /* --- pods ----------------------------------------------------------------------------------------------- */
@@ -157,8 +173,14 @@ enum pull_policy { PULL_UNSAID, PULL_IF_NOT_PRESENT, PULL_ALWAYS, PULL_NEVER };
 enum pull_policy object_read_pull_policy(const cJSON *container);
 
 enum pod_phase { POD_PHASE_NONE, POD_PENDING, POD_RUNNING, POD_SUCCEEDED, POD_FAILED };
-/* From the conditions PodResizePending, with its reason, and PodResizeInProgress. */
-enum pod_resize { POD_RESIZE_NONE, POD_RESIZE_IN_PROGRESS, POD_RESIZE_DEFERRED, POD_RESIZE_INFEASIBLE };
+/* From the conditions PodResizeInProgress and PodResizePending, with their reasons. */
+enum pod_resize {
+    POD_RESIZE_NONE,
+    POD_RESIZE_IN_PROGRESS,
+    POD_RESIZE_ERROR,
+    POD_RESIZE_DEFERRED,
+    POD_RESIZE_INFEASIBLE
+};
 enum tristate { IS_UNKNOWN, IS_FALSE, IS_TRUE };
 
 /* Why a pod is not Ready. */
@@ -273,6 +295,8 @@ struct cached_claim {
     const char *controller_uid;    /* the owner with controller: true; pool */
     const char *set_owner_uid;     /* an owner of kind NeoSet; pool */
     const char *pod_owner_uid;     /* an owner of kind Pod; pool */
+    const char *labels;            /* labels_print(); pool */
+    const char *unprotected;       /* claim_protection_missing() as compact JSON, or NULL; pool */
     bool is_owned_by_its_pod;      /* that pod is the one that the PVC is named after */
     char *request;                 /* resources.requests.storage as written */
     struct quantity request_value; /* 0 without a request */

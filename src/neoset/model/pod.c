@@ -232,7 +232,9 @@ static enum pod_resize read_resize(const cJSON *conditions)
         return str_equal(json_str(pending, "reason"), "Infeasible") ? POD_RESIZE_INFEASIBLE
                                                                     : POD_RESIZE_DEFERRED;
     const cJSON *in_progress = object_find_item(conditions, "type", "PodResizeInProgress");
-    return condition_status(in_progress) == IS_TRUE ? POD_RESIZE_IN_PROGRESS : POD_RESIZE_NONE;
+    if (condition_status(in_progress) != IS_TRUE)
+        return POD_RESIZE_NONE;
+    return str_equal(json_str(in_progress, "reason"), "Error") ? POD_RESIZE_ERROR : POD_RESIZE_IN_PROGRESS;
 }
 
 static void read_conditions(struct cached_pod *cached, const cJSON *object)
@@ -432,7 +434,8 @@ static void read_rest(struct cached_pod *cached, const cJSON *object)
     cached->grace_seconds = object_read_int(spec, "terminationGracePeriodSeconds", 0, 30);
     cached->phase = (uint8_t)read_phase(status);
     cached->state =
-        in_place_state_parse(pool, json_str(json_get(metadata, "annotations"), NEOSET_STATE_ANNOTATION));
+        in_place_state_parse(pool, json_str(json_get(metadata, "annotations"), NEOSET_STATE_ANNOTATION),
+                             json_str(metadata, "uid"));
     read_conditions(cached, object);
     read_claims(cached, spec, json_str(metadata, "name"));
     CLEANUP_FREE char *usage = quota_usage(spec);

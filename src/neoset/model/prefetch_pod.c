@@ -160,6 +160,7 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
     cJSON *spec = json_add_object(pod, "spec");
     json_add_str(spec, "nodeName", workload->node);
     json_add_str(spec, "restartPolicy", "Never");
+    body_add_gate(spec, NEOSET_HELPER_GATE);
     json_add_str(spec, "hostname", "prefetch");
     json_add_bool(spec, "automountServiceAccountToken", false);
     json_add_bool(spec, "enableServiceLinks", false);

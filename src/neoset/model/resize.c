@@ -19,7 +19,21 @@ static bool spec_has(const struct cached_pod *pod, bool new_values)
     return true;
 }
 
-/* Condition 3. Returns what is missing, or NULL. */
+/* The kubelet rounds a memory value up to whole bytes. */
+static bool is_same_value(enum resource_key key, int64_t a, int64_t b)
+{
+    return a == b || (resource_is_memory(key) && a > 0 && b > 0 && (a + 999) / 1000 == (b + 999) / 1000);
+}
+
+bool resize_is_reported(const struct cached_pod *pod, const char *container, enum resource_key key)
+{
+    struct resources wanted, reported;
+    (void)resources_list_find(pod->resources, RESOURCES_SPEC, container, &wanted);
+    (void)resources_list_find(pod->resources, RESOURCES_STATUS, container, &reported);
+    return is_same_value(key, wanted.milli[key], reported.milli[key]);
+}
+
+/* Condition 3, except for the CPU limit. Returns what is missing, or NULL. */
 static const char *check_container(const struct cached_pod *pod, const struct container_resize *resize,
                                    const struct pod_observation *observation, int64_t boot_us,
                                    int64_t *again_boot_us)
@@ -29,10 +43,9 @@ static const char *check_container(const struct cached_pod *pod, const struct co
         return NULL;
     if (container->state != CONTAINER_RUNNING || !container->container_id)
         return "a container is not running";
-    struct resources reported;
-    (void)resources_list_find(pod->resources, RESOURCES_STATUS, resize->container, &reported);
-    if (!resources_equal(&reported, &resize->to))
-        return "the kubelet does not report the new values";
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++)
+        if (key != LIMITS_CPU && !resize_is_reported(pod, resize->container, key))
+            return "the kubelet does not report the new values";
     if (str_equal(container->container_id, resize->container_id))
         return NULL;
     bool is_up = container->started && container->ready &&
@@ -46,6 +59,16 @@ static bool has_same_containers(const struct cached_pod *pod)
         const struct container_resize *resize = &pod->state->resizes[i];
         const struct cached_container *container = cached_pod_container(pod, resize->container);
         if (container && !str_equal(container->container_id, resize->container_id))
+            return false;
+    }
+    return true;
+}
+
+static bool reports_cpu_limits(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->state->resize_count; i++) {
+        const char *name = pod->state->resizes[i].container;
+        if (cached_pod_container(pod, name) && !resize_is_reported(pod, name, LIMITS_CPU))
             return false;
     }
     return true;
@@ -67,7 +90,8 @@ static bool pod_limit_covers(const struct cached_pod *pod, enum resource_key key
     return of_pod.milli[key] >= sum - (key == LIMITS_MEMORY ? PAGE_MILLI : 0);
 }
 
-/* Conditions 1 to 3. Returns what is missing, or NULL. */
+/* Conditions 1 to 3, except for the CPU limit and a PodResizeInProgress without an error. Returns what is
+ * missing, or NULL. */
 static const char *check_kubelet(const struct cached_pod *pod, const struct pod_observation *observation,
                                  int64_t boot_us, int64_t *again_boot_us)
 {
@@ -75,8 +99,8 @@ static const char *check_kubelet(const struct cached_pod *pod, const struct pod_
         return "the kubelet has not seen the resize";
     if (pod->resize == POD_RESIZE_DEFERRED)
         return "the node has no room for the new values (Deferred)";
-    if (pod->resize != POD_RESIZE_NONE)
-        return "the kubelet is still applying the new values (PodResizeInProgress)";
+    if (pod->resize == POD_RESIZE_ERROR)
+        return "the kubelet could not apply the new values yet (PodResizeInProgress has the error)";
     const char *why = NULL;
     for (size_t i = 0; i < pod->state->resize_count && !why; i++)
         why = check_container(pod, &pod->state->resizes[i], observation, boot_us, again_boot_us);
@@ -114,14 +138,22 @@ struct resize_progress resize_check(const struct cached_pod *pod, const struct p
     if (progress.why)
         return progress;
     progress.why = check_kubelet(pod, observation, boot_us, &progress.again_boot_us);
-    if (progress.why)
+    if (progress.why) {
         progress.state = RESIZE_PENDING;
-    else if (has_same_containers(pod) ||
-             (pod_limit_covers(pod, LIMITS_CPU) && pod_limit_covers(pod, LIMITS_MEMORY)))
+    } else if (!reports_cpu_limits(pod)) {
+        progress.state = RESIZE_PENDING;
+        progress.why = "the kubelet does not report the new CPU limit";
+        progress.lacks_only_cpu_limit = has_same_containers(pod) || pod_limit_covers(pod, LIMITS_MEMORY);
+    } else if (pod->resize != POD_RESIZE_NONE) {
+        progress.state = RESIZE_PENDING;
+        progress.why = "the kubelet is still applying the new values (PodResizeInProgress)";
+    } else if (has_same_containers(pod) ||
+               (pod_limit_covers(pod, LIMITS_CPU) && pod_limit_covers(pod, LIMITS_MEMORY))) {
         progress.state = RESIZE_VERIFIED;
-    else
+    } else {
         progress.why =
             "a container restarted during the resize, and the pod's cgroup may have the old limits";
+    }
     return progress;
 }
 

@@ -26,14 +26,19 @@ enum resize_state {
 
 struct resize_progress {
     enum resize_state state;
-    const char *why;       /* it is pending or has failed; static */
-    bool restarts;         /* a resizePolicy restarts one of the containers */
+    const char *why; /* it is pending or has failed; static */
+    bool restarts;   /* a resizePolicy restarts one of the containers */
+    /* A kubelet with cpuCFSQuota: false enforces no CPU limit, and goes on reporting the old one. Another
+     * kubelet looks the same for a moment. PodResizeInProgress may stay until the next periodic sync. */
+    bool lacks_only_cpu_limit;
     int64_t again_boot_us; /* when to check again without a pod change; INT64_MAX: never */
 };
 
 /* observation may be NULL. */
 struct resize_progress resize_check(const struct cached_pod *pod, const struct pod_observation *observation,
                                     int64_t boot_us);
+/* The container's status has the value of its spec. */
+bool resize_is_reported(const struct cached_pod *pod, const char *container, enum resource_key key);
 /* Adds the resizes to an announcement, with the containers that an earlier resize has changed already. */
 void resize_announce(struct in_place_state *state, const struct cached_pod *pod,
                      const struct container_resize *resizes, size_t count);

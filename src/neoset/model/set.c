@@ -115,6 +115,16 @@ static void check_name(struct cached_set *cached)
                       pod);
 }
 
+static void check_fields(struct cached_set *cached, const cJSON *spec)
+{
+    CLEANUP_FREE char *unknown = neoset_spec_unknown_field(spec);
+    if (unknown)
+        spec_complain(&cached->bad_setting,
+                      "%s is unknown to this version of neoset, and may protect the pods: upgrade neoset, or "
+                      "remove that field.",
+                      unknown);
+}
+
 /* --- status --------------------------------------------------------------------------------------------- */
 
 /* Sorted. */
@@ -206,6 +216,7 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     if (cached->observed_generation == cached->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
         cached->refusal = filled_copy(status, "message");
     cached->shows_primaries = json_get(status, "primaryPods") != NULL;
+    cached->retries_suspended = object_find_item(conditions, "type", NEOSET_RETRIES_SUSPENDED) != NULL;
     read_retries(cached, status);
 }
 
@@ -238,12 +249,13 @@ struct cached_set *cached_set_make(struct intern *pool, const cJSON *object)
     if (service_node && !cJSON_IsNull(service_node) && !service)
         spec_complain(&cached->problem, "spec.serviceName must be a string.");
     cached->service_name = xstrdup(service ? service : "");
-    neoset_spec_read(spec, &cached->spec, &cached->problem);
+    neoset_spec_read(spec, &cached->spec, &cached->problem, &cached->bad_setting);
     read_template(cached, spec);
     read_selector(cached, spec);
     read_claim_templates(cached, spec);
     check_name(cached);
     object_read_database(cached, spec);
+    check_fields(cached, spec);
     read_changing(cached, object);
     return cached;
 }
@@ -287,6 +299,13 @@ const struct claim_template *cached_set_claim_template(const struct cached_set *
     return NULL;
 }
 
+bool cached_set_labels_claim(const struct cached_set *cached, const char *claim_labels)
+{
+    CLEANUP_FREE char *selector =
+        cached->match_labels ? xasprintf("{\"matchLabels\":%s}", cached->match_labels) : NULL;
+    return selector_matches_text(selector, claim_labels);
+}
+
 void cached_set_free(struct cached_set *cached)
 {
     if (!cached)
@@ -295,7 +314,7 @@ void cached_set_free(struct cached_set *cached)
                            cached->problem,      cached->service_name,  cached->selector_text,
                            cached->match_labels, cached->template_text, cached->first_image,
                            cached->selector,     cached->primary,       cached->primary_text,
-                           cached->budget};
+                           cached->budget,       cached->bad_setting};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     for (size_t i = 0; i < cached->claim_template_count; i++) {

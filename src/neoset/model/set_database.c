@@ -14,16 +14,17 @@ static void read_primary(struct cached_set *cached, const cJSON *spec)
     if (!cached->spec.has_primary)
         return;
     cached->primary_text = selector_print(selector);
-    cached->primary = cJSON_IsObject(selector) ? json_print(selector) : NULL;
     const char *remedy = "select the label that marks the primary pod, such as role=primary";
     if (!cached->primary_text || !*cached->primary_text)
-        spec_complain(&cached->problem, "spec.updateStrategy.primary.selector is empty or invalid: %s.",
+        spec_complain(&cached->bad_setting, "spec.updateStrategy.primary.selector is empty or invalid: %s.",
                       remedy);
     else if (selector_matches(selector, json_path(spec, "template", "metadata", "labels", NULL)))
-        spec_complain(&cached->problem,
+        spec_complain(&cached->bad_setting,
                       "spec.updateStrategy.primary.selector matches the labels of spec.template, so every "
                       "pod would be a primary: %s.",
                       remedy);
+    else
+        cached->primary = json_print(selector);
 }
 
 bool cached_set_is_primary(const struct cached_set *set, const struct cached_pod *pod)
@@ -43,11 +44,11 @@ static void read_budget(struct cached_set *cached, const cJSON *spec)
     if (name && strlen(name) <= OBJECT_NAME_MAX && !strpbrk(name, "/%") && name[0] != '.')
         cached->budget = xstrdup(name);
     else
-        spec_complain(&cached->problem, "spec.updateStrategy.podDisruptionBudget must be the name of a "
-                                        "PodDisruptionBudget in this namespace.");
+        spec_complain(&cached->bad_setting, "spec.updateStrategy.podDisruptionBudget must be the name of a "
+                                            "PodDisruptionBudget in this namespace.");
 }
 
-static void check_hook(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *template)
+static bool check_hook(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *template)
 {
     const cJSON *containers = json_path(template, "spec", "containers", NULL);
     const char *restart = json_path_str(template, "spec", "restartPolicy", NULL);
@@ -55,15 +56,18 @@ static void check_hook(struct cached_set *cached, const cJSON *spec, const char 
     CLEANUP_JSON cJSON *labels = cJSON_IsObject(own) ? json_copy(own) : json_new_object();
     json_set_str(labels, NEOSET_HOOK_LABEL, cached->name);
     if (!cJSON_IsArray(containers) || !json_str(containers->child, "name"))
-        spec_complain(&cached->problem,
+        spec_complain(&cached->bad_setting,
                       "spec.hooks.%s.template.spec.containers needs a container with a name.", name);
     else if (restart && *restart && !str_equal(restart, "Never"))
-        spec_complain(&cached->problem, "spec.hooks.%s.template.spec.restartPolicy must be Never.", name);
+        spec_complain(&cached->bad_setting, "spec.hooks.%s.template.spec.restartPolicy must be Never.", name);
     else if (selector_matches(json_get(spec, "selector"), labels))
-        spec_complain(&cached->problem,
+        spec_complain(&cached->bad_setting,
                       "the labels of spec.hooks.%s.template match spec.selector, so Services and "
                       "PodDisruptionBudgets would count the hook's pod: give it other labels.",
                       name);
+    else
+        return true;
+    return false;
 }
 
 static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_kind kind)
@@ -72,15 +76,16 @@ static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_ki
     const cJSON *node = json_path(spec, "hooks", name, NULL), *template = json_get(node, "template");
     if (!node || cJSON_IsNull(node))
         return;
-    check_hook(cached, spec, name, template);
+    bool is_valid = check_hook(cached, spec, name, template);
     struct hook_spec *hook = &cached->hooks[kind];
     hook->timeout_seconds = json_int64_or(node, "timeoutSeconds", HOOK_TIMEOUT_S);
-    if (hook->timeout_seconds < 1 || hook->timeout_seconds > HOOK_TIMEOUT_MAX_S)
-        spec_complain(&cached->problem, "spec.hooks.%s.timeoutSeconds must be an integer from 1 to %d.", name,
-                      HOOK_TIMEOUT_MAX_S);
-    if (cached->problem)
-        return;
-    hook->template_text = json_print(template);
+    if (hook->timeout_seconds < 1 || hook->timeout_seconds > HOOK_TIMEOUT_MAX_S) {
+        spec_complain(&cached->bad_setting, "spec.hooks.%s.timeoutSeconds must be an integer from 1 to %d.",
+                      name, HOOK_TIMEOUT_MAX_S);
+        hook->timeout_seconds = HOOK_TIMEOUT_S;
+        is_valid = false;
+    }
+    hook->template_text = is_valid ? json_print(template) : NULL;
     CLEANUP_FREE char *text = json_print_sorted(node);
     uint8_t digest[SHA256_SIZE];
     sha256_once(text, strlen(text), digest);

@@ -264,11 +264,9 @@ static void read_strategy(struct neoset_spec *spec, char **problem, const cJSON 
     spec->in_place = read_in_place_options(problem, in_place);
 }
 
-void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **problem)
+static void read_ordinals(struct neoset_spec *spec, char **problem, const cJSON *node)
 {
     const cJSON *ordinals = read_object(problem, node, "ordinals", "spec.ordinals");
-    const cJSON *retention = read_object(problem, node, "persistentVolumeClaimRetentionPolicy",
-                                         "spec.persistentVolumeClaimRetentionPolicy");
     spec->replicas = read_int(problem, node, "replicas", 0, 1, "spec.replicas");
     spec->start = read_int(problem, ordinals, "start", 0, 0, "spec.ordinals.start");
     if (spec->replicas > NEOSET_REPLICAS_MAX) {
@@ -279,6 +277,12 @@ void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **proble
         spec_complain(problem, "spec.ordinals.start is too large.");
         spec->start = 0;
     }
+}
+
+static void read_settings(struct neoset_spec *spec, char **problem, const cJSON *node)
+{
+    const cJSON *retention = read_object(problem, node, "persistentVolumeClaimRetentionPolicy",
+                                         "spec.persistentVolumeClaimRetentionPolicy");
     spec->management = read_second(problem, node, "podManagementPolicy", "OrderedReady", "Parallel",
                                    "spec.podManagementPolicy")
                            ? NEOSET_PARALLEL
@@ -294,6 +298,12 @@ void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **proble
                                              "spec.persistentVolumeClaimRetentionPolicy.whenScaled");
     read_strategy(spec, problem, node);
     (void)read_object(problem, node, "hooks", "spec.hooks");
+}
+
+void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **problem, char **bad_setting)
+{
+    read_ordinals(spec, problem, node);
+    read_settings(spec, bad_setting, node);
 }
 
 bool spec_has_ordinal(const struct neoset_spec *spec, int64_t ordinal)

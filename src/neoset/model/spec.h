@@ -53,8 +53,12 @@ struct neoset_spec {
     bool delete_claims_scaled;   /* whenScaled is Delete */
 };
 
-/* An invalid field gets its default, and is reported in *problem. */
-void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **problem);
+/* An invalid field gets its default. It is reported in *problem if it says which pods exist, and otherwise in
+ * *bad_setting. Both may point to one string. */
+void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **problem, char **bad_setting);
+/* The path of the first field that this version does not know, or NULL. Pod and claim templates may have any
+ * field. The caller frees it. */
+char *neoset_spec_unknown_field(const cJSON *node);
 /* Sets *problem, unless it is set already: one error is enough to act on. The caller frees it. */
 void spec_complain(char **problem, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -40,6 +40,7 @@ void in_place_state_free(struct in_place_state *state)
     free(state->containers);
     container_resizes_free(state->resizes, state->resize_count);
     intern_put(state->pool, state->revision);
+    free(state->pod_uid);
     free(state->step);
     free(state->witness);
     free(state);
@@ -158,14 +159,14 @@ static void parse_container(struct in_place_state *state, const cJSON *node)
     }
 }
 
-struct in_place_state *in_place_state_parse(struct intern *pool, const char *text)
+struct in_place_state *in_place_state_parse(struct intern *pool, const char *text, const char *pod_uid)
 {
     CLEANUP_JSON cJSON *tree = NULL;
     size_t length = text ? strlen(text) : 0;
     if (length == 0 || length > STATE_TEXT_MAX || json_parse(text, length, &tree, NULL) < 0)
         return NULL;
-    const char *target = json_str(tree, "target");
-    if (!target)
+    const char *target = json_str(tree, "target"), *uid = json_str(tree, "uid");
+    if (!target || (uid && !str_equal(uid, pod_uid)))
         return NULL;
     int64_t at_us = 0;
     const char *at = json_str(tree, "at");
@@ -175,6 +176,7 @@ struct in_place_state *in_place_state_parse(struct intern *pool, const char *tex
     state->step = xstrdup_or_null(json_str(tree, "step"));
     state->witness = xstrdup_or_null(json_str(tree, "witness"));
     state->gate_was_false = json_bool_or(tree, "drained", false);
+    state->is_rollback = json_bool_or(tree, "rollback", false);
     int64_t restarts = json_int64_or(tree, "restarts", 0);
     state->restarts = restarts > 0 && restarts <= INT32_MAX ? (int)restarts : 0;
     const cJSON *node = NULL;
@@ -234,6 +236,10 @@ char *in_place_state_print(const struct in_place_state *state)
     json_add_str(tree, "at", at);
     json_add_bool(tree, "drained", state->gate_was_false);
     json_add_int64(tree, "restarts", state->restarts);
+    if (state->pod_uid)
+        json_add_str(tree, "uid", state->pod_uid);
+    if (state->is_rollback)
+        json_add_bool(tree, "rollback", true);
     if (state->witness)
         json_add_str(tree, "witness", state->witness);
     cJSON *containers = json_add_object(tree, "containers");

@@ -46,10 +46,12 @@ struct in_place_state {
     /* The key of an earlier update whose witness is still valid because no image has changed since, or
      * NULL. */
     char *witness;
+    char *pod_uid;        /* of the pod to be patched; not kept by in_place_state_parse() */
     const char *revision; /* revision name; pool */
     int64_t at_us;        /* wall clock */
     int restarts;         /* the sum over all containers at that time */
     bool gate_was_false;  /* the readiness gate was False when the pod was patched */
+    bool is_rollback;     /* the patch returned containers to a revision that had been available */
     /* Only the annotation was written. The update itself follows, and changes the revision label. */
     bool is_announcement;
     uint8_t container_count;
@@ -60,8 +62,9 @@ struct in_place_state {
 
 /* An empty state for an update to the revision `target`. The caller frees it. */
 struct in_place_state *in_place_state_make(struct intern *pool, const char *target, int64_t at_us);
-/* NULL if text is malformed. The caller frees the result. */
-struct in_place_state *in_place_state_parse(struct intern *pool, const char *text);
+/* NULL if text is malformed, or was written for another pod: a restore from a backup copies annotations. Up
+ * to version 0.3 the text named no pod. The caller frees the result. */
+struct in_place_state *in_place_state_parse(struct intern *pool, const char *text, const char *pod_uid);
 /* Compact JSON with sorted keys and without `step`, which the gateway adds. The caller frees it. */
 char *in_place_state_print(const struct in_place_state *state);
 void in_place_state_free(struct in_place_state *state);

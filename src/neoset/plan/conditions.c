@@ -56,11 +56,11 @@ static struct wanted_condition progressing(const struct plan *plan)
 {
     struct wanted_condition wanted = {"Progressing", "True", "Creating", NULL};
     bool failed = plan->failure != FAILURE_NONE;
-    if (plan->set->problem || failed || plan->refused) {
+    if (cached_set_invalid(plan->set) || failed || plan->refused) {
         wanted.status = "False";
         wanted.reason = failed          ? NEOSET_DEADLINE_EXCEEDED
                         : plan->refused ? NEOSET_TEMPLATE_REFUSED
-                                        : "InvalidSpec";
+                                        : NEOSET_INVALID_SPEC;
     } else if (plan->spec->pause) {
         wanted.status = "Unknown";
         wanted.reason = "Paused";
@@ -109,7 +109,7 @@ static struct wanted_condition stalled(const struct plan *plan)
         wanted.reason = NEOSET_JOURNAL_FULL;
         break;
     case MESSAGE_INVALID:
-        wanted.reason = plan->set->problem ? "InvalidSpec" : "Deleting";
+        wanted.reason = cached_set_invalid(plan->set) ? NEOSET_INVALID_SPEC : "Deleting";
         break;
     case MESSAGE_BLOCKED:
         break;
@@ -125,7 +125,7 @@ static struct wanted_condition stalled(const struct plan *plan)
         wanted.reason = "NothingInTheWay";
         break;
     }
-    if (plan->set->deleting && !plan->set->problem)
+    if (plan->set->deleting && !cached_set_invalid(plan->set))
         wanted.status = "False";
     bool is_stalled = str_equal(wanted.status, "True");
     if (is_stalled && plan->reason && stalled_priority(plan) == plan->priority)
@@ -218,6 +218,11 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
                         snapshot->same_selector)
             : NULL;
     add_exception(plan, list, old_list, "SelectorShared", "SelectorShared", shared);
+    if (plan->retries_suspended)
+        add_exception(
+            plan, list, old_list, NEOSET_RETRIES_SUSPENDED, "NeverFullyAvailable",
+            xstrdup("the pods are older than this status, as after a restore from a backup. Until all "
+                    "are Ready, none is deleted for missing its deadline"));
     /* While that is unknown, the stored condition stays. */
     if (plan->edited)
         add_exception(plan, list, old_list, "PodEdited", "ImageDiffers",
@@ -230,7 +235,8 @@ static void add_others(cJSON *list, const cJSON *old_list)
     CLEANUP_JSON cJSON *others = json_new_array();
     const cJSON *other = NULL;
     cJSON_ArrayForEach (other, old_list)
-        if (!find_condition(list, json_str(other, "type")))
+        if (!find_condition(list, json_str(other, "type")) &&
+            !str_equal(json_str(other, "type"), NEOSET_RETRIES_SUSPENDED))
             json_append_item(others, json_copy(other));
     while (others->child)
         json_append_item(list, cJSON_DetachItemViaPointer(others, others->child));

@@ -125,7 +125,7 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
     const struct cached_pod *pod = slot->pod;
     if (slot_is_verified(slot) || !slot->completion.ambiguous || plan_uses_gate(plan, slot) ||
         !completion_is_old_kubelet(pod) || plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE ||
-        plan_is_held_back(plan, slot))
+        plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot))
         return false;
     /* The pod counts as unavailable, but it serves. Another pod may have gone down since its patch. */
     if (pod->ready == IS_TRUE && plan->unavailable > plan->spec->max_unavailable) {
@@ -231,7 +231,11 @@ static void track(struct plan *plan, struct slot *slot)
 
 void plan_deadlines(struct plan *plan)
 {
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].is_desired)
-            track(plan, &plan->slots[i]);
+    plan_count_retries(plan);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        if (!plan->slots[i].is_desired)
+            continue;
+        track(plan, &plan->slots[i]);
+        plan_retry_rollback(plan, &plan->slots[i]);
+    }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What must happen before a scale-down deletes a pod: beforeScaleDown, and under AfterSwitchover the move of
- * the primary. Until then the pod is kept: it is repaired if lost, and does not own its PVCs. */
+ * the primary. Until then the pod is kept: it is repaired if lost, and does not own its PVCs. A bad setting
+ * keeps it too. */
 #include "neoset/plan/internal.h"
 
 /* Keeps the status small. Further pods are entered as the list shrinks. */
@@ -32,7 +33,7 @@ bool plan_keeps_pod(const struct plan *plan, const struct slot *slot)
         return true;
     if (slot->is_desired)
         return !has_succeeded(plan, slot);
-    return runs_hook(plan) && !has_succeeded(plan, slot);
+    return (runs_hook(plan) || (plan->set->bad_setting && slot->pod)) && !has_succeeded(plan, slot);
 }
 
 static void enter(struct plan *plan, int ordinal)

@@ -34,15 +34,16 @@ void plan_restore_labels(struct plan *plan)
     }
 }
 
-/* The first updated pod with another image than in `images`, or NULL. The rollout corrects the others. */
+/* An updated pod with another image than in `images`, or NULL. The rollout corrects the others. */
 static const struct slot *find_edited(const struct plan *plan, const cJSON *images)
 {
+    const struct slot *found = NULL;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         if (slot_is_live(slot) && slot->updated && cached_pod_find_other_image(slot->pod, images))
-            return slot;
+            found = slot_to_advise(found, slot);
     }
-    return NULL;
+    return found;
 }
 
 void plan_report_edited_pods(struct plan *plan)
@@ -59,35 +60,42 @@ void plan_report_edited_pods(struct plan *plan)
         return;
     }
     const struct cached_container *container = cached_pod_find_other_image(slot->pod, images);
+    CLEANUP_FREE char *advice = advise_deletion(plan, slot);
     plan->edited = xasprintf("container %s of %s has the image %s, but a new pod would get %s. The next "
-                             "template change corrects that; to do it now: kubectl delete pod %s -n %s.",
+                             "template change corrects that; to do it now: %s.",
                              container->name, slot->pod->name, container->spec_image,
-                             json_str(images, container->name), slot->pod->name, plan->set->namespace);
+                             json_str(images, container->name), advice);
     plan_report(plan, MESSAGE_CREATING, "%s", plan->edited);
 }
 
 /* The PVC's finalizer holds it only while the pod exists. */
 void plan_report_terminating_claims(struct plan *plan)
 {
+    const struct slot *slot = NULL;
+    const struct cached_claim *claim = NULL;
     for (size_t i = 0; i < plan->snapshot->claim_count; i++) {
-        const struct cached_claim *claim = plan->snapshot->claims[i];
+        const struct cached_claim *next = plan->snapshot->claims[i];
         int ordinal = -1;
         const struct claim_template *template =
-            claim->deleting ? cached_set_claim_template(plan->set, claim->name, &ordinal) : NULL;
-        const struct slot *slot = template ? plan_find_slot(plan, ordinal) : NULL;
-        if (!slot || !slot->is_desired || !slot_is_live(slot) ||
-            !cached_pod_has_claim(slot->pod, template->name))
+            next->deleting ? cached_set_claim_template(plan->set, next->name, &ordinal) : NULL;
+        const struct slot *user = template ? plan_find_slot(plan, ordinal) : NULL;
+        if (!user || !user->is_desired || !slot_is_live(user) ||
+            !cached_pod_has_claim(user->pod, template->name) || slot_to_advise(slot, user) == slot)
             continue;
-        free(plan->volumes_text);
-        plan->volumes = "ClaimTerminating";
-        plan->volumes_text =
-            xasprintf("the PVC %s is being deleted, and goes as soon as %s stops. Save its data, or set the "
-                      "reclaim policy of its PersistentVolume to Retain. Then: kubectl delete pod %s -n %s.",
-                      claim->name, slot->pod->name, slot->pod->name, plan->set->namespace);
-        plan_report(plan, MESSAGE_BLOCKED, "%s", plan->volumes_text);
-        plan_event(plan, -1, true, "ClaimTerminating", NULL,
-                   "The PVC %s is being deleted while %s uses it. Its data is lost when the pod stops.",
-                   claim->name, slot->pod->name);
-        return;
+        slot = user;
+        claim = next;
     }
+    if (!claim)
+        return;
+    CLEANUP_FREE char *advice = advise_deletion(plan, slot);
+    free(plan->volumes_text);
+    plan->volumes = "ClaimTerminating";
+    plan->volumes_text =
+        xasprintf("the PVC %s is being deleted, and goes as soon as %s stops. Save its data, or set the "
+                  "reclaim policy of its PersistentVolume to Retain. Then: %s.",
+                  claim->name, slot->pod->name, advice);
+    plan_report(plan, MESSAGE_BLOCKED, "%s", plan->volumes_text);
+    plan_event(plan, -1, true, "ClaimTerminating", NULL,
+               "The PVC %s is being deleted while %s uses it. Its data is lost when the pod stops.",
+               claim->name, slot->pod->name);
 }

@@ -64,14 +64,15 @@ struct step_request *plan_pod_request(const struct plan *plan, enum step_kind ki
     return plan_request(plan, kind, KUBE_POD, pod->name, pod->uid, pod->version, operation);
 }
 
-static bool was_rejected_recently(struct plan *plan, const struct step_request *request)
+static bool was_rejected_recently(struct plan *plan, const struct step_request *request,
+                                  enum message_priority priority)
 {
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, request->resource, request->name, request->kind);
     if (!refusal || !str_equal(refusal->fingerprint, request->fingerprint))
         return false;
     bool not_kept = str_equal(refusal->reason, REFUSAL_NOT_KEPT);
-    plan_report(plan, MESSAGE_REFUSED,
+    plan_report(plan, priority,
                 not_kept ? "step %s on %s %s had no effect: %s (check for a mutating webhook)."
                          : "the API server rejected step %s on %s %s: %s.",
                 step_kind_info(request->kind)->text, kube_resource_info(request->resource)->kind,
@@ -83,13 +84,13 @@ static bool was_rejected_recently(struct plan *plan, const struct step_request *
 }
 
 /* Limits the writes to one object, whatever their cause. */
-static bool is_flooded(struct plan *plan, const struct step_request *request)
+static bool is_flooded(struct plan *plan, const struct step_request *request, enum message_priority priority)
 {
     int64_t until_us = 0;
     if (!observed_is_flooded(plan->snapshot->observed, request->resource, request->name,
                              plan->snapshot->boot_us, &until_us))
         return false;
-    plan_report(plan, MESSAGE_REFUSED,
+    plan_report(plan, priority,
                 "too many writes to %s %s had no effect within a minute; the next one (%s) is delayed. Check "
                 "for another writer or a mutating webhook with kubectl describe.",
                 kube_resource_info(request->resource)->kind, request->name,
@@ -118,22 +119,33 @@ bool plan_journal_is_full(struct plan *plan)
     return plan->snapshot->journal_is_full;
 }
 
-int plan_emit(struct plan *plan, struct step_request *request)
+static int emit(struct plan *plan, struct step_request *request, enum message_priority if_rejected)
 {
     PRE(request->fingerprint && request->reason);
     struct neoset_open_step open = {0};
     bool is_open =
         plan->snapshot->open_step(plan->snapshot->context, request->resource, request->name, &open);
     bool precondition = request->uid && request->version && *request->uid && *request->version;
-    if (was_rejected_recently(plan, request) || (is_open && !open.in_doubt) || is_flooded(plan, request) ||
-        !(step_creates(request->kind) || precondition) || plan->out->step_count == STEPS_MAX ||
-        is_written_already(plan, request) || (!request->restores_service && plan_journal_is_full(plan))) {
+    if (was_rejected_recently(plan, request, if_rejected) || (is_open && !open.in_doubt) ||
+        is_flooded(plan, request, if_rejected) || !(step_creates(request->kind) || precondition) ||
+        plan->out->step_count == STEPS_MAX || is_written_already(plan, request) ||
+        (!request->restores_service && plan_journal_is_full(plan))) {
         step_request_free(request);
         return -1;
     }
     struct neoset_decision *out = plan->out;
     APPEND(out->steps, out->step_count, request);
     return (int)out->step_count - 1;
+}
+
+int plan_emit(struct plan *plan, struct step_request *request)
+{
+    return emit(plan, request, MESSAGE_REFUSED);
+}
+
+void plan_emit_optional(struct plan *plan, struct step_request *request)
+{
+    (void)emit(plan, request, MESSAGE_HELD);
 }
 
 void plan_event(struct plan *plan, int after_step, bool warning, const char *reason, const struct slot *slot,

@@ -26,23 +26,33 @@ static char *odd_held_pods(const struct plan *plan)
     return xasprintf(" (%s runs %s%s)", first->pod->name, *version ? version : "an unknown revision", more);
 }
 
+char *advise_deletion(const struct plan *plan, const struct slot *slot)
+{
+    bool serves_as_primary = slot->is_primary && slot_is_healthy(slot) && plan->replica_count > 0;
+    return xasprintf("kubectl delete pod %s -n %s%s", slot->pod->name, plan->set->namespace,
+                     serves_as_primary ? " (it is the primary, so switch over first)" : "");
+}
+
 static void explain_on_delete(struct plan *plan)
 {
     int outdated = 0;
+    const struct slot *failing = NULL;
     for (int i = plan->spec->replicas; i-- > 0;) {
         const struct slot *slot = plan->order[i];
         outdated += slot_is_live(slot) && !slot->updated;
         if (!slot->updated && slot->failing && !slot->ready)
-            plan_report(
-                plan, MESSAGE_BLOCKED,
-                "%s is not ready, and the update strategy is OnDelete. To update it: kubectl delete pod "
-                "%s -n %s.",
-                slot->pod->name, slot->pod->name, plan->set->namespace);
+            failing = slot_to_advise(failing, slot);
     }
+    CLEANUP_FREE char *advice = failing ? advise_deletion(plan, failing) : NULL;
+    if (failing)
+        plan_report(plan, MESSAGE_BLOCKED,
+                    "%s is not ready, and the update strategy is OnDelete. To update it: %s.",
+                    failing->pod->name, advice);
     if (outdated > 0)
         plan_report(plan, MESSAGE_HELD,
-                    "%d pod%s not updated yet. The update strategy is OnDelete: delete a pod to update it.",
-                    outdated, outdated == 1 ? " is" : "s are");
+                    "%d pod%s not updated yet. The update strategy is OnDelete: delete a pod to update it%s.",
+                    outdated, outdated == 1 ? " is" : "s are",
+                    plan->spec->has_primary && outdated > 1 ? ", and the primary last" : "");
 }
 
 void explain_held_pods(struct plan *plan)
@@ -64,10 +74,11 @@ void explain_held_pods(struct plan *plan)
 
 void explain_unverifiable(struct plan *plan, const struct slot *slot)
 {
+    CLEANUP_FREE char *advice = advise_deletion(plan, slot);
     plan_report(plan, slot->verification == VERIFICATION_TIMED_OUT ? MESSAGE_BLOCKED : MESSAGE_UPDATING,
                 "the last update of %s cannot be verified, and more pods are unavailable than maxUnavailable "
-                "allows. Raise maxUnavailable, or recreate the pod: kubectl delete pod %s -n %s.",
-                slot->pod->name, slot->pod->name, plan->set->namespace);
+                "allows. Raise maxUnavailable, or recreate the pod: %s.",
+                slot->pod->name, advice);
 }
 
 /* Outdated pods that use up maxUnavailable. */

@@ -40,6 +40,19 @@ bool plan_hook_has_failed(const struct plan *plan)
     return false;
 }
 
+/* After a scale-down was taken back, a hook that succeeds removes a member that is wanted again. */
+static char *advise_on_failure(const struct plan *plan, const struct hook_run *run)
+{
+    if (run->kind != HOOK_BEFORE_SCALE_DOWN || !spec_has_ordinal(plan->spec, run->ordinal))
+        return xasprintf("It is retried until it succeeds; fix the cause, or change or remove spec.hooks.%s.",
+                         hook_kind_text(run->kind));
+    return xasprintf(
+        "%s-%d is wanted again, but the hook has started, so it is retried; if it succeeds, the pod "
+        "is removed and created again. To keep the pod, check that it is still a member of the "
+        "database, remove spec.hooks.beforeScaleDown until this message is gone, and add it back.",
+        plan->set->name, run->ordinal);
+}
+
 static void explain_failure(struct plan *plan, const struct hook_run *run, int failures)
 {
     CLEANUP_FREE char *title = hook_title(plan, run);
@@ -48,12 +61,11 @@ static void explain_failure(struct plan *plan, const struct hook_run *run, int f
         pod && !pod->deleting && hook_pod_has_stopped(pod)
             ? xasprintf(" For its output, run: kubectl logs %s -n %s", pod->name, plan->set->namespace)
             : xstrdup("");
+    CLEANUP_FREE char *advice = advise_on_failure(plan, run);
     bool is_late = failures >= HOOK_FAILURES_REPORTED && !plan->spec->pause;
-    plan_report_as(
-        plan, is_late ? MESSAGE_FAILED : MESSAGE_RETRYING, is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK,
-        "%s failed (attempt %d): %s. It is retried until it succeeds; fix the cause, or change or remove "
-        "spec.hooks.%s.%s",
-        title, failures, run->failure ? run->failure : "no reason given", hook_kind_text(run->kind), logs);
+    plan_report_as(plan, is_late ? MESSAGE_FAILED : MESSAGE_RETRYING,
+                   is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK, "%s failed (attempt %d): %s. %s%s",
+                   title, failures, run->failure ? run->failure : "no reason given", advice, logs);
 }
 
 static void explain_running(struct plan *plan, const struct hook_run *run)
@@ -61,11 +73,15 @@ static void explain_running(struct plan *plan, const struct hook_run *run)
     CLEANUP_FREE char *title = hook_title(plan, run);
     const struct cached_pod *pod = plan_find_hook_pod(plan, run->pod);
     CLEANUP_FREE char *obstacle = pod ? hook_pod_obstacle(pod) : NULL;
+    const struct cached_container *container = pod ? hook_pod_container(pod) : NULL;
     if (obstacle)
         plan_report_as(
             plan, MESSAGE_RETRYING, NEOSET_RUNNING_HOOK,
             "%s has not started: its pod %s. Correct spec.hooks.%s, or see kubectl describe pod %s -n %s.",
             title, obstacle, hook_kind_text(run->kind), run->pod, plan->set->namespace);
+    else if (!container || container->state == CONTAINER_UNKNOWN || container->state == CONTAINER_WAITING)
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s has not started yet in pod %s.", title,
+                       run->pod);
     else
         plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.", title,
                        run->pod);

@@ -23,7 +23,7 @@
 
 bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
 {
-    return plan->set->hooks[kind].template_text != NULL;
+    return plan->set->hooks[kind].digest != NULL;
 }
 
 const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot, enum hook_kind kind)
@@ -93,7 +93,8 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     if (!hook_runs_find(&plan->next.hooks, slot->ordinal, kind))
         plan_owe_hook(plan, slot->ordinal, kind);
     struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
-    if (run->state == HOOK_RUNNING || run->state == HOOK_SUCCEEDED || plan_hook_backs_off(plan, slot, kind))
+    if (run->state == HOOK_RUNNING || run->state == HOOK_SUCCEEDED || plan_hook_backs_off(plan, slot, kind) ||
+        !plan->set->hooks[kind].template_text)
         return;
     enter(plan, run, HOOK_RUNNING);
     run->attempt++;
@@ -122,7 +123,9 @@ static void succeed(const struct plan *plan, struct hook_run *run)
 char *hook_pod_obstacle(const struct cached_pod *pod)
 {
     if (pod->unschedulable)
-        return xstrdup("cannot be scheduled");
+        return xasprintf("cannot be scheduled%s%.*s", *pod->unschedulable ? ": " : "",
+                         (int)strlen(pod->unschedulable) - str_ends_with(pod->unschedulable, "."),
+                         pod->unschedulable);
     const char *reason = pod->trouble ? pod->trouble->reason : NULL;
     if (kubelet_reason_is_pull(reason))
         return xasprintf("cannot pull its image (%s)", reason);
@@ -158,9 +161,11 @@ static void check_running(struct plan *plan, struct hook_run *run)
     const struct cached_pod *pod = plan_find_hook_pod(plan, run->pod);
     if (!pod) {
         struct neoset_open_step open;
+        bool is_open = plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open);
+        if (!is_open && !hook->template_text)
+            begin_again(plan, run);
         /* The pod will be made from the edited hook, and must not be stopped as outdated. */
-        if (!str_equal(run->digest, hook->digest) &&
-            !plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open))
+        else if (!is_open && !str_equal(run->digest, hook->digest))
             str_replace(&run->digest, hook->digest);
         else
             check_rejection(plan, run);
@@ -296,7 +301,7 @@ void plan_hook_pods(struct plan *plan)
             continue;
         if (stopping)
             explain_stopping_hook(plan, run, stopping);
-        else
+        else if (plan->set->hooks[run->kind].template_text)
             create(plan, run);
     }
     explain_hooks(plan);

@@ -49,6 +49,7 @@ struct plan {
     struct slot *slots; /* the desired ordinals, those that await beforeScaleDown, and every other pod */
     size_t slot_count;
     struct slot **order; /* the spec->replicas desired slots, by position */
+    bool has_foreign_pods;
     bool pod_write_open; /* a write to one of the pods is in flight or in doubt */
     int partition;       /* spec's; lower if more pods have left the current revision (model/order.h) */
     int healthy_primaries;
@@ -73,6 +74,8 @@ struct plan {
     bool canary_due; /* no pod is done on a new revision yet */
     enum failure failure;
     bool retries_exhausted; /* a pod failed all its recreations */
+    bool retries_suspended; /* the pods predate the status, and were not all Ready yet */
+    int retried;            /* pods that are being recreated, or are retried */
 
     /* Counts of desired pods. */
     int available;
@@ -108,6 +111,9 @@ const struct slot *plan_find_slot(const struct plan *plan, int ordinal);
 size_t plan_count_desired(const struct plan *plan, const struct ordinals *list);
 /* spec's partition excludes the pod from the rollout. */
 bool plan_is_held_back(const struct plan *plan, const struct slot *slot);
+/* An invalid or unknown setting may be what protects this pod, so it is not taken down. That holds for every
+ * pod that serves, or would with an open readiness gate. */
+bool plan_holds_pod(const struct plan *plan, const struct slot *slot);
 /* Both this currentPartition and spec's partition allow the pod's update. A pod whose hook is owed does
  * not wait for currentPartition. */
 bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot);
@@ -191,6 +197,13 @@ void plan_deadlines(struct plan *plan);
  * a record in the journal, status.currentUpdatePod must equal shown_pod; NULL trusts only the journal. */
 bool plan_is_shown_failed(const struct plan *plan, const char *pod, const char *shown_pod);
 
+void plan_observe_first_start(struct plan *plan);
+/* Counts the pods that are being retried already. Call it before the next three. */
+void plan_count_retries(struct plan *plan);
+/* Why the pod must not be deleted for failing, as a clause; or NULL. */
+const char *plan_why_not_retried(const struct plan *plan, const struct slot *slot);
+/* Marks the pod for recreation if it crashes after a rollback. */
+void plan_retry_rollback(struct plan *plan, struct slot *slot);
 /* The pod missed its deadline: backs off, then marks it for recreation. failure has no full stop. */
 void plan_retry(struct plan *plan, struct slot *slot, const char *failure);
 /* Keeps the count of recreations, also while the pod is missing. True if there was one. */
@@ -199,6 +212,13 @@ bool plan_keep_retries(struct plan *plan, const struct slot *slot);
 bool plan_retries_were_used(const struct plan *plan, const struct slot *slot);
 
 /* --- act ------------------------------------------------------------------------------------------------ */
+
+/* claims.c */
+/* One of our pods mounts the PVC; or it has our labels, and no other workload uses it. */
+bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim);
+/* The name of a PVC that the pod was created without, or NULL. Its data may be in an emptyDir instead. */
+char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot);
+void plan_protect_claims(struct plan *plan);
 
 /* retention.c */
 void plan_retention(struct plan *plan);
@@ -270,6 +290,7 @@ bool plan_check_replacement(struct plan *plan, const struct slot *slot);
 bool plan_new_pod_fits(struct plan *plan);
 
 /* hooks.c */
+/* Also for an invalid hook, which is owed but does not start. */
 bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
 /* NULL if the status has no such run, or the spec no such hook. */
 const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot,
@@ -346,6 +367,8 @@ void plan_advance(struct plan *plan);
     "spec.updateStrategy.inPlaceUpdateStrategy.readiness to Containers"
 /* "db-1 is being updated", with a warning if the pod still gets traffic. */
 char *explain_update(const struct plan *plan, const struct slot *slot);
+/* The command that deletes the pod, with a warning if it is the primary. */
+char *advise_deletion(const struct plan *plan, const struct slot *slot);
 void explain_held_pods(struct plan *plan);
 void explain_unavailable_pods(struct plan *plan);
 void explain_unverifiable(struct plan *plan, const struct slot *slot);
@@ -385,6 +408,8 @@ struct step_request *plan_pod_request(const struct plan *plan, enum step_kind ki
 /* Takes the request. Returns its index among the steps, or -1 if it must wait: the object has an open step,
  * the same write was rejected recently, or the journal is full. */
 int plan_emit(struct plan *plan, struct step_request *request);
+/* The same for a write that the pods do not need: its rejection is reported, but does not set Stalled. */
+void plan_emit_optional(struct plan *plan, struct step_request *request);
 /* Reports a full journal disk, and returns whether it is full. */
 bool plan_journal_is_full(struct plan *plan);
 /* An Event on the slot's pod, or on the NeoSet if slot is NULL. after_step -1 emits it at once. */

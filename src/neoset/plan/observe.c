@@ -44,6 +44,12 @@ bool plan_is_held_back(const struct plan *plan, const struct slot *slot)
     return !partition_allows(plan->spec, plan->partition, slot->position);
 }
 
+bool plan_holds_pod(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->bad_setting && slot_is_live(slot) &&
+           (slot_is_healthy(slot) || (!slot->failing && cached_pod_probes_ready(slot->pod)));
+}
+
 bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *rollout)
 {
     return rollout->present && rollout->current_was_available &&
@@ -304,6 +310,7 @@ static void observe_pod(struct plan *plan, struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
     slot->presence = presence_of(plan, pod);
+    plan->has_foreign_pods |= slot->presence == PRESENCE_FOREIGN;
     slot->seen = observed_pod(plan->snapshot->observed, pod->ordinal, pod->uid);
     observe_revision(plan, slot);
     completion_check(pod, slot->seen, plan->snapshot->boot_us, &slot->completion);

@@ -61,5 +61,5 @@ void plan_end_operations(struct plan *plan)
     end_operation(plan, "adopt", "completed", "all matching pods and revisions are adopted");
     if (str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED))
         end_operation(plan, "resize", "completed", "every PVC has the requested size");
-    end_operation(plan, "settings", "completed", "PVC owner references match the retention policy");
+    end_operation(plan, "settings", "completed", "the PVCs have their owner references and annotations");
 }

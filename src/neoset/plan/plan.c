@@ -19,6 +19,7 @@ static const struct {
     {plan_departures, false},
     {plan_progress, false},
     {plan_phases, true},
+    {plan_observe_first_start, true},
     {plan_deadlines, false},
     {plan_track_resizes, false},
     {plan_update_hooks, false},
@@ -36,6 +37,7 @@ static const struct {
     {plan_restore_labels, false},
     {plan_trim_history, false},
     {plan_advance, false},
+    {plan_protect_claims, false}, /* last, because a reconcile makes a limited number of steps */
     /* Report. */
     {plan_end_operations, false},
     {plan_report_edited_pods, false},

@@ -60,6 +60,7 @@ struct neoset_snapshot {
 
     /* Lookups in the NeoSet's namespace. Each returns NULL or false if there is no such thing. */
     const struct cached_claim *(*claim)(void *context, const char *name);
+    bool (*claim_has_other_user)(void *context, const char *name); /* may be NULL; see model/cache.h */
     bool (*open_step)(void *context, enum kube_resource resource, const char *name,
                       struct neoset_open_step *ret);
     bool (*availability_in_doubt)(void *context); /* an open step takes a pod down */

@@ -313,7 +313,8 @@ static bool is_rolling_out(const struct plan *plan)
 /* The pod's update may start now, and has not started. */
 static bool is_candidate(const struct plan *plan, const struct slot *slot)
 {
-    if (!slot_is_live(slot) || slot->updated || slot->failing || slot_is_being_taken_down(slot))
+    if (!slot_is_live(slot) || slot->updated || slot->failing || slot_is_being_taken_down(slot) ||
+        plan_holds_pod(plan, slot))
         return false;
     if (slot->pod->has_gate && slot->pod->gate == IS_FALSE &&
         str_equal(slot->pod->gate_closed_for, plan->update_revision->name))

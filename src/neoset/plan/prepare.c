@@ -61,7 +61,8 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
 /* The pod's update will not happen soon. */
 static bool is_called_off(const struct plan *plan, const struct slot *slot)
 {
-    return !slot_update_began(slot) && (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot));
+    return !slot_update_began(slot) &&
+           (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) || plan_holds_pod(plan, slot));
 }
 
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)

@@ -141,7 +141,7 @@ static const struct slot *find_waiting(const struct plan *plan)
         if (slot->wants_reservation)
             return slot;
         if (is_waiting && !selected && slot->phase == PHASE_SELECTED && slot->available &&
-            !plan_is_held_back(plan, slot))
+            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot))
             selected = slot;
     }
     return selected;

@@ -16,6 +16,8 @@
 
 /* The kubelet starts to refresh the pod's configuration in a sync, and does not wait for it. */
 #define REFRESH_US (2 * US_PER_S)
+/* By then a kubelet that enforces CPU limits has reported the new one, or that it is still at work. */
+#define CPU_LIMIT_REPORTED_US (10 * US_PER_S)
 #define RECHECK_US (15 * US_PER_S)
 #define REJECTED_FOR_US (900 * US_PER_S)
 
@@ -36,17 +38,27 @@ void plan_observe_resize(struct plan *plan, struct slot *slot)
     plan_requeue_at(plan, slot->resize.again_boot_us);
     struct neoset_wait_view view;
     (void)plan_find_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name, limit_us(plan, slot), &view);
-    if (view.expired)
+    bool may_be_done = slot->resize.lacks_only_cpu_limit && slot->pod->resize == POD_RESIZE_NONE;
+    if ((may_be_done && view.spent_us >= CPU_LIMIT_REPORTED_US) ||
+        (slot->resize.lacks_only_cpu_limit && view.expired)) {
+        slot->resize.state = RESIZE_VERIFIED;
+        slot->awaits_resize = false;
+    } else if (view.expired) {
         slot->resize.state = RESIZE_FAILED;
-    else if (!plan->spec->pause)
-        plan_requeue_for_wait(plan, &view, limit_us(plan, slot));
+    } else if (!plan->spec->pause) {
+        plan_requeue_for_wait(plan, &view, may_be_done ? CPU_LIMIT_REPORTED_US : limit_us(plan, slot));
+    }
 }
 
 void plan_track_resizes(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (slot->resize.state == RESIZE_VERIFIED)
+        /* Only the wait's time says that such a resize is done, so it stays open until the patch. */
+        if (slot->resize.state == RESIZE_VERIFIED && slot->resize.lacks_only_cpu_limit)
+            plan_keep_pod_wait(plan, WAIT_RESIZE, slot->pod->name, limit_us(plan, slot), NULL);
+        else if (slot->resize.state == RESIZE_VERIFIED ||
+                 (slot->updated && plan_find_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name, 0, NULL)))
             plan_end_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name);
         if (!slot->awaits_resize)
             continue;

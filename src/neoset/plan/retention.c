@@ -4,8 +4,8 @@
  * `whenDeleted: Delete` the NeoSet owns a PVC. Under `whenScaled: Delete` the pod that is being scaled away
  * owns it. The garbage collector does the rest: we never delete a PVC.
  *
- * Losing an owner is safe, so every PVC is checked for that in every reconcile, with or without a pod. A PVC
- * gains an owner only through a running pod of ours, and only if it has no other owner. */
+ * Losing an owner is safe, so each of our PVCs is checked for that in every reconcile, with or without a pod.
+ * A PVC gains an owner only through a running pod of ours, and only if it has no other owner. */
 #include "neoset/plan/internal.h"
 
 struct owners {
@@ -15,7 +15,8 @@ struct owners {
 
 static struct owners owners_of(const struct plan *plan, const struct cached_claim *claim)
 {
-    return (struct owners){str_equal(claim->set_owner_uid, plan->set->uid), claim->is_owned_by_its_pod};
+    return (struct owners){str_equal(claim->set_owner_uid, plan->set->uid),
+                           claim->is_owned_by_its_pod && plan_owns_claim(plan, claim)};
 }
 
 /* slot may be NULL. */
@@ -23,7 +24,8 @@ static bool may_gain_owner(const struct plan *plan, const struct slot *slot, con
 {
     return slot && slot_is_ours(slot) && !slot->pod->deleting && !claim->controller_uid &&
            (!claim->set_owner_uid || str_equal(claim->set_owner_uid, plan->set->uid)) &&
-           (!claim->pod_owner_uid || str_equal(claim->pod_owner_uid, slot->pod->uid));
+           (!claim->pod_owner_uid || str_equal(claim->pod_owner_uid, slot->pod->uid)) &&
+           plan_owns_claim(plan, claim);
 }
 
 static struct owners wanted_owners(const struct plan *plan, const struct slot *slot,

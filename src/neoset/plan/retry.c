@@ -2,8 +2,15 @@
  *
  * An updated pod that misses its deadline is recreated up to RETRIES_MAX times, with back-off. The journal
  * counts the attempts (model/waits.h). The count ends when the pod is done, the update revision changes or
- * the NeoSet is paused. */
+ * the NeoSet is paused.
+ *
+ * A pod that crashes after a rollback is recreated once. At most maxUnavailable pods are retried at a time,
+ * in either way. */
 #include "neoset/plan/internal.h"
+
+/* After its deadline, a crash is still blamed on the rollback for this long. The kubelet's back-off can delay
+ * the container's first start by five minutes. */
+#define ROLLBACK_BLAMED_US (600 * US_PER_S)
 
 static const char backoff_reason[] = "back-off before recreating the pod";
 
@@ -55,6 +62,78 @@ bool plan_keep_retries(struct plan *plan, const struct slot *slot)
     return used > 0;
 }
 
+/* --- which pods may be deleted -------------------------------------------------------------------------- */
+
+/* The status of a NeoSet that found its pods assumes that they worked. After a restore from a backup, their
+ * volumes may still be filling. */
+void plan_observe_first_start(struct plan *plan)
+{
+    bool has_found_pods = !plan->stored.present && plan_has_pods(plan);
+    if (!has_found_pods && !plan->set->retries_suspended)
+        return;
+    plan->retries_suspended = plan->spec->replicas == 0 && plan->set->retries_suspended;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        plan->retries_suspended |= !slot_is_healthy(plan->order[i]);
+}
+
+const char *plan_why_not_retried(const struct plan *plan, const struct slot *slot)
+{
+    if (plan->retries_suspended || !plan_current_was_ever_available(plan))
+        return "the NeoSet has never been fully available";
+    CLEANUP_FREE char *unmounted = plan_unmounted_claim(plan, slot);
+    return unmounted ? "it does not keep its data on its PVC" : NULL;
+}
+
+static bool has_room(struct plan *plan, struct slot *slot)
+{
+    if (!slot->is_retried && plan->retried < plan->spec->max_unavailable) {
+        slot->is_retried = true;
+        plan->retried++;
+    }
+    return slot->is_retried;
+}
+
+void plan_count_retries(struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        bool is_returning = !slot_is_live(slot) && (slot->phase == PHASE_RECREATING || slot->updated);
+        plan->retried += is_returning;
+    }
+    for (int i = 0; plan->snapshot->has_waits && i < plan->spec->replicas; i++) {
+        struct slot *slot = plan->order[i];
+        if ((slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING) &&
+            retries_used(plan, slot->pod->name) > 0)
+            (void)has_room(plan, slot);
+    }
+}
+
+/* --- after a rollback ----------------------------------------------------------------------------------- */
+
+/* A program may start only in a new pod, for example if it uses up what an init container has prepared. The
+ * new pod has no update annotation, so this happens once. */
+void plan_retry_rollback(struct plan *plan, struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!slot_is_live(slot) || !slot->updated || !pod->state || !pod->state->is_rollback ||
+        pod->ready == IS_TRUE || slot->recreate_because || plan->spec->pause ||
+        plan_is_held_back(plan, slot) || plan->snapshot->is_stopping || !plan->update_revision ||
+        plan->template_revision != plan->update_revision ||
+        !str_equal(plan->stored.update_revision, plan->next.update_revision))
+        return;
+    bool is_unfinished = slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING;
+    int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
+    const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
+    if (!exited || (!is_unfinished && plan->snapshot->wall_us >= until_us))
+        return;
+    CLEANUP_FREE char *terminating = plan_terminating_claim(plan, slot);
+    if (!terminating && !plan_why_not_retried(plan, slot) && has_room(plan, slot))
+        slot->recreate_because = xasprintf(
+            "container %s exited again after the rollback, and may start only in a new pod", exited->name);
+}
+
+/* --- after a missed deadline ---------------------------------------------------------------------------- */
+
 void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
 {
     const char *name = slot->pod->name;
@@ -70,6 +149,13 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
                     failure);
         return;
     }
+    const char *why_not = plan_why_not_retried(plan, slot);
+    if (why_not) {
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. The pod is not recreated, because %s. For details: kubectl describe pod %s -n %s.",
+                    failure, why_not, name, plan->set->namespace);
+        return;
+    }
     if (used == RETRIES_MAX || plan_retries_were_used(plan, slot)) {
         plan_fail(plan, FAILURE_FINAL);
         plan->retries_exhausted = true;
@@ -77,6 +163,12 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
                     "%s. " NEOSET_RETRIES_EXHAUSTED_TEXT ". Apply a corrected template or roll back "
                     "(neosetctl undo %s -n %s). To retry, set spec.updateStrategy.pause to true, then false.",
                     failure, plan->set->name, plan->set->namespace);
+        return;
+    }
+    if (!has_room(plan, slot)) {
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. The pod is not recreated while maxUnavailable other pods are being retried.",
+                    failure);
         return;
     }
     plan_report(

@@ -172,6 +172,8 @@ static bool is_used(void *context, const char *name)
 
 void plan_trim_history(struct plan *plan)
 {
+    if (plan->set->bad_setting) /* it may be the limit */
+        return;
     const struct neoset_snapshot *snapshot = plan->snapshot;
     /* Without a status, no revision is known to be unused. */
     if (!plan->stored.present || PLANT("history-never-cut"))

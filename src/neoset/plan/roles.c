@@ -151,7 +151,7 @@ static void await_roles(struct plan *plan, const struct slot *next)
 
 void plan_report_roles(struct plan *plan)
 {
-    if (!order_uses_roles(plan->spec))
+    if (!order_uses_roles(plan->spec) || plan->set->bad_setting)
         return;
     const struct slot *next = NULL;
     for (int i = 0; i < plan->spec->replicas && !plan_is_held_back(plan, plan->order[i]); i++) {

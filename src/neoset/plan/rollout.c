@@ -92,8 +92,8 @@ static bool is_leaving_service(const struct slot *slot)
  * the checks pass. */
 static bool must_return_to_service(struct plan *plan, const struct slot *slot)
 {
-    /* It has become the primary since. */
-    if (plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot))
+    /* It has become the primary since, or a setting has become invalid. */
+    if (plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) || plan_holds_pod(plan, slot))
         return true;
     bool is_for_this_revision = str_equal(slot->pod->gate_closed_for, plan->update_revision->name);
     /* An open step can only be sent again as it was. */
@@ -178,7 +178,7 @@ static struct slot *find_needing_fix(struct plan *plan, struct search *search)
             (!plan_is_held_back(plan, slot) || PLANT("healing-crosses-fence")) &&
             (!PLANT("healing-held-to-stage") ||
              plan_partition_allows(plan, plan->next.current_partition, slot)) &&
-            roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
+            !plan_holds_pod(plan, slot) && roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
             return slot;
     }
     return NULL;
@@ -195,8 +195,8 @@ static bool may_start(struct plan *plan, const struct slot *slot, const struct s
 {
     bool has_room = MAX(search->unavailable - !slot->available + plan->departing, search->began_unavailable) <
                     plan->spec->max_unavailable;
-    return !is_backing_off(plan, slot) && (has_room || !needs_room(plan, slot)) &&
-           roles_allow(plan, slot, search);
+    return !plan_holds_pod(plan, slot) && !is_backing_off(plan, slot) &&
+           (has_room || !needs_room(plan, slot)) && roles_allow(plan, slot, search);
 }
 
 /* The next pod that is being prepared. If it must wait, so do all others. */

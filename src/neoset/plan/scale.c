@@ -35,21 +35,34 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
     return true;
 }
 
-/* A scale-down and an update together must not exceed maxUnavailable. An update that is not progressing does
- * not count: scaling down may be its remedy. */
+/* Waiting will not bring the pod back. */
+static bool is_stuck(struct plan *plan, const struct slot *slot)
+{
+    if (slot_is_live(slot))
+        return slot->pod->unschedulable || slot->failing_container ||
+               (slot->failing && slot_is_verified(slot));
+    if (slot->pod)
+        return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
+    return refusal && refusal->http != 409;
+}
+
+/* A scale-down and an update together must not exceed maxUnavailable. A pod that is stuck does not count:
+ * scaling down may be its remedy, by freeing a node or a quota. */
 static bool waits_for_update(struct plan *plan, const struct slot *victim)
 {
     if (!victim->pod || victim->pod->ready != IS_TRUE ||
         (plan->began_unavailable == 0 && plan->stored.hooks.count == 0) || plan->failure != FAILURE_NONE ||
-        plan->spec->pause || plan->priority >= MESSAGE_BLOCKED)
+        plan->spec->pause)
         return false;
     int down = 0;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        bool is_stuck = slot_is_live(slot) && (slot->pod->unschedulable || slot->failing_container ||
-                                               (slot->failing && slot_is_verified(slot)));
         bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
-        down += has_begun && !slot->serving && !is_stuck && !ordinals_has(&plan->next.done, slot->ordinal);
+        down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
+                !is_stuck(plan, slot);
     }
     if (down >= plan->spec->max_unavailable)
         plan_report(plan, MESSAGE_CREATING,
@@ -81,8 +94,8 @@ static void remove_with_hook(struct plan *plan, const struct slot *slot)
     if (!plan_keeps_pod(plan, slot)) {
         if (slot_is_ours(slot) && !slot->pod->deleting && plan_retain_claims(plan, slot))
             delete_pod(plan, slot);
-    } else if ((run->state == HOOK_DUE || run->state == HOOK_FAILED) && is_its_turn(plan, slot) &&
-               !is_update_hook_running(plan)) {
+    } else if ((run->state == HOOK_DUE || run->state == HOOK_FAILED) && !plan->set->bad_setting &&
+               is_its_turn(plan, slot) && !is_update_hook_running(plan)) {
         plan_start_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
         plan->departing += run->state == HOOK_RUNNING;
     }
@@ -96,7 +109,7 @@ void plan_scale_down(struct plan *plan)
             remove_with_hook(plan, next);
         return;
     }
-    for (size_t i = plan->slot_count; i-- > 0;) {
+    for (size_t i = plan->slot_count; !plan->set->bad_setting && i-- > 0;) {
         const struct slot *slot = &plan->slots[i];
         if (slot->is_desired || !slot_is_ours(slot) || slot->pod->deleting)
             continue;

@@ -89,7 +89,8 @@ struct slot {
     bool updating_now;      /* the update starts or continues, so the readiness gate is left alone */
     bool wants_reservation; /* in order to be taken down */
     char *recreate_because; /* why the updated pod is due for recreation, or NULL */
-    int recreate_attempt;   /* from 1 after a missed deadline; 0 if the update cannot be verified */
+    int recreate_attempt;   /* from 1 after a missed deadline; otherwise 0 */
+    bool is_retried;        /* it is among the maxUnavailable pods that may be recreated for failing */
 };
 
 static inline bool slot_is_ours(const struct slot *slot)
@@ -136,6 +137,12 @@ static inline bool slot_is_resizing(const struct slot *slot)
 static inline bool slot_restarts_for_resize(const struct slot *slot)
 {
     return slot->resize.restarts && slot->resize.state == RESIZE_PENDING;
+}
+
+/* Which of two pods advice names: the first, unless it is NULL or the primary. */
+static inline const struct slot *slot_to_advise(const struct slot *first, const struct slot *second)
+{
+    return !first || (first->is_primary && !second->is_primary) ? second : first;
 }
 
 /* When the pod was patched or created, on the wall clock. */

@@ -63,7 +63,7 @@ static bool is_canary(const struct plan *plan)
 
 static const char *status_phase_of(const struct plan *plan)
 {
-    if (plan->set->problem)
+    if (cached_set_invalid(plan->set))
         return "Failed";
     if (plan->spec->pause)
         return "Paused";
@@ -102,6 +102,12 @@ static void report_overall_state(struct plan *plan)
             plan->spec->ignored_field, plan->spec->ignored_field);
     if (plan->set->problem)
         plan_report(plan, MESSAGE_INVALID, "invalid spec: %s", plan->set->problem);
+    if (plan->set->bad_setting)
+        plan_report(
+            plan, MESSAGE_INVALID,
+            "invalid spec: %s Meanwhile no healthy pod is updated or scaled away. Lost and failing pods "
+            "are still replaced.",
+            plan->set->bad_setting);
     if (plan->set->deleting)
         plan_report(plan, MESSAGE_INVALID, "the NeoSet is being deleted.");
     if (plan->spec->pause && !plan->set->waits_for_pods)

@@ -27,6 +27,17 @@ static struct step_request *update_request(const struct plan *plan, const struct
 
 /* --- recreating ----------------------------------------------------------------------------------------- */
 
+/* A pod whose update is over is deleted as a repair, and returns like a lost one. */
+static struct step_request *delete_request(const struct plan *plan, const struct slot *slot)
+{
+    if (slot->phase != PHASE_NONE && slot->phase != PHASE_DONE)
+        return update_request(plan, slot, PHASE_RECREATING, STEP_DELETE, "recreate");
+    struct step_request *request = plan_pod_request(plan, STEP_DELETE, slot->pod, "repair");
+    request->fingerprint = xstrdup("repair");
+    request->lowers_availability = true;
+    return request;
+}
+
 static void recreate(struct plan *plan, const struct slot *slot, const char *why)
 {
     const char *name = slot->pod->name;
@@ -40,7 +51,7 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
     if (plan_pod_owns_claim(plan, slot))
         return;
     int attempt = slot->recreate_attempt;
-    struct step_request *request = update_request(plan, slot, PHASE_RECREATING, STEP_DELETE, "recreate");
+    struct step_request *request = delete_request(plan, slot);
     CLEANUP_FREE char *count = attempt ? xasprintf(", attempt %d of %d", attempt, RETRIES_MAX) : xstrdup("");
     if (attempt) {
         free(request->fingerprint);
@@ -58,8 +69,8 @@ void plan_recreate_overdue(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count && !plan->pod_write_open && !plan->refused; i++) {
         struct slot *slot = &plan->slots[i];
         /* Only a pod that still serves is worth keeping when its replacement would be rejected. */
-        if (slot->recreate_because && (slot->recreate_attempt > 0 || plan_check_replacement(plan, slot)) &&
-            plan_prepare(plan, slot))
+        if (slot->recreate_because && !plan_holds_pod(plan, slot) &&
+            (slot->recreate_attempt > 0 || plan_check_replacement(plan, slot)) && plan_prepare(plan, slot))
             recreate(plan, slot, slot->recreate_because);
     }
 }
@@ -110,6 +121,7 @@ cJSON *plan_patch_body(const struct plan *plan, const struct slot *slot, const s
     struct in_place_state *state =
         completion_baselines(slot->pod, slot_is_verified(slot), slot->seen, plan->snapshot->boot_us, revision,
                              changes, count, plan->snapshot->wall_us);
+    state->is_rollback = state->container_count > 0 && cached_set_was_available_on(plan->set, revision);
     CLEANUP_FREE char *text = in_place_state_print(state);
     cJSON *body = strlen(text) + STATE_KEY_ROOM <= STATE_TEXT_MAX ? body_update(diff, revision, state) : NULL;
     if (body)

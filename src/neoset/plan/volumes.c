@@ -35,11 +35,12 @@ struct volumes {
 
 /* --- observing ------------------------------------------------------------------------------------------ */
 
-/* The PVC has no other owner, and is not about to be deleted. */
+/* The PVC is ours, has no other owner, and is not about to be deleted. */
 static bool is_ours(const struct plan *plan, const struct cached_claim *claim)
 {
     return !claim->controller_uid && !claim->pod_owner_uid && !claim->deleting &&
-           (!claim->set_owner_uid || str_equal(claim->set_owner_uid, plan->set->uid));
+           (!claim->set_owner_uid || str_equal(claim->set_owner_uid, plan->set->uid)) &&
+           plan_owns_claim(plan, claim);
 }
 
 static struct claims *claims_of(const struct volumes *volumes, const char *name, int *ret_ordinal)
@@ -425,7 +426,7 @@ static const char *unverified_text(const struct cached_claim *claim, const struc
                    ? "is not Bound, so its request cannot be lowered: delete it to have it recreated"
                    : "is not Bound";
     if (quantity_compare(&claim->request_value, &template->size_value) < 0)
-        return "is too small, but is terminating or has another owner";
+        return "is too small, but is terminating or may belong to another workload";
     return NULL;
 }
 
@@ -493,25 +494,21 @@ static void report_progress(struct volumes *volumes)
  * claim replaces, so that is left to the user. */
 static bool report_unmounted(struct plan *plan)
 {
-    const struct cached_set *set = plan->set;
+    const struct slot *slot = NULL;
     for (size_t i = plan->slot_count; i-- > 0;) {
-        const struct slot *slot = &plan->slots[i];
-        for (size_t k = 0; slot->is_desired && slot_is_ours(slot) && k < set->claim_template_count; k++) {
-            if (cached_pod_has_claim(slot->pod, set->claim_templates[k].name))
-                continue;
-            CLEANUP_FREE char *claim = body_claim_name(set, &set->claim_templates[k], slot->ordinal);
-            /* A rollout may be about to recreate it. */
-            bool needs_user =
-                slot_is_live(slot) && slot->updated && plan->template_revision == plan->update_revision;
-            set_condition(
-                plan, "ClaimNotMounted", needs_user ? MESSAGE_BLOCKED : MESSAGE_NOTHING,
-                xasprintf("%s was created without the PVC %s. Save the pod's data, then recreate it: kubectl "
-                          "delete pod %s -n %s",
-                          slot->pod->name, claim, slot->pod->name, set->namespace));
-            return true;
-        }
+        CLEANUP_FREE char *lacks = plan_unmounted_claim(plan, &plan->slots[i]);
+        if (lacks && plan->slots[i].is_desired)
+            slot = slot_to_advise(slot, &plan->slots[i]);
     }
-    return false;
+    if (!slot)
+        return false;
+    CLEANUP_FREE char *claim = plan_unmounted_claim(plan, slot), *advice = advise_deletion(plan, slot);
+    /* A rollout may be about to recreate it. */
+    bool needs_user = slot_is_live(slot) && slot->updated && plan->template_revision == plan->update_revision;
+    set_condition(plan, "ClaimNotMounted", needs_user ? MESSAGE_BLOCKED : MESSAGE_NOTHING,
+                  xasprintf("%s was created without the PVC %s. Save the pod's data, then recreate it: %s",
+                            slot->pod->name, claim, advice));
+    return true;
 }
 
 void plan_volumes(struct plan *plan)

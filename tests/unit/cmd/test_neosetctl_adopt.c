@@ -6,6 +6,7 @@
 #include "set_stage.h"
 
 #define NEOSETS "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
+#define CLAIMS "/api/v1/namespaces/default/persistentvolumeclaims"
 
 /* --- processes ------------------------------------------------------------------------------------------ */
 
@@ -167,10 +168,11 @@ static void a_statefulset_without_volumes_goes_there_and_back(void **state)
 
 static void add_claim(const struct stage *stage, const char *name, const char *size)
 {
-    CLEANUP_FREE char *body = xasprintf("{'metadata':{'name':'%s'},'spec':{'accessModes':['ReadWriteOnce'],"
+    CLEANUP_FREE char *body = xasprintf("{'metadata':{'name':'%s','labels':{'app':'db'}},"
+                                        "'spec':{'accessModes':['ReadWriteOnce'],"
                                         "'resources':{'requests':{'storage':'%s'}}}}",
                                         name, size);
-    stage_write(stage, "POST", "/api/v1/namespaces/default/persistentvolumeclaims", body);
+    stage_write(stage, "POST", CLAIMS, body);
 }
 
 static void the_plan_names_each_pvc_that_will_be_expanded(void **state)
@@ -179,6 +181,8 @@ static void the_plan_names_each_pvc_that_will_be_expanded(void **state)
     add_claim(stage, "data-db-4", "1024Mi");
     add_claim(stage, "data-db-5", "2Gi");
     add_claim(stage, "data-db-2-0", "1Mi");
+    add_claim(stage, "data-db-6", "1Mi");
+    stage_write(stage, "PATCH", CLAIMS "/data-db-6", "{'metadata':{'labels':{'app':'other'}}}");
     expect_run(stage, "adopt statefulset/db --dry-run", 0, "irreversible  nothing\n", NULL);
     add_claim(stage, "data-db-3", "1G");
     add_claim(stage, "data-db-17", "100Mi");
@@ -186,6 +190,48 @@ static void the_plan_names_each_pvc_that_will_be_expanded(void **state)
                "not confirmed");
     expect_said(stage, "PVC data-db-17 will be expanded from 100Mi to 1Gi");
     assert_null(strstr(stage->run.output, "irreversible  nothing"));
+}
+
+static void assert_sync_options(const struct stage *stage, const char *claim, const char *options)
+{
+    CLEANUP_FREE char *path = xasprintf(CLAIMS "/%s", claim);
+    CLEANUP_JSON cJSON *object = stage_get(stage, path);
+    const char *found =
+        json_path_str(object, "metadata", "annotations", "argocd.argoproj.io/sync-options", NULL);
+    assert_string_equal(found ? found : "", options);
+}
+
+/* No controller runs, so the command alone has written them. */
+static void the_pvcs_are_protected_from_argo_cd_while_the_statefulset_exists(void **state)
+{
+    struct stage *stage = *state;
+    stage_end(&stage->controller);
+    add_claim(stage, "data-db-7", "1Gi");
+    add_claim(stage, "data-db-2-0", "1Gi");
+    wait_for_old_pods();
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, "PVC data-db-7 annotated",
+               "has not seen NeoSet db");
+    assert_sync_options(stage, "data-db-0", "Prune=false,Delete=false");
+    assert_sync_options(stage, "data-db-7", "Prune=false,Delete=false");
+    assert_sync_options(stage, "data-db-2-0", "");
+}
+
+static int setup_without_patching_pvcs(void **state)
+{
+    return setup_with(state, "403,verb=patch,resource=persistentvolumeclaims,times=1000");
+}
+
+static void only_under_argo_cd_does_it_need_to_patch_pvcs(void **state)
+{
+    struct stage *stage = *state;
+    stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'labels':{'argocd.argoproj.io/instance':'shop'}}}");
+    wait_for_old_pods();
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    expect_run(stage, ADOPT, 1, NULL, "Argo CD could delete the PVCs");
+    assert_pods(stage, before, "StatefulSet");
+    stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'labels':{'argocd.argoproj.io/instance':null}}}");
+    expect_run(stage, ADOPT, 0, "the PVCs are not annotated against Argo CD yet", NULL);
+    assert_pods(stage, before, "NeoSet");
 }
 
 static int setup_without_statefulset_controller(void **state)
@@ -577,6 +623,9 @@ int main(void)
         stage_test(what_changed_since_goes_back_with_it),
         stage_test(a_statefulset_without_volumes_goes_there_and_back),
         stage_test(the_plan_names_each_pvc_that_will_be_expanded),
+        stage_test(the_pvcs_are_protected_from_argo_cd_while_the_statefulset_exists),
+        cmocka_unit_test_setup_teardown(only_under_argo_cd_does_it_need_to_patch_pvcs,
+                                        setup_without_patching_pvcs, stage_teardown),
         cmocka_unit_test_setup_teardown(a_plan_that_cannot_list_pvcs_still_warns_of_expansion,
                                         setup_without_statefulset_controller, stage_teardown),
         cmocka_unit_test_setup_teardown(a_statefulset_without_a_status_is_waited_for_and_then_checked,

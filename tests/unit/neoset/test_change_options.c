@@ -45,7 +45,7 @@ static struct in_place_options read_options(const char *fields, char **problem)
     CLEANUP_FREE char *text = xasprintf("{'updateStrategy':{'inPlaceUpdateStrategy':%s}}", fields);
     CLEANUP_JSON cJSON *node = parse(text);
     struct neoset_spec spec = {0};
-    neoset_spec_read(node, &spec, problem);
+    neoset_spec_read(node, &spec, problem, problem);
     return spec.in_place;
 }
 
@@ -154,7 +154,9 @@ static void each_template_change_has_a_method(void **state)
 #define RUNS(name) "{'name':'" name "','containerID':'c','imageID':'i','started':true,'state':{'running':{}}}"
 #define OBSERVED "'observedGeneration':1,"
 #define INITIALIZED "'conditions':[{'type':'Initialized','status':'True'}],"
-#define DB_RUNS "'containerStatuses':[" RUNS("db") "]"
+#define DB_RUNS                                                                                              \
+    "'containerStatuses':[{'name':'db','containerID':'c','imageID':'i','started':true,'state':{'running':{}" \
+    "},'resources':{}}]"
 #define LIVE(cpu, memory)                                                                                    \
     ",'resources':{'requests':{'cpu':'" cpu "','memory':'" memory "'},'limits':{'memory':'" memory "'}}"
 
@@ -186,6 +188,8 @@ static void the_live_pod_can_rule_an_update_out(void **state)
         {3, DB("db:1", LIVE("1", "3Gi")), OBSERVED DB_RUNS, CHANGE_RESIZE, NULL},
         {3, DB("db:1", LIVE("1500m", "1Gi")), OBSERVED DB_RUNS, CHANGE_RECREATE, "set by another client"},
         {3, DB("db:1", LIVE("1", "1Gi")), DB_RUNS, CHANGE_RECREATE, "too old"},
+        {3, DB("db:1", LIVE("1", "1Gi")), OBSERVED "'containerStatuses':[" RUNS("db") "]", CHANGE_RECREATE,
+         "reports no resources"},
         {3, DB("db:1", LIVE("1", "1Gi")), OBSERVED "'phase':'Running'", CHANGE_RECREATE, "not running"},
         {3, DB("db:1", LIVE("1", "1Gi")),
          OBSERVED DB_RUNS ",'conditions':[{'type':'PodResizeInProgress','status':'True'}]", CHANGE_RECREATE,

@@ -491,7 +491,7 @@ static void the_annotation_reads_as_it_was_written(void **state)
     container_baseline_try(first, baseline, "app:3", NULL, true);
     in_place_state_add(first, "n", "other:1", NULL, NULL, false);
     CLEANUP_FREE char *text = in_place_state_print(first);
-    struct in_place_state *second = in_place_state_parse(pool, text);
+    struct in_place_state *second = in_place_state_parse(pool, text, NULL);
     CLEANUP_FREE char *again = in_place_state_print(second);
     assert_string_equal(text, again);
     assert_int_equal(second->containers[0].attempt_count, 2);
@@ -508,13 +508,14 @@ static void an_annotation_that_is_not_ours_is_none(void **state)
     (void)state;
     static const char *const texts[] = {"", "{", "[]", "null", "{}", "{\"target\":1}", "true", "\"x\""};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        assert_null(in_place_state_parse(pool, texts[i]));
-    assert_null(in_place_state_parse(pool, NULL));
+        assert_null(in_place_state_parse(pool, texts[i], NULL));
+    assert_null(in_place_state_parse(pool, NULL, NULL));
     /* Members of another type are left out. */
     struct in_place_state *state_of_others = in_place_state_parse(
         pool,
         "{\"target\":\"t\",\"at\":7,\"step\":[],\"containers\":{\"a\":1,\"b\":{\"image\":2},\"c\":{\"image\":"
-        "\"i\",\"tried\":{\"x\":1}}},\"restarts\":-4}");
+        "\"i\",\"tried\":{\"x\":1}}},\"restarts\":-4}",
+        NULL);
     assert_non_null(state_of_others);
     assert_int_equal(state_of_others->container_count, 1);
     assert_int_equal(state_of_others->restarts, 0);

@@ -151,6 +151,17 @@ static const struct {
      "prefetch must be IfPossible, Never"},
 };
 
+/* Without these fields no pod can be created. Any other mistake only holds updates and scale-downs. */
+static bool defines_pods(const char *patch)
+{
+    static const char *const starts[] = {"{'replicas'", "{'ordinals'", "{'serviceName'",
+                                         "{'selector'", "{'template'", "{'volumeClaimTemplates'"};
+    for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
+        if (str_starts_with(patch, starts[i]))
+            return true;
+    return false;
+}
+
 static void assert_judged(struct scene *scene, size_t i, const char *name)
 {
     CLEANUP_JSON cJSON *set = set_named(scene, name);
@@ -165,7 +176,8 @@ static void assert_judged(struct scene *scene, size_t i, const char *name)
     const char *words = json_str(stalled, "message");
     CLEANUP_FREE char *pod_path = xasprintf(PODS_PATH "/%s-0", name);
     CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, pod_path);
-    if (!is_invalid || !str_equal(phase, "Failed") || !words || !strstr(words, beyond[i].words) || pod)
+    if (!is_invalid || !str_equal(phase, "Failed") || !words || !strstr(words, beyond[i].words) ||
+        (pod != NULL) == defines_pods(beyond[i].patch))
         fail_msg("%s: phase %s, Stalled: %s, pod: %d", beyond[i].patch, phase, words, pod != NULL);
 }
 

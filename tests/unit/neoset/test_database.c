@@ -100,8 +100,10 @@ static void an_invalid_setting_is_named(void **state)
     };
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct cached_set *set = make_set(rows[i][0]);
-        if (!set->problem || !strstr(set->problem, rows[i][1]))
-            fail_msg("%s: %s", rows[i][0], set->problem ? set->problem : "accepted");
+        if (!set->bad_setting || !strstr(set->bad_setting, rows[i][1]))
+            fail_msg("%s: %s", rows[i][0], set->bad_setting ? set->bad_setting : "accepted");
+        assert_null(set->problem);
+        assert_null(set->hooks[HOOK_AFTER_UPDATE].template_text);
         cached_set_free(set);
     }
 }
@@ -113,10 +115,10 @@ static void the_settings_are_outside_the_revision(void **state)
         make_set("'hooks':null,'updateStrategy':{'primary':null,'podDisruptionBudget':''}");
     struct cached_set *set =
         make_set(HOOK("'spec':{" CHECK "}") ",'updateStrategy':{'podDisruptionBudget':'db'}");
-    assert_null(plain->problem);
+    assert_null(cached_set_invalid(plain));
     assert_null(plain->budget);
     assert_false(plain->spec.has_primary);
-    assert_null(set->problem);
+    assert_null(cached_set_invalid(set));
     assert_string_equal(set->template_digest, plain->template_digest);
     cached_set_free(plain);
     cached_set_free(set);
@@ -135,7 +137,9 @@ static void a_hook_pod_inherits_nothing_and_stays_in_the_namespace(void **state)
     CLEANUP_JSON cJSON *pod = hook_pod(set, &run, target);
     CLEANUP_JSON cJSON *wanted = parse(
         "{'metadata':{'namespace':'shop','ownerReferences':[{'uid':'u'}]},'spec':{'restartPolicy':'Never',"
-        "'serviceAccountName':null,'volumes':null,'readinessGates':null,'containers':[{'env':["
+        "'serviceAccountName':null,'volumes':null,'readinessGates':[{'conditionType':'apps.neo.io/"
+        "never-ready'}],"
+        "'containers':[{'env':["
         "{'name':'NEOSET_HOOK','value':'afterUpdate'},{'name':'NEOSET_NAME','value':'db'},"
         "{'name':'NEOSET_REPLICAS','value':'3'},{'name':'NEOSET_POD','value':'db-1'},"
         "{'name':'NEOSET_POD_IP','value':'10.0.0.5'},{'name':'NEOSET_ROLE','value':'primary'},"
@@ -185,6 +189,10 @@ static void a_budget_must_select_the_pod_and_allow_a_disruption(void **state)
         {PDB("'selector':{}",
              "'observedGeneration':1,'conditions':[{'type':'DisruptionAllowed','reason':'SyncFailed'}]"),
          "kubectl annotate pdb db -n shop"},
+        {PDB("'selector':{}",
+             "'observedGeneration':1,'conditions':[{'type':'DisruptionAllowed','reason':'SyncFailed',"
+             "'message':'found no controllers for pod x'}]"),
+         "(SyncFailed): found no controllers for pod x."},
     };
     struct cached_pod *pod = make_pod(PRIMARY_POD);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -196,6 +204,19 @@ static void a_budget_must_select_the_pod_and_allow_a_disruption(void **state)
             fail_msg("%s: %s", rows[i][0], obstacle ? obstacle : "allowed");
         budget_free(budget);
     }
+    cached_pod_free(pod);
+}
+
+static void the_name_of_a_budget_is_quoted_in_a_command(void **state)
+{
+    (void)state;
+    struct cached_pod *pod = make_pod(PRIMARY_POD);
+    CLEANUP_JSON cJSON *object = parse(PDB("'selector':{}", "'observedGeneration':1"));
+    struct budget *budget = budget_make("a;b'c", object, 200, NULL, 0);
+    bool is_lasting = false;
+    CLEANUP_FREE char *obstacle = budget_obstacle(budget, pod, &is_lasting);
+    assert_non_null(strstr(obstacle, "kubectl describe pdb 'a;b'\\''c' -n shop"));
+    budget_free(budget);
     cached_pod_free(pod);
 }
 
@@ -254,6 +275,7 @@ int main(void)
         cmocka_unit_test(a_hook_pod_inherits_nothing_and_stays_in_the_namespace),
         cmocka_unit_test(an_injected_container_does_not_decide),
         cmocka_unit_test(a_budget_must_select_the_pod_and_allow_a_disruption),
+        cmocka_unit_test(the_name_of_a_budget_is_quoted_in_a_command),
         cmocka_unit_test(a_renewal_takes_no_second_disruption),
         cmocka_unit_test(a_reservation_in_doubt_is_resolved_by_its_time),
     };

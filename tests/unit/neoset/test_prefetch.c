@@ -209,7 +209,8 @@ static void the_fetching_pod_can_do_nothing_else(void **state)
               "\"image\":\"db:slow\",\"imagePullPolicy\":\"Always\",\"name\":\"main\",\"securityContext\":{"
               "\"allowPrivilegeEscalation\":false,\"capabilities\":{\"drop\":[\"ALL\"]},"
               "\"readOnlyRootFilesystem\":true}}],\"enableServiceLinks\":false,\"hostname\":\"prefetch\","
-              "\"imagePullSecrets\":[{\"name\":\"pull-me\"}],\"nodeName\":\"node-a\",\"restartPolicy\":"
+              "\"imagePullSecrets\":[{\"name\":\"pull-me\"}],\"nodeName\":\"node-a\","
+              "\"readinessGates\":[{\"conditionType\":\"apps.neo.io/never-ready\"}],\"restartPolicy\":"
               "\"Never\",\"securityContext\":{\"runAsGroup\":65534,\"runAsNonRoot\":true,\"runAsUser\":65534,"
               "\"seccompProfile\":{\"type\":\"RuntimeDefault\"}},\"serviceAccountName\":\"robot\","
               "\"terminationGracePeriodSeconds\":0,\"tolerations\":[{\"operator\":\"Exists\"}]}");

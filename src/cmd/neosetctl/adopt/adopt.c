@@ -204,10 +204,14 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
         *ret = adoption_wait(adoption, phrase);
         return 0;
     }
-    if (!sight->neo) {
-        r = check_revision(adoption, sight, sight->set, err);
-        return r < 0 ? r : create_neoset(adoption, sight->set, err);
-    }
+    bool has_annotated = false;
+    r = sight->neo ? 0 : check_revision(adoption, sight, sight->set, err);
+    if (r == 0)
+        r = adoption_protect_claims(adoption, sight, &has_annotated, err);
+    if (r < 0 || has_annotated)
+        return r;
+    if (!sight->neo)
+        return create_neoset(adoption, sight->set, err);
     cJSON *patch = migration_neoset_patch(sight->neo, sight->set);
     if (patch)
         return patch_neoset(adoption, sight, patch, err);
@@ -220,7 +224,7 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
     }
     /* A controller that rejects the spec would never adopt the orphaned pods. */
     const cJSON *stalled = kube_object_condition(sight->neo, "Stalled");
-    if (str_equal(json_str(stalled, "reason"), "InvalidSpec")) {
+    if (str_equal(json_str(stalled, "reason"), NEOSET_INVALID_SPEC)) {
         const char *message = json_str(stalled, "message");
         *ret = adoption_wait(
             adoption, xasprintf("neoset-controller rejects NeoSet %s (is it older than neosetctl?): %s",
@@ -397,6 +401,9 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
         {"proven", xasprintf("dry runs passed: the NeoSet is valid, %sthe delete orphans the pods",
                              has_current_status(set) ? "its template matches, " : "")},
         {"quiet", phrase ? xasprintf("not yet: %s", phrase) : xstrdup("yes")},
+        {"PVCs", cJSON_GetArraySize(json_path(set, "spec", "volumeClaimTemplates", NULL)) > 0
+                     ? xstrdup("are annotated first, so that Argo CD does not delete them")
+                     : NULL},
         {"1", sight->neo ? xasprintf("NeoSet %s exists, paused", name)
                          : xasprintf("create NeoSet %s, paused", name)},
         {"2", xasprintf("back up the StatefulSet as ControllerRevision %s", kept)},
@@ -410,7 +417,7 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
         APPEND(rows.items, rows.count, steps[i]);
     for (size_t i = 0; i < notes.count; i++)
         APPEND(rows.items, rows.count, (struct plan_row){"note", xstrdup(notes.items[i])});
-    adoption_add_irreversible(adoption, set, &rows);
+    adoption_add_irreversible(adoption, sight, &rows);
     adoption_show(adoption, rows.items, rows.count);
     free(rows.items);
     migration_list_done(&notes);

@@ -23,9 +23,11 @@ struct adoption {
     int conflicts;       /* orphan deletes that met a newer version */
     int outdated;        /* pictures of the pods that were too old by the time of the delete */
     bool has_written;
-    bool is_over;    /* the plan found nothing left to be done */
-    char *waits_for; /* what was said last */
-    cJSON *seen;     /* the pods as they were before the owner went: name to {uid, restarts} */
+    int protections;       /* times that a PVC lacked its annotations */
+    bool skips_protection; /* the user may not annotate the PVCs */
+    bool is_over;          /* the plan found nothing left to be done */
+    char *waits_for;       /* what was said last */
+    cJSON *seen;           /* the pods as they were before the owner went: name to {uid, restarts} */
 };
 
 /* What is in the cluster now. */
@@ -98,6 +100,10 @@ struct plan_rows {
     struct plan_row *items;
     size_t count;
 };
-/* Appends a row for each effect of adopting statefulset that --undo cannot reverse. Lists the PVCs. */
-void adoption_add_irreversible(const struct adoption *adoption, const cJSON *statefulset,
+/* Appends a row for each effect of the adoption that --undo cannot reverse. Lists the PVCs. */
+void adoption_add_irreversible(const struct adoption *adoption, const struct sight *sight,
                                struct plan_rows *rows);
+/* Annotates the StatefulSet's PVCs so that Argo CD keeps them. *ret_any: one lacked that, so read the cluster
+ * again. Without the permission, only a StatefulSet that Argo CD tracks is refused. */
+int adoption_protect_claims(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                            struct error **err);

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/claim_protection.h"
+
+#include "kube/object.h"
+
+static const struct {
+    const char *annotation, *option;
+} protections[] = {
+    {"argocd.argoproj.io/sync-options", "Prune=false"},
+    {"argocd.argoproj.io/sync-options", "Delete=false"},
+    {"argocd.argoproj.io/compare-options", "IgnoreExtraneous"},
+};
+
+/* Options are separated by commas, and may have white space around them. */
+static bool has_option(const char *options, const char *option)
+{
+    static const char blank[] = " \t\r\n";
+    for (const char *at = options; at; at = strchr(at, ',')) {
+        at += *at == ',';
+        at += strspn(at, blank);
+        if (!str_starts_with(at, option))
+            continue;
+        at += strlen(option);
+        at += strspn(at, blank);
+        if (*at == ',' || *at == '\0')
+            return true;
+    }
+    return false;
+}
+
+cJSON *claim_protection_missing(const cJSON *claim)
+{
+    cJSON *missing = NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(protections); i++) {
+        const char *key = protections[i].annotation, *options = json_str(missing, key);
+        options = options ? options : kube_object_annotation(claim, key);
+        if (has_option(options, protections[i].option))
+            continue;
+        CLEANUP_FREE char *merged = xasprintf("%s%s%s", options ? options : "",
+                                              options && *options ? "," : "", protections[i].option);
+        missing = missing ? missing : json_new_object();
+        json_set_str(missing, key, merged);
+    }
+    return missing;
+}
+
+cJSON *claim_protection_patch(cJSON *annotations)
+{
+    cJSON *patch = json_new_object();
+    json_add_item(json_add_object(patch, "metadata"), "annotations", annotations);
+    return patch;
+}
+
+void claim_protection_add(cJSON *claim)
+{
+    CLEANUP_JSON cJSON *missing = claim_protection_missing(claim);
+    const cJSON *annotation = NULL;
+    cJSON_ArrayForEach (annotation, missing)
+        json_set_item(json_ensure_object(json_get(claim, "metadata"), "annotations"), annotation->string,
+                      json_copy(annotation));
+}

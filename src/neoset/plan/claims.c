@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Which PVCs are the NeoSet's, and their protection from Argo CD. A matching name is no proof: a StatefulSet
+ * of the same name has the same PVC names, and an expansion or a deletion cannot be undone. */
+#include "neoset/plan/internal.h"
+
+#include "neoset/model/claim_protection.h"
+
+/* Another workload with our name has this claim template, so the PVCs without a pod may be its own too. */
+static bool is_shared_template(const struct plan *plan, const struct claim_template *template)
+{
+    for (size_t i = 0; plan->has_foreign_pods && i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->presence == PRESENCE_FOREIGN && cached_pod_has_claim(slot->pod, template->name))
+            return true;
+    }
+    return false;
+}
+
+bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    int ordinal = -1;
+    const struct claim_template *template = cached_set_claim_template(plan->set, claim->name, &ordinal);
+    if (!template)
+        return false;
+    const struct slot *slot = plan_find_slot(plan, ordinal);
+    if (slot && slot_is_ours(slot) && cached_pod_has_claim(slot->pod, template->name))
+        return true;
+    return cached_set_labels_claim(plan->set, claim->labels) && !is_shared_template(plan, template) &&
+           !(snapshot->claim_has_other_user &&
+             snapshot->claim_has_other_user(snapshot->context, claim->name));
+}
+
+char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot)
+{
+    const struct cached_set *set = plan->set;
+    for (size_t i = 0; slot_is_ours(slot) && i < set->claim_template_count; i++)
+        if (!cached_pod_has_claim(slot->pod, set->claim_templates[i].name))
+            return body_claim_name(set, &set->claim_templates[i], slot->ordinal);
+    return NULL;
+}
+
+void plan_protect_claims(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->snapshot->claim_count; i++) {
+        const struct cached_claim *claim = plan->snapshot->claims[i];
+        if (!claim->unprotected || claim->deleting || !plan_owns_claim(plan, claim))
+            continue;
+        struct step_request *request =
+            plan_request(plan, STEP_PATCH, KUBE_CLAIM, claim->name, claim->uid, claim->version, "settings");
+        request->body = claim_protection_patch(body_parse(claim->unprotected));
+        request->fingerprint = xstrdup("protect");
+        request->reason = xasprintf("%s: annotate it so that Argo CD does not delete it", claim->name);
+        plan_emit_optional(plan, request);
+    }
+}

@@ -1,0 +1,24 @@
+# A beforeScaleDown that keeps failing would remove a member that is wanted again, once it succeeds. The advice calls it off.
+needs behaviours
+
+Given a scale-down whose hook cannot start, and then fails
+neoset db "$(hook beforeScaleDown "crash-slow-$namespace")"
+wait_until settled db
+before=$(uids db)
+scale db 2
+wait_until message_says db 'beforeScaleDown hook for db-2 has not started'
+wait_until message_says db 'failed \(attempt 1\).*fix the cause'
+When the scale-down is taken back
+scale db 3
+Then the advice is to remove the hook, and not to fix it
+wait_until message_says db 'db-2 is wanted again.*remove spec.hooks.beforeScaleDown'
+check not message_says db 'fix the cause'
+[[ $SERVER_HAS != *clock* ]] || check why_says db 'kubectl patch neo/db .*"beforeScaleDown":null'
+When that advice is followed, with a hook that works
+patch neoset db '{"spec":{"hooks":{"beforeScaleDown":null}}}'
+wait_until message_says db 'all 3 pods run'
+from_now
+edit db "$(hook beforeScaleDown "done")"
+Then the pod stays
+stays 5 steps_were db
+check uids_are db "$before"
