@@ -196,8 +196,8 @@ spec:
                   enum: [Preparing, Upgrading, Running, Failed, Suspended]
                 conditions:
                   description: >-
-                    Initialized, Available, Progressing, Upgradeable, UpgradeVersionsListed and ReferencesResolved.
-                    Ready, Reconciling and Stalled sum them up for kstatus.
+                    Initialized, Available, Progressing, Upgradeable, UpgradeVersionsListed, ReferencesResolved,
+                    VolumesConverged and AdditionsKept. Ready, Reconciling and Stalled sum them up for kstatus.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map

@@ -7,6 +7,7 @@
 #include "release/plan/additions.h"
 #include "release/plan/fields.h"
 #include "release/plan/refusal.h"
+#include "release/plan/volumes.h"
 
 #include <inttypes.h>
 
@@ -250,12 +251,23 @@ static enum progress apply_form(struct pass *pass, const struct release_object *
     return scale_from_zero(pass, object, live);
 }
 
+static enum progress apply_claim(struct pass *pass, const struct release_object *object, const cJSON *live)
+{
+    CLEANUP_OBJECT_SET struct object_set *kept = volumes_keep_request(object, live);
+    if (kept)
+        return apply_form(pass, kept->items[0], live);
+    CLEANUP_FREE char *shrink = volumes_why_shrink(object, live);
+    return shrink ? pass_because(pass, FAILED, "%s", shrink) : apply_form(pass, object, live);
+}
+
 static enum progress apply_object(struct pass *pass, const struct release_object *object)
 {
     const cJSON *live = NULL;
     if (object->ref.resource == KUBE_STATEFULSET)
         AWAIT(resize_await(pass, object));
     AWAIT(pass_get(pass, &object->ref, &live));
+    if (object->ref.resource == KUBE_CLAIM)
+        return apply_claim(pass, object, live);
     if (!object->job_token)
         return apply_form(pass, object->is_autoscaled && !live ? object->initial : object, live);
     if (job_is_recorded(pass, object))
@@ -325,6 +337,18 @@ static enum progress apply_planned(struct pass *pass, const struct release_objec
     return apply_object(pass, object);
 }
 
+/* A repair skips Jobs, so its success counts only if no full apply is going to follow. */
+static void note_outcome(struct pass *pass, enum progress progress)
+{
+    struct release *release = pass->release;
+    if (progress == FAILED)
+        release->is_apply_failing = true;
+    if (progress == DONE && release->is_apply_failing && (pass->scope == SCOPE_CONVERGE || !pass->chart)) {
+        release->is_apply_failing = false;
+        release_enqueue(release);
+    }
+}
+
 bool task_apply(struct pass *pass)
 {
     const struct object_set *plan = pass->release->plan;
@@ -335,6 +359,8 @@ bool task_apply(struct pass *pass)
         if (!pass_collect(pass, apply_planned(pass, plan->items[pass->cursor])))
             return false;
     enum progress progress = pass_collected(pass);
+    note_outcome(pass, progress);
+    obstacles_report_foreign(pass, progress == DONE);
     if (progress == DONE) {
         operations_end(pass, "repair", "completed", NULL);
         operations_end(pass, "apply", "completed", NULL);

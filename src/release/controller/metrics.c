@@ -19,6 +19,8 @@ static void add_release(struct object_metrics *metrics, const struct release *re
                                    .is_stalled = release->failure != NULL,
                                    .is_progressing = observed->progressing_since_us != 0,
                                    .volume_state = resize_state(release)};
+    if (observed->volume_state && str_equal(sample.volume_state, "Idle"))
+        sample.volume_state = observed->volume_state;
     /* An apply ends with its last write, but the workloads go on rolling out. */
     if (sample.is_progressing)
         sample.rollout_age_s =

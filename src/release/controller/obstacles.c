@@ -7,6 +7,8 @@
 #include "release/plan/fields.h"
 #include "release/plan/refusal.h"
 
+enum { NAMED_MAX = 10 };
+
 static const char *kind_of(const struct kube_ref *ref)
 {
     return kube_resource_info(ref->resource)->kind;
@@ -36,13 +38,19 @@ static enum progress take(struct pass *pass, const struct release_object *object
     return progress;
 }
 
-static bool has_manual_fields(const cJSON *live)
+static bool has_other_managers(const cJSON *live)
 {
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, fields_entries(live))
-        if (fields_are_manual(entry))
+        if (fields_are_manual(entry) || fields_are_foreign(entry))
             return true;
     return false;
+}
+
+static void note(cJSON *sentences, const struct release_object *object, const char *additions)
+{
+    CLEANUP_FREE char *sentence = xasprintf("%s %s: %s.", kind_of(&object->ref), object->name, additions);
+    strings_add_once(sentences, sentence);
 }
 
 enum progress obstacles_take_additions(struct pass *pass, const struct release_object *object,
@@ -50,23 +58,36 @@ enum progress obstacles_take_additions(struct pass *pass, const struct release_o
 {
     struct applied *applied = release_applied(pass->release, object->key);
     bool is_same_manifest = str_equal(applied->digest, object->digest);
-    if (pass->keeps_additions || !has_manual_fields(live) || additions_stay(object->ref.resource) ||
-        kube_object_is_deleting(live) ||
+    if (!has_other_managers(live) || additions_stay(object->ref.resource) || kube_object_is_deleting(live) ||
         (is_same_manifest && str_equal(applied->clean_version, kube_object_version(live))))
         return DONE;
     CLEANUP_JSON cJSON *desired = release_object_tree(object);
+    CLEANUP_FREE char *foreign = additions_describe_foreign(desired, live);
+    if (foreign)
+        note(pass->foreign, object, foreign);
+    if (pass->keeps_additions)
+        return DONE;
     CLEANUP_ADDITIONS struct additions additions =
         additions_find_manual(pass->core, object->role, desired, live);
     if (additions.entries)
         return take(pass, object, desired, live, &additions);
-    if (additions.kept) {
-        CLEANUP_FREE char *sentence =
-            xasprintf("%s %s: %s.", kind_of(&object->ref), object->name, additions.kept);
-        strings_add_once(pass->kept, sentence);
-    } else if (is_same_manifest) {
+    if (additions.kept)
+        note(pass->kept, object, additions.kept);
+    else if (is_same_manifest && !foreign)
         str_replace(&applied->clean_version, kube_object_version(live));
-    }
     return DONE;
+}
+
+void obstacles_report_foreign(struct pass *pass, bool is_complete)
+{
+    CLEANUP_FREE char *text = strings_join(pass->foreign, " ", NAMED_MAX);
+    if (pass->foreign->child)
+        pass_condition(pass, ADDITIONS_KEPT, true, "AddedByOtherTools",
+                       "%s The controller keeps what tools other than kubectl and Helm add. Remove any field "
+                       "that you do not want.",
+                       text);
+    else if (is_complete && kube_object_condition(pass->core, ADDITIONS_KEPT))
+        pass_condition(pass, ADDITIONS_KEPT, false, "NoAdditions", "No other tool has added a field.");
 }
 
 /* --- additions that an older controller left alone --- */

@@ -111,6 +111,8 @@ static bool task_read(struct pass *pass)
         /* The pass that ended a hop may not have learned that its status write landed. */
         if (release->running && !str_equal(release->running->version, json_str(pass_status(pass), "version")))
             object_set_assign(&release->running, NULL);
+        if (!release->plan)
+            release->is_apply_failing = release_status_shows_failing_apply(core);
         operations_follow_status(pass);
     }
     return true;
@@ -166,6 +168,7 @@ static const struct {
     {task_compose_values, SCOPE_CONVERGE},
     {task_render, SCOPE_CONVERGE},
     {task_check_takeover, SCOPE_CONVERGE},
+    {task_check_last_apply, SCOPE_CONVERGE},
     {task_preflight, SCOPE_CONVERGE},
     {task_render_running, SCOPE_REPAIR},
     {task_keep_additions, SCOPE_REPAIR},
@@ -181,6 +184,7 @@ static const struct {
     {task_advance, SCOPE_CONVERGE},
     {task_clean_up, SCOPE_CONVERGE},
     {task_check_references, SCOPE_CONVERGE},
+    {task_check_volumes, SCOPE_OBSERVE},
     {task_check_readiness, SCOPE_OBSERVE},
     {task_write_status, SCOPE_REPORT},
 };
@@ -243,6 +247,7 @@ void pass_start(struct release *release)
     pass->conditions = json_new_object();
     pass->status = json_new_object();
     pass->kept = json_new_array();
+    pass->foreign = json_new_array();
     reset_task_state(pass);
     release->pass = pass;
     release->is_waiting = false;
@@ -265,8 +270,8 @@ void pass_free(struct pass *pass)
     responses_free(&pass->lists);
     responses_free(&pass->dry_runs);
     responses_free(&pass->reviews);
-    cJSON *const trees[] = {pass->core,  pass->values,     pass->kept,  pass->failures,
-                            pass->waits, pass->conditions, pass->status};
+    cJSON *const trees[] = {pass->core,     pass->values, pass->kept,       pass->foreign,
+                            pass->failures, pass->waits,  pass->conditions, pass->status};
     for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
         json_delete(trees[i]);
     free(pass->target.message);

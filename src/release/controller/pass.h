@@ -131,6 +131,7 @@ struct pass {
     struct replica_counts replicas; /* of the workloads whose readiness was checked */
 
     cJSON *kept;       /* sentences about additions that stay until the values or the chart change */
+    cJSON *foreign;    /* sentences about additions by other tools, which stay */
     cJSON *failures;   /* sentences, of the current task */
     cJSON *waits;      /* the same */
     cJSON *conditions; /* by type */
@@ -158,8 +159,8 @@ void pass_condition(struct pass *pass, const char *type, bool is_true, const cha
 const cJSON *pass_status(const struct pass *pass);
 
 /* read.c */
-/* *ret is NULL when the object does not exist. It may be metadata only, unless the kind is a workload, Job or
- * Pod. */
+/* *ret is NULL when the object does not exist. It may be metadata only, unless the kind is a workload, Job,
+ * Pod or PVC. */
 enum progress pass_get(struct pass *pass, const struct kube_ref *ref, const cJSON **ret);
 /* The whole object of any kind, as it was when the pass first asked for it. */
 enum progress pass_get_whole(struct pass *pass, const struct kube_ref *ref, const cJSON **ret);
@@ -245,6 +246,8 @@ char *apply_describe_drift(const struct pass *pass, const struct release_object 
 /* DONE when the next apply leaves no manual addition, except those that are kept. */
 enum progress obstacles_take_additions(struct pass *pass, const struct release_object *object,
                                        const cJSON *live);
+/* Sets the condition AdditionsKept. is_complete: the apply has seen every object. */
+void obstacles_report_foreign(struct pass *pass, bool is_complete);
 /* After the server refused the object. DONE: no obstacle explains that. */
 enum progress obstacles_remove(struct pass *pass, const struct release_object *object, const cJSON *live);
 /* After a dry run was refused. DONE: obstacles_remove() would find something. */
@@ -308,7 +311,7 @@ char *rendering_omissions(const struct pass *pass);
 /* The tasks, by file. */
 typedef bool pass_task(struct pass *pass);
 pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
-pass_task task_compose_values, task_check_takeover;                              /* version.c */
+pass_task task_compose_values, task_check_takeover, task_check_last_apply;       /* version.c */
 pass_task task_check_suspend, task_record_spec;                                  /* suspend.c */
 pass_task task_keep_additions;                                                   /* obstacles.c */
 pass_task task_back_up;                                                          /* backup.c */
@@ -318,5 +321,6 @@ pass_task task_await_migration, task_plan, task_advance;                        
 pass_task task_list, task_apply;                                                 /* apply.c */
 pass_task task_clean_up;                                                         /* cleanup.c */
 pass_task task_check_references;                                                 /* references.c */
+pass_task task_check_volumes;                                                    /* volumes.c */
 pass_task task_uninstall;                                                        /* uninstall.c */
 pass_task task_check_readiness, task_write_status;                               /* status.c */

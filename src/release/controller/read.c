@@ -160,7 +160,7 @@ static void listed(void *context, cJSON *items, const struct kube_answer *answer
 static bool needs_content(enum kube_resource resource)
 {
     return workload_is_kind(resource) || resource == KUBE_JOB || resource == KUBE_POD ||
-           resource == KUBE_REVISION;
+           resource == KUBE_REVISION || resource == KUBE_CLAIM;
 }
 
 enum progress pass_list(struct pass *pass, enum kube_resource resource, const char *namespace,

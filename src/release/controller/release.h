@@ -73,6 +73,7 @@ struct preflight {
 struct observed {
     const char *phase;            /* static; NULL before the first pass */
     int64_t progressing_since_us; /* wall clock; 0: Progressing is not True */
+    const char *volume_state;     /* static; as resize_state(), by the PVCs. NULL: they are not expanding */
     bool has_replicas;
     struct replica_counts replicas;
 };
@@ -101,6 +102,7 @@ struct release {
     struct pass *pass;
     bool is_due;               /* another pass follows at once */
     bool is_waiting;           /* the last pass left work that only needs time */
+    bool is_apply_failing;     /* since an apply or repair failed, none has succeeded */
     bool awaits_render;        /* the last pass went on without its chart */
     char *failure;             /* why the phase is Failed, or NULL */
     int64_t progress_us;       /* of the last write that was not a repair */
@@ -151,5 +153,7 @@ void release_write_metrics(void *context, struct buf *text);
 /* resize.c */
 /* "Idle", "Resizing" or "Failed". */
 const char *resize_state(const struct release *release);
+/* Call it when every PVC has its size. Records an Event for each resize that led to that, once. */
+void resize_announce_expanded(struct release *release);
 void resize_wake(struct release *release, const struct kube_ref *statefulset);
 void resize_free_all(struct release *release);

@@ -3,6 +3,7 @@
  * Hands a StatefulSet whose volumeClaimTemplates grew to src/volume. A resize runs beside the passes, which
  * leave that StatefulSet alone until it ends. */
 #include "release/controller/pass.h"
+#include "release/plan/volumes.h"
 #include "volume/backup.h"
 #include "volume/converge/drive.h"
 #include "volume/converge/recreate.h"
@@ -20,6 +21,8 @@ struct resize {
     char *digest;
     struct drive *drive; /* NULL: it has ended */
     bool is_obsolete;
+    bool recovers;       /* it lowers the requests of a failed expansion */
+    bool awaits_volumes; /* it has ended, and the PVCs were not seen with their new size yet */
     char *activity;
     char *failure; /* while a retry runs, that of the run before */
     int64_t retry_us;
@@ -76,6 +79,16 @@ const char *resize_state(const struct release *release)
     return state;
 }
 
+void resize_announce_expanded(struct release *release)
+{
+    for (struct resize *resize = release->resizes; resize; resize = resize->next) {
+        if (resize->awaits_volumes)
+            release_event(release, false, "VolumesExpanded",
+                          "The PVCs of StatefulSet %s have the requested size.", resize->name);
+        resize->awaits_volumes = false;
+    }
+}
+
 void resize_wake(struct release *release, const struct kube_ref *statefulset)
 {
     struct resize *resize = find(release, statefulset);
@@ -115,7 +128,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     bool has_written = has_begun(resize);
     free(STEAL(resize->failure));
     if (code == ERROR_NONE && has_written)
-        release_event(release, false, "VolumesExpanded", "%s", sentence);
+        release_event(release, false, "VolumeSizesApplied", "%s", sentence);
+    resize->awaits_volumes = code == ERROR_NONE && has_written && !resize->recovers;
     if (code != ERROR_NONE && code != ERROR_CANCELLED)
         resize->failure =
             xasprintf("%s. Fix the cause, or restore the previous size in spec.chart.values.", sentence);
@@ -140,7 +154,8 @@ static enum progress report_running(struct pass *pass, const struct resize *resi
 }
 
 /* object NULL: only finish what was begun. DONE: the last run found nothing to do. */
-static enum progress start(struct pass *pass, const struct kube_ref *ref, const struct release_object *object)
+static enum progress start(struct pass *pass, const struct kube_ref *ref, const struct release_object *object,
+                           bool recovers)
 {
     struct release *release = pass->release;
     const char *digest = object ? object->digest : NULL;
@@ -157,6 +172,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize = xcalloc(1, sizeof(*resize));
     resize->release = release;
     resize->failure = failure;
+    resize->recovers = recovers;
     resize->namespace = xstrdup(ref->namespace);
     resize->name = xstrdup(ref->name);
     resize->digest = xstrdup_or_null(digest);
@@ -175,6 +191,8 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
                                              .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
                                              .is_forced = true,
                                              .allows_unready = true,
+                                             .recovers = recovers,
+                                             .is_unattended = true,
                                              .never_deletes = !object},
                                 .gateway = pass->services->gateway,
                                 .journal = pass->services->journal,
@@ -202,6 +220,14 @@ bool resize_changes_sizes(const struct release_object *statefulset, const cJSON 
     return !str_equal(wanted, current);
 }
 
+static enum progress start_for(struct pass *pass, const struct release_object *statefulset, const cJSON *live)
+{
+    const struct response *claims = NULL;
+    AWAIT(pass_list(pass, KUBE_CLAIM, statefulset->namespace, NULL, &claims));
+    CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
+    return start(pass, &statefulset->ref, statefulset, volumes_need_lowering(desired, live, claims->body));
+}
+
 enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live)
 {
     const struct kube_ref *ref = &statefulset->ref;
@@ -209,7 +235,8 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
     AWAIT(pass_list(pass, KUBE_REVISION, ref->namespace, BACKUP_LABEL, &backups));
     /* An interrupted resize recreates the StatefulSet from its backup. An apply would lose live fields. */
     if (backup_find_for_resize(backups->body, NULL, ref->name, live))
-        AWAIT(start(pass, ref, pass->scope == SCOPE_CONVERGE ? statefulset : NULL));
+        AWAIT(pass->scope == SCOPE_CONVERGE ? start_for(pass, statefulset, live)
+                                            : start(pass, ref, NULL, false));
     if (!live || kube_object_is_deleting(live))
         return DONE;
     bool is_immutable = false;
@@ -219,7 +246,7 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
     if (!is_immutable || pass->scope != SCOPE_CONVERGE)
         return progress;
     if (resize_changes_sizes(statefulset, live))
-        AWAIT(start(pass, ref, statefulset));
+        AWAIT(start_for(pass, statefulset, live));
     return pass_because(pass, FAILED,
                         "The chart changes an immutable field of StatefulSet %s, such as selector, "
                         "serviceName or a storage class. Restore the previous value in spec.chart.values.",
@@ -241,7 +268,7 @@ enum progress resize_finish_all(struct pass *pass, const char *namespace)
         const cJSON *manifest = backup_resize_manifest(backup);
         if (policy_has_release_label(pass->core, manifest))
             AWAIT(start(pass, &(struct kube_ref){KUBE_STATEFULSET, namespace, kube_object_name(manifest)},
-                        NULL));
+                        NULL, false));
     }
     return DONE;
 }

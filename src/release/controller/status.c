@@ -77,10 +77,20 @@ static bool check_progress(struct pass *pass, const struct object_set *plan)
         progress = status_check_workload(pass, plan->items[i], workload_why_not_rolled_out);
         reason = "RollingOutWorkloads";
     }
+    const cJSON *volumes = json_get(pass->conditions, VOLUMES_CONVERGED);
+    if (progress == DONE && str_equal(json_str(volumes, "status"), "False")) {
+        bool has_failed = release_condition_is_failure(volumes);
+        pass_condition(pass, PROGRESSING, !has_failed, has_failed ? "Stalled" : "ExpandingVolumes", "%s",
+                       json_str(volumes, "message"));
+        return true;
+    }
     CLEANUP_JSON cJSON *sentences = json_new_array();
     if (progress == PENDING || (progress == DONE && !find_outdated_pods(pass, plan, sentences)))
         return false;
-    CLEANUP_FREE char *outdated = strings_join(sentences, " ", KEPT_NAMED_MAX);
+    const cJSON *additions = json_get(pass->conditions, ADDITIONS_KEPT);
+    if (str_equal(json_str(additions, "status"), "True"))
+        json_append_str(sentences, json_str(additions, "message"));
+    CLEANUP_FREE char *remarks = strings_join(sentences, " ", KEPT_NAMED_MAX);
     const cJSON *old = kube_object_condition(pass->core, PROGRESSING);
     const char *stale = kube_catalog_stale(pass->release->reconciler->catalog);
     CLEANUP_FREE char *kept = pass->kept->child ? strings_join(pass->kept, " ", KEPT_NAMED_MAX) : NULL;
@@ -97,10 +107,10 @@ static bool check_progress(struct pass *pass, const struct object_set *plan)
             "Chart %s is applied, with additions from before the controller was upgraded. The next "
             "change of the values or the chart removes them, so move those that you need to "
             "spec.chart.values. %s%s%s",
-            pass->chart->version, kept, sentences->child ? " " : "", outdated);
+            pass->chart->version, kept, sentences->child ? " " : "", remarks);
     else if (sentences->child)
         pass_condition(pass, PROGRESSING, false, "Reconciled", "Chart %s is applied. %s",
-                       pass->chart->version, outdated);
+                       pass->chart->version, remarks);
     else if (!str_equal(json_str(old, "reason"), "UpgradeComplete") ||
              json_int64_or(old, "observedGeneration", 0) != kube_object_generation(pass->core))
         pass_condition(pass, PROGRESSING, false, "Reconciled", "The cluster matches chart %s.",
@@ -186,8 +196,8 @@ static void add_missing_conditions(struct pass *pass)
 static void announce_changes(struct pass *pass)
 {
     /* These are the normal state, or repeat another condition. */
-    static const char *const quiet[] = {"UpgradePathValid", "Listed",  "Resolved",
-                                        "NotInstalled",     "Stalled", "Initializing"};
+    static const char *const quiet[] = {"UpgradePathValid", "Listed",       "Resolved",   "NotInstalled",
+                                        "Stalled",          "Initializing", "NoAdditions"};
     const cJSON *condition = NULL;
     cJSON_ArrayForEach (condition, pass->conditions) {
         const char *type = condition->string, *reason = json_str(condition, "reason");
@@ -205,8 +215,12 @@ static void announce_changes(struct pass *pass)
         bool is_repeated = !str_equal(type, UPGRADEABLE) &&
                            str_equal(json_path_str(pass->conditions, UPGRADEABLE, "reason", NULL), reason);
         const char *message = json_str(condition, "message");
-        if (str_equal(reason, "Reconciled") && pass->kept->child &&
-            !str_equal(json_str(old, "message"), message))
+        if (str_equal(type, VOLUMES_CONVERGED)) {
+            /* Progressing and Available report its other reasons. */
+            if (is_news && is_warning)
+                release_event(pass->release, true, "VolumeGrowthFailed", "%s", message);
+        } else if (str_equal(reason, "Reconciled") && pass->kept->child &&
+                   !str_equal(json_str(old, "message"), message))
             release_event(pass->release, true, "AdditionsKept", "%s", message);
         else if (is_news && !is_repeated)
             release_event(pass->release, is_warning, reason, "%s", message);

@@ -6,6 +6,7 @@
 #include "release/controller/pass.h"
 #include "release/plan/prepare.h"
 #include "release/plan/unstable.h"
+#include "release/plan/volumes.h"
 
 /* After this long the pass goes on without the render, and a later pass collects it. */
 #define RENDER_PATIENCE_US (3 * US_PER_S)
@@ -278,6 +279,15 @@ static void reject_candidate(struct pass *pass, const char *why)
     pass->chart = NULL;
 }
 
+/* The pass goes on with the running chart. Values that were written for the new one must not reach it. */
+static void postpone_hop(struct pass *pass)
+{
+    pass->is_hop = false;
+    pass->chart = NULL;
+    if (!pass->target.is_unattended && !has_applied_values(pass))
+        pass_limit(pass, SCOPE_REPAIR);
+}
+
 bool task_render(struct pass *pass)
 {
     struct rendering *next = &pass->next;
@@ -294,11 +304,28 @@ bool task_render(struct pass *pass)
     } else {
         pass_condition(pass, INITIALIZED, false, next->reason, "%s", next->message);
         pass_condition(pass, UPGRADEABLE, false, next->reason, "%s", next->message);
-        pass->is_hop = false;
-        /* Values that were written for the new chart must not reach the running one. */
-        if (!pass->target.is_unattended && !has_applied_values(pass))
-            pass_limit(pass, SCOPE_REPAIR);
+        postpone_hop(pass);
     }
+    return true;
+}
+
+/* --- an apply that is failing --- */
+
+/* A stage ends only when all its objects are applied, so the hop would stop with components on two versions.
+ */
+bool task_check_last_apply(struct pass *pass)
+{
+    if (!pass->is_hop || has_begun_hop(pass) || !pass->release->is_apply_failing)
+        return true;
+    const char *running = pass->target.running.text;
+    CLEANUP_FREE char *values =
+        pass->target.is_unattended
+            ? NULL
+            : xasprintf(" To fix it in spec.chart.values, select version %s first.", running);
+    pass_condition(pass, UPGRADEABLE, false, "ApplyFailing",
+                   "The upgrade to %s starts once chart %s is fully applied. Fix what Available reports.%s",
+                   pass->target.next.text, running, values ? values : "");
+    postpone_hop(pass);
     return true;
 }
 
@@ -347,11 +374,16 @@ static enum progress try_object(struct pass *pass, const struct release_object *
     AWAIT(permissions_require(pass, &(struct write){.ref = &object->ref}));
     if (object->role == ROLE_HOOK || object->ref.resource == KUBE_JOB)
         return job_try_replacement(pass, object);
+    const cJSON *live = NULL;
+    if (object->ref.resource == KUBE_CLAIM)
+        AWAIT(pass_get(pass, &object->ref, &live));
+    CLEANUP_OBJECT_SET struct object_set *kept = live ? volumes_keep_request(object, live) : NULL;
+    if (kept)
+        object = kept->items[0];
     bool is_immutable = false;
     enum progress progress = pass_dry_run(pass, object, NULL, &is_immutable);
     if (!is_immutable)
         return progress == FAILED ? obstacles_explain(pass, object) : progress;
-    const cJSON *live = NULL;
     AWAIT(pass_get(pass, &object->ref, &live));
     return resize_changes_sizes(object, live) ? DONE : progress;
 }

@@ -240,6 +240,25 @@ cJSON *additions_keep(const cJSON *core, const struct release_object *object, co
     return entries;
 }
 
+/* --- additions by other tools --- */
+
+char *additions_describe_foreign(const cJSON *desired, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *sentences = json_new_array();
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, fields_entries(live)) {
+        if (!fields_are_foreign(entry))
+            continue;
+        const cJSON *theirs = json_get(entry, "fieldsV1");
+        const struct place top = {"", desired, our_fields(live), theirs};
+        CLEANUP_JSON cJSON *paths = json_new_array();
+        json_delete(find_added(theirs, &top, paths));
+        if (paths->child)
+            describe(sentences, fields_author(entry), paths);
+    }
+    return join(sentences);
+}
+
 /* --- additions that make the merged object invalid --- */
 
 /* The map or list whose members conflict: "spec.ports" for spec.ports[1].name. NULL: it is so wide that it

@@ -19,6 +19,8 @@ bool additions_stay(enum kube_resource resource);
 /* What kubectl and Helm added. */
 struct additions additions_find_manual(const cJSON *core, enum object_role role, const cJSON *desired,
                                        const cJSON *live);
+/* What other tools and controllers added: "argocd added spec.paused", or NULL. The caller frees it. */
+char *additions_describe_foreign(const cJSON *desired, const cJSON *live);
 /* What any manager added, or the server defaulted, where the server refuses the merged object.
  * causes: [{field, reason}] of the refusal. */
 struct additions additions_find_refused(const cJSON *desired, const cJSON *live, const cJSON *causes);

@@ -47,8 +47,9 @@ static void append_condition(cJSON *conditions, const cJSON *core, const cJSON *
 
 cJSON *release_conditions_merge(const cJSON *core, const cJSON *found, int64_t wall_us)
 {
-    static const char *const types[] = {INITIALIZED, AVAILABLE,       PROGRESSING,
-                                        UPGRADEABLE, VERSIONS_LISTED, REFERENCES_RESOLVED};
+    static const char *const types[] = {INITIALIZED,       AVAILABLE,       PROGRESSING,
+                                        UPGRADEABLE,       VERSIONS_LISTED, REFERENCES_RESOLVED,
+                                        VOLUMES_CONVERGED, ADDITIONS_KEPT};
     cJSON *conditions = json_new_array();
     for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
         const cJSON *old = kube_object_condition(core, types[i]), *fresh = json_get(found, types[i]);
@@ -77,6 +78,8 @@ bool release_condition_is_failure(const cJSON *condition)
                                           "RenderFailed",        "HooksFailed",        "ApplyFailed",
                                           "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed",
                                           "TakeoverRefused",     "WorkloadStalled"};
+    if (has(condition, "type", VOLUMES_CONVERGED))
+        return has(condition, "reason", VOLUMES_INFEASIBLE);
     /* A release that cannot upgrade still runs. */
     if (!has(condition, "type", INITIALIZED) && !has(condition, "type", AVAILABLE) &&
         !has(condition, "type", PROGRESSING))
@@ -85,6 +88,15 @@ bool release_condition_is_failure(const cJSON *condition)
         if (has(condition, "reason", reasons[i]))
             return true;
     return false;
+}
+
+/* A task before the apply can report ApplyFailed too, but does not repeat it in Progressing. */
+bool release_status_shows_failing_apply(const cJSON *core)
+{
+    const cJSON *available = kube_object_condition(core, AVAILABLE);
+    return has(available, "reason", "RepairFailed") ||
+           (has(available, "reason", "ApplyFailed") &&
+            has(kube_object_condition(core, PROGRESSING), "message", json_str(available, "message")));
 }
 
 const char *release_phase(const cJSON *conditions, bool is_upgrading)

@@ -12,6 +12,12 @@
 #define VERSIONS_LISTED "UpgradeVersionsListed"
 #define REFERENCES_RESOLVED "ReferencesResolved"
 #define PODS_LACK_OBJECTS "SecretOrConfigMapMissing" /* a reason of that */
+#define ADDITIONS_KEPT "AdditionsKept"
+#define VOLUMES_CONVERGED "VolumesConverged"
+/* Its reasons when it is True, when it is Unknown, and when the phase is Failed. */
+#define VOLUMES_AS_DECLARED "AsLargeAsDeclared"
+#define VOLUMES_UNVERIFIED "Unverified"
+#define VOLUMES_INFEASIBLE "Infeasible"
 /* A phase, and the reason of Progressing in it. */
 #define SUSPENDED "Suspended"
 
@@ -22,6 +28,8 @@ void release_condition_add(cJSON *found, const char *type, bool is_true, const c
 cJSON *release_conditions_merge(const cJSON *core, const cJSON *found, int64_t wall_us);
 /* The condition makes the phase Failed. */
 bool release_condition_is_failure(const cJSON *condition);
+/* The last apply or repair of the chart's objects failed. */
+bool release_status_shows_failing_apply(const cJSON *core);
 const char *release_phase(const cJSON *conditions, bool is_upgrading);
 /* Appends Ready, Reconciling and Stalled to merged conditions. At most one of them is True. */
 void release_conditions_add_kstatus(cJSON *conditions, const cJSON *core, bool is_upgrading, int64_t wall_us);

@@ -33,6 +33,14 @@ bool fields_are_manual(const cJSON *entry)
             str_equal(author, RELEASE_UNKNOWN_AUTHOR));
 }
 
+bool fields_are_foreign(const cJSON *entry)
+{
+    const char *author = fields_author(entry);
+    return !json_str(entry, "subresource") && !fields_are_manual(entry) &&
+           !str_equal(author, RELEASE_FIELD_MANAGER) && !str_equal(author, RELEASE_REPLICAS_MANAGER) &&
+           !str_equal(author, "kube-controller-manager");
+}
+
 void fields_give(cJSON *entries, const char *manager, const cJSON *set, const cJSON *like)
 {
     cJSON *entry = kube_fields_entry(entries, manager, "Apply");

@@ -11,6 +11,8 @@ const cJSON *fields_entries(const cJSON *live);
 const char *fields_author(const cJSON *entry);
 /* The entry is that of kubectl or Helm, or a kept one, and not of a subresource. */
 bool fields_are_manual(const cJSON *entry);
+/* The entry is of any other tool, but not of Kubernetes itself or of this controller. */
+bool fields_are_foreign(const cJSON *entry);
 /* Follows one FieldsV1 element ("f:name" or "k:{...}") into a manifest. NULL: the manifest lacks it. */
 const cJSON *fields_follow(const cJSON *desired, const char *element);
 /* Adds a set of fields to the Apply entry of a manager in a managedFields array. A missing entry is modelled

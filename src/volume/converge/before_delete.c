@@ -111,10 +111,18 @@ static void choose_quiet(struct converge *converge)
     bool is_waiting_for_ready = false;
     int64_t now_us = converge->snapshot->boot_us;
     char *phrase = not_quiet(converge, false);
-    if (phrase && converge->options.allows_unready) {
+    if (phrase) {
         char *without = not_quiet(converge, true);
         is_waiting_for_ready = !without;
         free(without);
+    }
+    if (is_waiting_for_ready && !converge->options.allows_unready) {
+        converge_wait(converge, POLL_US,
+                      xasprintf("%s (if it cannot become ready, as with a full disk, run `neosetctl resize "
+                                "converge` with --allow-degraded)",
+                                phrase));
+        free(phrase);
+        return;
     }
     if (!is_waiting_for_ready)
         converge->unready_boot_us = 0;
@@ -192,7 +200,7 @@ static bool lead_back(struct converge *converge)
 {
     char *refusal = NULL;
     recover_decide(converge->snapshot->set, converge->desired, converge->snapshot->claims,
-                   &converge->decision, &refusal);
+                   converge->options.is_unattended, &converge->decision, &refusal);
     if (!refusal)
         return true;
     converge_end(converge, ERROR_REFUSED, xasprintf("StatefulSet %s: %s", converge->name, refusal));
@@ -245,7 +253,9 @@ void choose_before(struct converge *converge)
     free(converge->made_of);
     converge->made_of = xasprintf("%s (uid %s)", sizes, kube_object_uid(set));
     const cJSON *claim = find_expanding(converge, 0, &count, &growth);
-    bool is_led_back = converge->options.recovers && decision->claims.count > 0;
+    /* A PVC that was skipped stays infeasible, and must not keep the template from being lowered. */
+    bool is_led_back =
+        converge->options.recovers && (decision->claims.count > 0 || converge->options.is_unattended);
     if (claim && growth == GROWTH_INFEASIBLE && !is_led_back)
         converge_end(converge, ERROR_FAILED, infeasible_text(converge, claim));
     else if (claim && growth_holds_others(growth) && !is_led_back && !converge->options.plans_only)

@@ -197,22 +197,13 @@ struct step_request *expand_step(const struct converge *converge)
     return request;
 }
 
-/* A pod of the set may use the claim now. */
-static bool is_used(const cJSON *set, const cJSON *claim)
-{
-    const cJSON *spec = json_get(set, "spec");
-    int64_t start = json_int64_or(json_get(spec, "ordinals"), "start", 0);
-    int64_t index = strtoll(strrchr(kube_object_name(claim), '-') + 1, NULL, 10) - start;
-    return index >= 0 && index < json_int64_or(spec, "replicas", 1);
-}
-
 /* It has what it asks for, or will have it when a pod uses it: without a volume it gets one of the right
  * size, and the file system of one that no pod uses grows when one does. */
 static bool is_as_large_as_it_gets(const cJSON *set, const cJSON *claim, enum growth growth)
 {
     bool is_bound = str_equal(json_path_str(claim, "status", "phase", NULL), "Bound");
     return !is_bound || growth == GROWTH_DONE ||
-           ((growth == GROWTH_NODE || growth == GROWTH_NODE_FAILED) && !is_used(set, claim));
+           ((growth == GROWTH_NODE || growth == GROWTH_NODE_FAILED) && !volume_is_claim_in_use(claim, set));
 }
 
 const cJSON *find_expanding(const struct converge *converge, int64_t since_us, int *ret_count,
@@ -241,6 +232,11 @@ char *infeasible_text(const struct converge *converge, const cJSON *claim)
 {
     const char *capacity = json_path_str(claim, "status", "capacity", "storage", NULL);
     CLEANUP_FREE char *said = growth_said(claim, NULL, 0);
+    if (converge->options.is_unattended) {
+        CLEANUP_FREE char *state = growth_describe(GROWTH_INFEASIBLE, said);
+        return xasprintf("StatefulSet %s: PVC %s requests %s: %s", converge->name, kube_object_name(claim),
+                         growth_request(claim), state);
+    }
     return xasprintf("infeasible: PVC %s requests %s and has %s: the storage driver cannot provide that "
                      "size%s%s. StatefulSet %s is unchanged. Set a feasible size above %s in the manifest, "
                      "then run: neosetctl resize recover -n %s -f FILE",

@@ -66,6 +66,7 @@ struct converge_options {
     bool waits_for_file_system; /* finish only when every PVC has its capacity */
     bool recovers;              /* undo a failed expansion: requests may be lowered */
     bool never_deletes;         /* never delete a StatefulSet, even one recreated with its old sizes */
+    bool is_unattended;         /* a controller runs it: recovery skips PVCs that it cannot lower */
     bool quotes_server;         /* errors go to a terminal only, so they may quote values of the manifest */
     bool plans_only;            /* stop after the dry runs and describe the plan */
 };

@@ -427,6 +427,14 @@ bool volume_is_claim_of(const cJSON *claim, const cJSON *set)
     return length > 0 && has_template(set, name, length);
 }
 
+bool volume_is_claim_in_use(const cJSON *claim, const cJSON *set)
+{
+    const cJSON *spec = json_get(set, "spec");
+    int64_t start = json_int64_or(json_get(spec, "ordinals"), "start", 0);
+    int64_t index = strtoll(strrchr(kube_object_name(claim), '-') + 1, NULL, 10) - start;
+    return index >= 0 && index < json_int64_or(spec, "replicas", 1);
+}
+
 void volume_survey_claims(const struct volume_input *input, const struct claim_target *targets, size_t count,
                           struct claim_survey *ret)
 {

@@ -88,6 +88,8 @@ void volume_decision_done(struct volume_decision *decision);
 
 /* Whether the PVC's name matches one of the set's volumeClaimTemplates. */
 bool volume_is_claim_of(const cJSON *claim, const cJSON *set);
+/* For such a PVC: its ordinal is among the StatefulSet's replicas. */
+bool volume_is_claim_in_use(const cJSON *claim, const cJSON *set);
 
 /* The PVC's StorageClass, or NULL. The deprecated annotation overrides storageClassName. */
 const char *volume_class_of(const cJSON *claim);

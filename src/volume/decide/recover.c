@@ -67,7 +67,7 @@ static void add_claim(const struct candidate *candidate, struct volume_items *cl
     item->version = xstrdup_or_null(kube_object_version(candidate->claim));
 }
 
-void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
+void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims, bool skips_large,
                     struct volume_decision *decision, char **ret_refusal)
 {
     CLEANUP_BUF struct buf refusal = BUF_INIT(REFUSAL_MAX);
@@ -88,7 +88,7 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
         candidate_done(&candidate);
     }
     volume_items_sort(&decision->claims);
-    if (refusal.length > 0) {
+    if (refusal.length > 0 && !skips_large) {
         *ret_refusal =
             xasprintf("cannot lower the storage requests: %s; choose a size above the capacity of these PVCs",
                       buf_text(&refusal));

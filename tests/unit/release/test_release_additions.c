@@ -352,9 +352,33 @@ SCENARIO(a_scale_to_zero_is_called_that)
     assert_contains(events(), "Restore Deployment gitlab-webservice: it was scaled to 0.");
 }
 
+SCENARIO(what_another_tool_added_stays_and_is_named)
+{
+    install("9.9.1");
+    assert_string_equal(status_of("conditions.AdditionsKept"), "");
+    edit_as("k9s", WEBSERVICE,
+            "spec: {template: {spec: {containers: [{name: webservice, command: [sleep], env: [{name: TOKEN, "
+            "value: hunter2}]}]}}}");
+    run_for(90);
+    assert_string_equal(field(WEBSERVICE, "spec.template.spec.containers.webservice.command"), "[\"sleep\"]");
+    assert_string_equal(status_of("conditions.AdditionsKept.status"), "True");
+    assert_contains(message_of("AdditionsKept"), "Deployment gitlab-webservice: k9s added");
+    assert_contains(message_of("AdditionsKept"), "spec.template.spec.containers[webservice].command");
+    assert_contains(message_of("Progressing"), "k9s added");
+    assert_null(strstr(field(CORE, "status"), "cluster matches"));
+    assert_null(strstr(field(CORE, "status"), "hunter2"));
+    assert_string_equal(status_of("conditions.Ready.status"), "True");
+    assert_no_writes_for(120);
+
+    delete_object(WEBSERVICE);
+    await_status("conditions.AdditionsKept.status", "False");
+    await_status("conditions.Progressing.message", "The cluster matches chart 9.9.1.");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
+        release_test(what_another_tool_added_stays_and_is_named),
         release_test(what_kubectl_added_is_removed_with_one_rollout),
         release_test(some_additions_stay),
         release_test(a_restart_between_the_takeover_and_the_apply_loses_nothing),

@@ -43,6 +43,7 @@ SCENARIO(unchanged_passes_only_read)
     edit(SETTINGS, "metadata: {finalizers: [example.com/hold]}");
     edit(WEBSERVICE "/status", "status: {collisionCount: 1}");
     long rows = entries("1");
+    await_status("conditions.AdditionsKept.status", "True");
     unsigned children = lab.helm.runs;
     size_t writes = sim_server_write_count(lab.scene->server);
     uint64_t requests = kubesim_count(lab.sim).requests;

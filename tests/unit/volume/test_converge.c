@@ -418,6 +418,18 @@ static void on_delete_no_revision_is_asked_for(void **state)
     expect(scene, CONVERGE_CHECK_APPLY);
 }
 
+static void the_wait_for_an_unready_pod_names_the_flag_that_ends_it(void **state)
+{
+    struct scene *scene = *state;
+    grow_all(scene);
+    change(named(scene->pods, "db-1"), "{'status':{'conditions':[]}}");
+    look(scene);
+    expect_phrase(scene, "--allow-degraded");
+    scene->boot_us += 600 * US_PER_S;
+    look(scene);
+    expect_phrase(scene, "db-1 is not ready");
+}
+
 static void unready_pods_are_waited_for_three_minutes_when_they_may_be_unready(void **state)
 {
     struct scene *scene = *state;
@@ -535,6 +547,7 @@ int main(void)
         RULE(a_wall_clock_that_is_off_makes_no_pod_older),
         RULE(pods_below_the_partition_may_run_the_revision_before),
         RULE(on_delete_no_revision_is_asked_for),
+        RULE(the_wait_for_an_unready_pod_names_the_flag_that_ends_it),
         RULE(unready_pods_are_waited_for_three_minutes_when_they_may_be_unready),
         RULE(pods_that_were_looked_at_long_ago_are_looked_at_again),
         RULE(a_server_that_is_always_slow_holds_it_up_for_a_while_only),

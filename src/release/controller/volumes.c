@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reports whether the release's PVCs have the rendered size. The storage driver may respond long after a
+ * resize has ended, so every pass reads the PVCs. */
+#include "release/plan/volumes.h"
+#include "release/controller/pass.h"
+#include "volume/expansion.h"
+
+static enum progress survey_volumes(struct pass *pass, struct volume_survey *survey)
+{
+    const struct object_set *plan = pass->release->plan;
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct release_object *object = plan->items[i];
+        const struct response *claims = NULL;
+        if (object->ref.resource != KUBE_CLAIM && object->ref.resource != KUBE_STATEFULSET)
+            continue;
+        AWAIT(pass_list(pass, KUBE_CLAIM, object->namespace, NULL, &claims));
+        volume_survey_add(survey, plan, object, claims->body);
+    }
+    return DONE;
+}
+
+/* The reasons are those of a NeoSet. *ret_detail may be NULL. */
+static const char *reason_of(const struct pass *pass, const struct volume_survey *survey,
+                             const char **ret_detail)
+{
+    const char *resize = resize_state(pass->release);
+    const struct {
+        const char *reason;
+        const char *detail;
+    } findings[] = {
+        {VOLUMES_INFEASIBLE, survey->infeasible},
+        {"Resizing", survey->expanding},
+        {"Growing", str_equal(resize, "Resizing") ? survey->too_small : NULL},
+        {"Refused", str_equal(resize, "Failed") ? survey->too_small : NULL},
+        {VOLUMES_UNVERIFIED, survey->too_small ? survey->too_small : survey->unbound},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(findings); i++) {
+        *ret_detail = findings[i].detail;
+        if (*ret_detail)
+            return findings[i].reason;
+    }
+    *ret_detail = survey->excessive;
+    return VOLUMES_AS_DECLARED;
+}
+
+static void set_condition(struct pass *pass, const char *reason, const char *message)
+{
+    /* Until the plan follows a new spec, which may be the fix, the finding is about the previous one. */
+    int64_t generation =
+        pass->scope == SCOPE_CONVERGE
+            ? kube_object_generation(pass->core)
+            : json_int64_or(kube_object_condition(pass->core, VOLUMES_CONVERGED), "observedGeneration", 1);
+    release_condition_add(pass->conditions, VOLUMES_CONVERGED, str_equal(reason, VOLUMES_AS_DECLARED), reason,
+                          message, generation);
+    if (str_equal(reason, VOLUMES_UNVERIFIED))
+        json_set_str(json_get(pass->conditions, VOLUMES_CONVERGED), "status", "Unknown");
+}
+
+bool task_check_volumes(struct pass *pass)
+{
+    if (!pass->release->plan)
+        return true;
+    CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
+    enum progress progress = survey_volumes(pass, &survey);
+    if (progress == FAILED)
+        set_condition(pass, VOLUMES_UNVERIFIED, pass->why);
+    if (progress == DONE)
+        pass->release->observed.volume_state = survey.infeasible  ? "Failed"
+                                               : survey.expanding ? "Resizing"
+                                                                  : NULL;
+    if (progress != DONE || (survey.count == 0 && !kube_object_condition(pass->core, VOLUMES_CONVERGED)))
+        return progress != PENDING;
+    const char *detail = NULL, *reason = reason_of(pass, &survey, &detail);
+    CLEANUP_FREE char *count = growth_describe_progress(survey.done, survey.count);
+    CLEANUP_FREE char *message = survey.infeasible
+                                     ? xasprintf("%s.", detail)
+                                     : xasprintf("%s%s%s.", count, detail ? "; " : "", detail ? detail : "");
+    set_condition(pass, reason, message);
+    if (str_equal(reason, VOLUMES_AS_DECLARED))
+        resize_announce_expanded(pass->release);
+    return true;
+}

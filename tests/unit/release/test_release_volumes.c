@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What the status says of a release's PVCs, PVCs that are larger than rendered, and upgrades while an apply
+ * is failing. */
+#include "release_scene.h"
+
+#define CLAIM V1 "/persistentvolumeclaims/repo-data-gitlab-gitaly-0"
+#define OBJECTS V1 "/persistentvolumeclaims/objects"
+#define REQUEST "spec.resources.requests.storage"
+
+static void set_resizer(const char *path, const char *behaviour)
+{
+    edit(path, TEXT("metadata: {annotations: {kubesim.neo.io/resizer: '%s'}}", behaviour));
+}
+
+static void set_size(const char *from, const char *to)
+{
+    chart_replace("9.9.1", TEXT("storage: %s", from), TEXT("storage: %s", to));
+    change_values();
+    run_for(120);
+}
+
+static void assert_converged(void)
+{
+    await_status("conditions.Ready.status", "True");
+    assert_string_equal(status_of("phase"), "Running");
+    assert_string_equal(status_of("conditions.VolumesConverged.status"), "True");
+}
+
+/* The driver responds only after the StatefulSet was recreated. */
+static void fail_late(void)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "never");
+    set_size("1Gi", "9Gi");
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "9Gi");
+    assert_reason("VolumesConverged", "Resizing");
+    assert_reason("Reconciling", "ExpandingVolumes");
+    assert_string_equal(status_of("conditions.Ready.status"), "False");
+    set_resizer(CLAIM, "max=5Gi");
+    await_status("phase", "Failed");
+}
+
+SCENARIO(an_expansion_is_announced_when_the_volume_has_its_size)
+{
+    run_volumes();
+    install("9.9.1");
+    assert_converged();
+    set_resizer(CLAIM, "node-pending");
+    set_size("1Gi", "2Gi");
+    assert_reason("VolumesConverged", "Resizing");
+    assert_contains(message_of("VolumesConverged"),
+                    "repo-data-gitlab-gitaly-0: file system resize is pending");
+    assert_contains(message_of("Ready"), "restart that pod");
+    assert_null(strstr(events(), "VolumesExpanded"));
+    request("PATCH", CLAIM "/status", KUBE_MERGE, "status: {capacity: {storage: 2Gi}}");
+    assert_converged();
+    assert_contains(events(), "VolumesExpanded");
+}
+
+SCENARIO(a_late_failure_stalls_the_release_until_the_size_is_lowered)
+{
+    fail_late();
+    assert_reason("VolumesConverged", "Infeasible");
+    assert_string_equal(status_of("conditions.Stalled.status"), "True");
+    assert_contains(message_of("Stalled"),
+                    "repo-data-gitlab-gitaly-0 requests 9Gi: the storage driver cannot");
+    assert_contains(events(), "VolumeGrowthFailed");
+    assert_null(strstr(events(), "VolumesExpanded"));
+    const char *version = field(CORE, "metadata.resourceVersion");
+    run_for(120);
+    assert_string_equal(field(CORE, "metadata.resourceVersion"), version);
+    restart_controller();
+    run_for(60);
+    assert_string_equal(status_of("phase"), "Failed");
+
+    const char *pod = uid_of(V1 "/pods/gitlab-gitaly-0");
+    set_size("9Gi", "3Gi");
+    assert_converged();
+    assert_string_equal(field(CLAIM, "status.capacity.storage"), "3Gi");
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "3Gi");
+    assert_string_equal(uid_of(V1 "/pods/gitlab-gitaly-0"), pod);
+}
+
+SCENARIO(the_previous_size_can_be_restored_after_a_late_failure)
+{
+    fail_late();
+    set_size("9Gi", "1Gi");
+    assert_converged();
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
+    assert_contains(message_of("VolumesConverged"), "still requests 9Gi");
+    assert_null(strstr(events(), "VolumesExpanded"));
+}
+
+SCENARIO(an_early_failure_needs_no_command_either)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "max=5Gi");
+    set_size("1Gi", "9Gi");
+    assert_string_equal(status_of("phase"), "Failed");
+    assert_reason("VolumesConverged", "Infeasible");
+    assert_null(strstr(field(CORE, "status"), "neosetctl"));
+    set_size("9Gi", "3Gi");
+    assert_converged();
+    assert_string_equal(field(CLAIM, "status.capacity.storage"), "3Gi");
+}
+
+/* --- PVCs that the chart renders --- */
+
+static void install_with_claim(const char *version)
+{
+    static const char *const versions[] = {"9.8.4", "9.9.1"};
+    run_volumes();
+    for (size_t i = 0; i < ARRAY_SIZE(versions); i++)
+        chart_add(versions[i],
+                  "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: objects}, spec: "
+                  "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}}");
+    install(version);
+}
+
+static void expand_directly(const char *path, const char *size)
+{
+    edit(path, TEXT("spec: {resources: {requests: {storage: %s}}}", size));
+    run_for(60);
+    request("PATCH", TEXT("%s/status", path), KUBE_MERGE, TEXT("status: {capacity: {storage: %s}}", size));
+    run_for(30);
+}
+
+SCENARIO(larger_pvcs_are_left_alone_also_by_an_upgrade)
+{
+    install_with_claim("9.8.4");
+    expand_directly(OBJECTS, "20Gi");
+    expand_directly(CLAIM, "4Gi");
+    assert_converged();
+    assert_int_equal(entries("action = 'repair'"), 0);
+    assert_no_writes_for(120);
+    restart_controller();
+    edit(CORE, "spec: {version: {type: Latest, major: 9, version: null}}"); /* this one has a dry run */
+    await_status("version", "9.9.1");
+    assert_converged();
+    assert_string_equal(field(OBJECTS, REQUEST), "20Gi");
+    assert_string_equal(field(CLAIM, REQUEST), "4Gi");
+    set_size("10Gi", "30Gi");
+    assert_string_equal(field(OBJECTS, REQUEST), "30Gi");
+}
+
+SCENARIO(the_values_cannot_shrink_a_rendered_pvc)
+{
+    install_with_claim("9.9.1");
+    set_size("10Gi", "5Gi");
+    assert_reason("Available", "ApplyFailed");
+    assert_contains(message_of("Available"), "PVC objects already has 10Gi");
+}
+
+SCENARIO(a_rendered_pvc_reports_a_failed_expansion_too)
+{
+    install_with_claim("9.9.1");
+    set_resizer(OBJECTS, "max=15Gi");
+    set_size("10Gi", "20Gi");
+    assert_string_equal(status_of("phase"), "Failed");
+    assert_contains(message_of("VolumesConverged"), "objects requests 20Gi");
+    set_size("20Gi", "10Gi");
+    assert_converged();
+}
+
+/* --- upgrades while an apply is failing --- */
+
+static void assert_no_hop_for(int seconds)
+{
+    for (int i = 0; i < seconds; i++) {
+        run_for(1);
+        assert_string_equal(status_of("upgrade"), "");
+    }
+    assert_reason("Upgradeable", "ApplyFailing");
+    assert_contains(field(GITALY, "spec.template"), "app:v18.8.4");
+}
+
+SCENARIO(no_hop_starts_while_an_apply_is_failing)
+{
+    install("9.8.4");
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    delete_object(V1 "/services/gitlab-webservice");
+    await_status("phase", "Failed");
+    set_version("9.9.1");
+    assert_no_hop_for(120);
+    restart_controller();
+    assert_no_hop_for(120);
+    kubesim_fault_clear(lab.sim);
+    await_status("version", "9.9.1");
+}
+
+SCENARIO(nor_while_a_failed_resize_is_retried)
+{
+    run_volumes();
+    install("9.8.4");
+    set_resizer(CLAIM, "max=5Gi");
+    chart_replace("9.8.4", "storage: 1Gi", "storage: 9Gi");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    await_status("phase", "Failed");
+    set_version("9.9.1");
+    assert_no_hop_for(200);
+    restart_controller();
+    assert_no_hop_for(200);
+}
+
+SCENARIO(values_for_the_new_chart_wait_with_the_hop)
+{
+    install("9.8.4");
+    const char *digest = status_of("valuesDigest");
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    delete_object(V1 "/services/gitlab-webservice");
+    await_status("phase", "Failed");
+    edit(CORE, "spec: {version: {version: 9.9.1}, chart: {values: {new: true}}}");
+    assert_no_hop_for(120);
+    assert_string_equal(status_of("valuesDigest"), digest);
+    kubesim_fault_clear(lab.sim);
+    await_status("version", "9.9.1");
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        release_test(an_expansion_is_announced_when_the_volume_has_its_size),
+        release_test(a_late_failure_stalls_the_release_until_the_size_is_lowered),
+        release_test(the_previous_size_can_be_restored_after_a_late_failure),
+        release_test(an_early_failure_needs_no_command_either),
+        release_test(larger_pvcs_are_left_alone_also_by_an_upgrade),
+        release_test(the_values_cannot_shrink_a_rendered_pvc),
+        release_test(a_rendered_pvc_reports_a_failed_expansion_too),
+        release_test(no_hop_starts_while_an_apply_is_failing),
+        release_test(nor_while_a_failed_resize_is_retried),
+        release_test(values_for_the_new_chart_wait_with_the_hop),
+    };
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
