@@ -4,6 +4,7 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/client/view.h"
+#include "neoset/model/object.h"
 #include "release/view/view.h"
 
 #include <inttypes.h>
@@ -58,6 +59,42 @@ static cJSON *pod_row(const struct pod_view *pod)
     return row;
 }
 
+/* The condition that says why the NeoSet does not match its spec, or NULL. */
+static const cJSON *unmet_condition(const cJSON *object)
+{
+    const cJSON *ready = kube_object_condition(object, "Ready");
+    const cJSON *volumes = kube_object_condition(object, "VolumesConverged");
+    if (kube_object_condition_is_true(object, "Stalled"))
+        return kube_object_condition(object, "Stalled");
+    if (str_equal(json_str(ready, "status"), "False"))
+        return ready;
+    return str_equal(json_str(volumes, "status"), "False") ? volumes : NULL;
+}
+
+static int64_t time_us(const cJSON *object, const char *key)
+{
+    const char *text = json_str(object, key);
+    int64_t at_us = 0;
+    return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
+}
+
+/* Ready turns False when a rollout begins, so the wait for one step counts from the last updated pod. Whole
+ * minutes keep the row from being redrawn all the time. */
+static void add_wait(cJSON *row, const struct set_view *set, const cJSON *object, int64_t now_us)
+{
+    const cJSON *unmet = unmet_condition(object);
+    const char *reason = json_str(unmet, "reason");
+    int64_t since_us = time_us(unmet, "lastTransitionTime");
+    if (set->database_wait && !set->is_stalled)
+        since_us = MAX(since_us, time_us(set->status, "lastUpdateTime"));
+    if (str_equal(reason, "ExpandingVolumes"))
+        since_us = time_us(kube_object_condition(object, "VolumesConverged"), "lastTransitionTime");
+    json_add_str(row, "reason", reason ? reason : "");
+    json_add_int64(row, "waited_minutes", since_us > 0 ? MAX(now_us - since_us, 0) / (60 * US_PER_S) : -1);
+    /* Only a running hook ends without anyone's help. */
+    json_add_bool(row, "blocked", set->database_wait && !str_equal(set->database_wait, NEOSET_RUNNING_HOOK));
+}
+
 static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
 {
     struct set_view set;
@@ -73,8 +110,10 @@ static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
     json_add_str(row, "current_image", set.current_image);
     json_add_str(row, "target_image", set.target_image);
     json_add_int64(row, "replicas", set.desired);
+    json_add_int64(row, "existing", set.replicas);
     json_add_int64(row, "ready", set.ready);
     json_add_int64(row, "updated", set.updated);
+    add_wait(row, &set, object, env_wall_us(state->env));
     cJSON *rows = json_add_array(row, "pods");
     /* Pods that cannot be listed must not appear as missing. */
     if (!str_equal(state->pods.state, "live") && !state->pods.groups->child)

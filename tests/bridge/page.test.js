@@ -96,6 +96,8 @@ describe('the page', () => {
 
     await scene.setStatus(production, { upgradeVersions: ['9.9.1'], gitlabVersion: '18.7.2' });
     await shows(rowOf(page, 'production'), /18.7.2/);
+    assert.equal(await page.locator('.upgrade').count(), 0, 'the spec already selects the only newer version');
+    await scene.setStatus(production, { upgradeVersions: ['9.9.2'] });
     await page.click('.upgrade');
     await shows(dialog, /needs a chart of minor 9.8/);
     assert.ok(await page.isDisabled('#upgrade-confirm'));
@@ -115,6 +117,63 @@ describe('the page', () => {
     assert.deepEqual(spec.version, production.spec.version);
     await scene.setStatus(production, { phase: 'Suspended', conditions: [{ ...held, reason: 'Suspended' }] });
     await shows(rowOf(page, 'production'), /gitlab Suspended 9.7.1/);
+  });
+
+  test('leads with what needs attention, and lists missing objects', async (t) => {
+    const missing = 'Pods cannot start without Secret db.password (for Deployment web), Secret storage (for Job backup). Create what is missing.';
+    const infeasible = 'repo-data-gitaly-0 requests 9Ti: the storage driver cannot provide that size.';
+    const conditions = [
+      ['Initialized', 'True', 'ChartRendered', 'Chart 9.7.1 is rendered.'],
+      ['Available', 'False', 'WorkloadsNotReady', `${missing} Deployment web has 0 of 2 replicas ready.`],
+      ['Progressing', 'False', 'Stalled', infeasible],
+      ['UpgradeVersionsListed', 'True', 'Listed', ''],
+      ['ReferencesResolved', 'False', 'SecretOrConfigMapMissing', missing],
+      ['VolumesConverged', 'False', 'Infeasible', infeasible],
+      ['AdditionsKept', 'True', 'AddedByOtherTools', 'Deployment web: k9s added spec.template.spec.containers[web].command.'],
+    ].map(([type, status, reason, message]) => ({ type, status, reason, message }));
+    const { page } = await open(t, { objects: [{ ...production, status: { ...production.status, phase: 'Failed', conditions } }] });
+    await shows(rowOf(page, 'production'), /Failed ?Infeasible WorkloadsNotReady Needs objects that do not exist Fields added by other tools/);
+    await page.click('.toggle');
+    assert.deepEqual(await page.locator('.callout > strong').allInnerTexts(),
+      ['Infeasible', 'Missing objects', 'WorkloadsNotReady', 'Fields added by other tools']);
+    assert.deepEqual(await page.locator('.callout li').allInnerTexts(), ['Secret db.password for Deployment web', 'Secret storage for Job backup']);
+    await shows(page.locator('.details'), /Job backup Create what is missing. WorkloadsNotReady Deployment web has 0/);
+    await screenshot(page, 'attention');
+  });
+
+  test('shows why a NeoSet waits and for how long, without expanding its row', async (t) => {
+    const ago = (minutes) => new Date(Date.now() - minutes * 60000).toISOString();
+    const unmet = (type, reason, minutes) => ({ type, status: 'False', reason, message: 'Details.', lastTransitionTime: ago(minutes) });
+    const make = (name, spec, status) => ({
+      ...set, metadata: { namespace: 'default', name }, spec: { ...set.spec, ...spec },
+      status: { observedGeneration: 1, phase: 'Idle', replicas: 3, readyReplicas: 3, updatedReplicas: 3, ...status },
+    });
+    const primary = make('switch', { updateStrategy: { primary: { selector: { matchLabels: { role: 'primary' } } } } },
+      { phase: 'RollingOut', updatedReplicas: 2, lastUpdateTime: ago(130), conditions: [unmet('Ready', 'AwaitingSwitchover', 300)] });
+    const { scene, page } = await open(t, {
+      objects: [
+        primary,
+        make('expand', {}, { conditions: [unmet('Ready', 'ExpandingVolumes', 6000), unmet('VolumesConverged', 'Resizing', 3 * 24 * 60)] }),
+        make('shrink', { replicas: 1 }, { replicas: 2, readyReplicas: 2, conditions: [unmet('Ready', 'ScalingDown', 20)] }),
+      ],
+    });
+    const { apiVersion, kind, metadata: { name, uid } } = await scene.call('GET', pathOf(primary));
+    for (const [ordinal, role] of ['replica', 'primary', 'replica'].entries()) {
+      const metadata = {
+        name: `switch-${ordinal}`, labels: { app: 'db', role, 'controller-revision-hash': 'a' },
+        ownerReferences: [{ apiVersion, kind, name, uid, controller: true }],
+      };
+      await scene.call('POST', '/api/v1/namespaces/default/pods', { apiVersion: 'v1', kind: 'Pod', metadata, spec: set.spec.template.spec }, 'json');
+    }
+    await page.click('#sets-tab');
+    await shows(rowOf(page, 'switch'), /RollingOut ?AwaitingSwitchover for 2 h \d+ min.*3 done Primary: switch-1/);
+    await shows(rowOf(page, 'expand'), /Idle ?ExpandingVolumes for 3 days/);
+    await shows(rowOf(page, 'shrink'), /2 of 2 ready, scaling down to 1/);
+    assert.deepEqual(await page.locator('#sets .badge').evaluateAll((badges) => badges.map((badge) => badge.className)),
+      ['badge warn', 'badge busy', 'badge busy']);
+    assert.equal(await page.locator('.summary .is-primary').getAttribute('title'), 'switch-1 (primary): done');
+    await shows(page.locator('#legend'), /h in hook f hook failed ✓ primary$/);
+    await screenshot(page, 'neosets');
   });
 
   test('keeps cluster text as text', async (t) => {
@@ -154,7 +213,7 @@ describe('the page', () => {
     await shows(rowOf(page, 'my-db'), /Pending.*Pods unknown$/);
     const stalled = { type: 'Stalled', status: 'True', reason: 'Test', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' };
     await scene.setStatus(set, { phase: 'Canary', conditions: [stalled] });
-    await shows(rowOf(page, 'my-db'), /Canary ?Stalled/);
+    await shows(rowOf(page, 'my-db'), /Canary ?Stalled: Test/);
   });
 
   test('follows the pods of a NeoSet, also without the GitLabCore CRD', async (t) => {

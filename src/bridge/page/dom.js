@@ -22,7 +22,13 @@ export function element(tag, className, ...children) {
 const PHASE_TONES = { Running: 'good', Idle: 'good', Completed: 'good', Failed: 'bad', Paused: 'warn', Suspended: 'warn', Pending: '', Deleting: '' };
 
 /** @param {string} phase */
-export const phaseBadge = (phase) => element('span', `badge ${PHASE_TONES[phase] ?? 'busy'}`, phase);
+export const phaseTone = (phase) => PHASE_TONES[phase] ?? 'busy';
+
+/**
+ * @param {string} phase
+ * @param {string} [tone]
+ */
+export const phaseBadge = (phase, tone = phaseTone(phase)) => element('span', `badge ${tone}`, phase);
 
 /** @param {string | false} text */
 export const note = (text) => text && element('div', 'muted', text);

@@ -16,7 +16,10 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 const keyOf = (row) => `${row.namespace}/${row.name}`;
 
 /** @param {Row} row */
-const rank = (row) => (row.phase === 'Failed' || ('stalled' in row && row.stalled) ? 0 : 1);
+function rank(row) {
+  if (row.phase === 'Failed' || ('stalled' in row && row.stalled)) return 0;
+  return 'blocked' in row && row.blocked ? 1 : 2;
+}
 
 /** @template {Row} T */
 export class List {

@@ -19,6 +19,8 @@ let state;
 /** Why neosetctl cannot be reached. */
 let lost = '';
 
+byId('legend').append(...sets.legend());
+
 const currentTab = () => (location.hash === '#neosets' ? 'sets' : 'releases');
 
 /**

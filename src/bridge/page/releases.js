@@ -4,7 +4,11 @@ import { callout, element, note, phaseBadge, siteLink } from './dom.js';
 import { postmortemLinks } from './postmortem.js';
 import { openConfirmation, openUpgrade } from './upgrade.js';
 
-/** @import {Release} from './types.js' */
+/** @import {Finding, Release} from './types.js' */
+
+/** @type {Record<string, string>} */
+const TITLES = { AdditionsKept: 'Fields added by other tools', UpgradeVersionsListed: 'Cannot list newer versions' };
+const MISSING = /(\w+ \S+) \(for ([^)]+)\)|and \d+ more/g;
 
 /**
  * @param {Release} release
@@ -39,14 +43,17 @@ function stageBar({ name, stage, stages }) {
 
 /** @param {Release} release */
 export function cells(release) {
-  const reason = release.reason || release.upgrade_reason;
+  const failure = release.phase === 'Failed' && release.attention.find(({ failed }) => failed)?.reason;
+  const reason = failure || release.reason || release.upgrade_reason;
   const unattended = !release.policy.startsWith('Static');
   return [
     [
       phaseBadge(release.phase),
       reason !== release.phase && reason && element('span', release.phase === 'Failed' ? 'reason error' : 'reason', reason),
+      note(release.reason !== reason && release.reason),
       note(!release.observed && 'Waiting for the controller'),
       note(release.warning && 'Needs objects that do not exist'),
+      note(release.attention.some(({ type }) => type === 'AdditionsKept') && TITLES.AdditionsKept),
     ],
     [
       element('span', 'version', [release.version, release.target_version].filter(Boolean).join(' → ')),
@@ -62,21 +69,39 @@ export function cells(release) {
   ];
 }
 
+/**
+ * The message names each object as "Secret NAME (for USER)". Its other sentences are the remedy.
+ * @param {string} message
+ */
+function missingObjects(message) {
+  const items = [...message.matchAll(MISSING)].map(([all, object, user]) => element('li', '', object ?? all, user && element('span', 'muted', ` for ${user}`)));
+  const remedy = message.split(/(?<=\.) /).filter((part) => !part.includes(' (for ')).join(' ');
+  return element('div', 'callout warn', element('strong', '', 'Missing objects'), element('ul', '', ...items), remedy);
+}
+
+/**
+ * @param {Release} release
+ * @param {Finding} finding
+ */
+function findingCallout(release, { type, reason, message, failed }) {
+  if (type === 'ReferencesResolved') return missingObjects(message);
+  const isUpgrade = message === release.upgrade_detail;
+  const isWork = type === 'Progressing' && release.conditions.some((other) => other.type === type && other.status === 'True');
+  const tone = isWork ? 'busy' : 'warn';
+  // Available repeats the missing objects.
+  return callout(failed ? 'bad' : tone, isUpgrade ? 'Upgrade' : (TITLES[type] ?? reason), message.replace(release.warning, '').trim());
+}
+
 /** @param {Release} release */
 export function details(release) {
-  const failed = release.phase === 'Failed';
-  const upgradeTone = release.phase === 'Upgrading' ? 'busy' : 'warn';
   const facts = [
     ['Hostname', siteLink(release.hostname)],
     ['Version setting', release.policy],
-    ...release.conditions.map(({ type, status, reason }) => [type, status === 'True' || !reason ? status : `${status} (${reason})`]),
   ];
   return [
-    release.upgrade_detail !== release.message && callout(failed ? 'bad' : upgradeTone, 'Upgrade', release.upgrade_detail),
-    callout(failed ? 'bad' : '', release.reason, release.message),
-    !release.message.includes(release.warning) && callout('warn', 'Missing objects', release.warning),
-    callout('warn', 'Cannot list newer versions', release.versions_problem),
+    ...release.attention.map((finding) => findingCallout(release, finding)),
     element('dl', '', ...facts.map(([term, value]) => element('div', '', element('dt', 'muted', term), element('dd', '', value)))),
+    element('p', 'conditions muted', release.conditions.map(({ type, status }) => `${type}: ${status}`).join(' · ')),
     postmortemLinks('GitLabCore', release),
     element('code', '', `neosetctl why gitlabcore/${release.name} -n ${release.namespace}`),
   ];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A row of the NeoSets tab.
-import { callout, element, note, phaseBadge } from './dom.js';
+import { callout, element, note, phaseBadge, phaseTone } from './dom.js';
 import { postmortemLinks } from './postmortem.js';
 
 /** @import {NeoSet, Pod} from './types.js' */
@@ -20,6 +20,8 @@ const LOOKS = {
   'held back': ['', '–'],
   missing: ['missing', ''],
   terminating: ['warn', '×'],
+  'not taken over': ['warn', 'o'],
+  'not wanted': ['', '↓'],
   'in hook': ['busy', 'h'],
   'hook failed': ['bad', 'f'],
 };
@@ -27,10 +29,24 @@ const LOOKS = {
 /** @param {Pod} pod */
 const label = (pod) => (pod.role ? `${pod.name} (${pod.role})` : pod.name);
 
+/**
+ * @param {string} state
+ * @param {boolean} isPrimary
+ */
+function square(state, isPrimary) {
+  const [tone, sign] = LOOKS[state] ?? ['', '?'];
+  return element('span', `pod ${tone}${isPrimary ? ' is-primary' : ''}`, sign);
+}
+
+/** What the tiles mean. */
+export const legend = () => [
+  ...Object.keys(LOOKS).map((state) => element('li', '', square(state, false), state)),
+  element('li', '', square('done', true), 'primary'),
+];
+
 /** @param {Pod} pod */
 function tile(pod) {
-  const [tone, sign] = LOOKS[pod.state] ?? ['', '?'];
-  const node = element('span', `pod ${tone}`, sign);
+  const node = square(pod.state, pod.role === 'primary');
   node.setAttribute('role', 'img');
   node.title = `${label(pod)}: ${pod.state}`;
   return node;
@@ -39,9 +55,40 @@ function tile(pod) {
 /** @param {Pod[]} pods */
 function tally(pods) {
   /** @type {Map<string, number>} */
-  const counts = new Map();
-  for (const { state } of pods) counts.set(state, (counts.get(state) ?? 0) + 1);
-  return [...counts].map(([state, count]) => `${count} ${state}`).join(', ');
+  const states = new Map();
+  for (const { state } of pods) states.set(state, (states.get(state) ?? 0) + 1);
+  return [...states].map(([state, count]) => `${count} ${state}`).join(', ');
+}
+
+/** @param {number} minutes */
+function duration(minutes) {
+  if (minutes < 1) return 'under a minute';
+  if (minutes < 60) return `${minutes} min`;
+  return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h ${minutes % 60} min` : `${Math.floor(minutes / (24 * 60))} days`;
+}
+
+/**
+ * The phase describes only the rollout, so it is never green while something else is unmet.
+ * @param {NeoSet} set
+ */
+function toneOf(set) {
+  const tone = phaseTone(set.phase);
+  if (set.stalled || tone === 'bad') return 'bad';
+  if (set.blocked) return 'warn';
+  return set.reason && tone === 'good' ? 'busy' : tone;
+}
+
+/** @param {NeoSet} set */
+function wait(set) {
+  const reason = set.stalled ? `Stalled: ${set.reason}` : set.reason !== set.phase && set.reason;
+  const time = set.reason && set.waited_minutes >= 0 && `for ${duration(set.waited_minutes)}`;
+  return element('span', set.stalled ? 'reason error' : `reason${set.blocked ? ' warning' : ''}`, [reason, time].filter(Boolean).join(' '));
+}
+
+/** @param {NeoSet} set */
+function counts({ ready, updated, existing, replicas }) {
+  const total = Math.max(replicas, existing, ready);
+  return `${ready} of ${total} ready, ${total > replicas ? `scaling down to ${replicas}` : `${updated} updated`}`;
 }
 
 /** @param {NeoSet} set */
@@ -51,9 +98,9 @@ export function cells(set) {
   const hidden = set.pods.length - PICTURE_MAX;
   return [
     [
-      phaseBadge(set.phase),
-      set.stalled && element('span', 'reason error', 'Stalled'),
-      note(set.observed ? `${set.ready} of ${set.replicas} ready, ${set.updated} updated` : 'Waiting for the controller'),
+      phaseBadge(set.phase, toneOf(set)),
+      wait(set),
+      note(set.observed ? counts(set) : 'Waiting for the controller'),
     ],
     [element('span', 'version', [...images].join(' → '))],
     [
@@ -71,7 +118,7 @@ const podLine = (pod) =>
 /** @param {NeoSet} set */
 export function details(set) {
   return [
-    callout(set.phase === 'Failed' ? 'bad' : '', '', set.message),
+    callout(toneOf(set) === 'good' ? '' : toneOf(set), '', set.message),
     element('ul', 'pod-list', ...set.pods.map(podLine)),
     postmortemLinks('NeoSet', set),
     element('code', '', `neosetctl why ${set.name} -n ${set.namespace}`),

@@ -5,16 +5,18 @@
  * @typedef {{namespace: string, name: string, phase: string, message: string, observed: boolean, has_postmortem: boolean}} Row
  * @typedef {{version: string, hops: string[], problem: string}} Offer
  * @typedef {{type: string, status: string, reason?: string}} Condition
+ * @typedef {{type: string, reason: string, message: string, failed: boolean}} Finding
  * @typedef {Row & {
  *   uid: string, resource_version: string, hostname: string, reason: string, upgrade_reason: string,
  *   upgrade_detail: string, version: string, gitlab_version: string, target_version: string, policy: string,
  *   config_map: string, versions_note: string, versions_problem: string, upgrades: Offer[], conditions: Condition[],
  *   warning: string, unconfirmed_version: string, stage: number, stages: number, skips_batched_check: boolean,
+ *   attention: Finding[],
  * }} Release
  * @typedef {{name: string, state: string, images: string, waits_for: string, role: string}} Pod
  * @typedef {Row & {
  *   current_image: string, target_image: string, replicas: number, ready: number, updated: number, pods: Pod[],
- *   stalled: boolean,
+ *   existing: number, stalled: boolean, blocked: boolean, reason: string, waited_minutes: number,
  * }} NeoSet
  * @typedef {{state: 'loading' | 'live' | 'forbidden' | 'missing' | 'disconnected', problem: string}} Source
  * @typedef {{

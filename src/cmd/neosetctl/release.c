@@ -61,6 +61,8 @@ static void find_in_view(const struct release_view *view, struct findings *findi
         findings_add(findings, "condition", "%s: %s", view->reason, view->message);
     if (*view->warning && !strstr(view->message, view->warning))
         findings_add(findings, "warning", "%s", view->warning);
+    if (*view->additions)
+        findings_add(findings, "additions", "%s", view->additions);
     CLEANUP_BUF struct buf offered = BUF_INIT(REPORT_BYTES_MAX);
     const cJSON *offer = NULL;
     cJSON_ArrayForEach (offer, view->upgrades)

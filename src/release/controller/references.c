@@ -59,6 +59,7 @@ bool task_check_references(struct pass *pass)
             str_replace(&refusal, pass->why);
         if (exists)
             continue;
+        /* Bridge makes a list of the phrases of this form. */
         CLEANUP_FREE char *text = xasprintf("%s %s (for %s)", json_str(reference, "kind"),
                                             json_str(reference, "name"), json_str(reference, "user"));
         json_append_str(*json_str(reference, "group") ? classes : for_pods, text);

@@ -35,6 +35,9 @@ static const cJSON *unmet_condition(const cJSON *object, bool is_upgrading)
         if (condition && !has_status(condition, "True"))
             return condition;
     }
+    const cJSON *volumes = kube_object_condition(object, VOLUMES_CONVERGED);
+    if (release_condition_is_failure(volumes))
+        return volumes;
     /* A release that is available may still be changing, or unable to. */
     return is_upgrading || str_equal(reason, "Reconciled") || str_equal(reason, "UpgradeComplete")
                ? NULL
@@ -119,10 +122,11 @@ static void add_versions(struct release_view *view, const cJSON *wanted)
     chart_versions_add_json(&listed, json_path(view->object, "status", "upgradeVersions", NULL));
     view->versions_note = versions_note(view, wanted, &listed);
     view->upgrades = json_new_array();
+    const char *selected = json_str(wanted, "version");
     if (!is_unattended(wanted) && !*view->config_map && !kube_object_is_deleting(view->object) &&
         semver_parse(view->version, &running))
         for (size_t i = listed.count - MIN(listed.count, (size_t)OFFERS_MAX); i < listed.count; i++)
-            if (semver_compare(&listed.items[i], &running) > 0)
+            if (semver_compare(&listed.items[i], &running) > 0 && !str_equal(listed.items[i].text, selected))
                 json_append_item(view->upgrades, offer(view, &listed, running, &listed.items[i]));
     chart_versions_done(&listed);
 }
@@ -143,6 +147,7 @@ void release_view_make(const cJSON *object, struct release_view *ret)
     const cJSON *upgrade = upgrade_condition(object), *unmet = unmet_condition(object, upgrade != NULL);
     const cJSON *listed = kube_object_condition(object, VERSIONS_LISTED);
     const cJSON *references = kube_object_condition(object, REFERENCES_RESOLVED);
+    const cJSON *additions = kube_object_condition(object, ADDITIONS_KEPT);
     const char *phase = text_at(status, "phase");
     *ret = (struct release_view){
         .object = object,
@@ -161,6 +166,7 @@ void release_view_make(const cJSON *object, struct release_view *ret)
         .policy = policy_text(wanted),
         .versions_problem = has_status(listed, "True") ? "" : text_at(listed, "message"),
         .warning = has_status(references, "False") ? text_at(references, "message") : "",
+        .additions = has_status(additions, "True") ? text_at(additions, "message") : "",
         .unconfirmed = str_equal(json_str(upgrade, "reason"), "BatchedMigrationsUnchecked")
                            ? text_at(status, "uncheckedVersion")
                            : "",
@@ -199,6 +205,9 @@ int release_view_check_upgrade(const struct release_view *view, const char *vers
         if (str_equal(json_str(entry, "version"), version))
             return *problem ? error_set(err, ERROR_REFUSED, "%s", problem) : 0;
     }
+    if (str_equal(json_path_str(view->object, "spec", "version", "version", NULL), version))
+        return error_set(err, ERROR_REFUSED, "GitLabCore %s in %s already selects %s.", view->name,
+                         view->namespace, version);
     return error_set(
         err, ERROR_REFUSED,
         "GitLabCore %s in %s offers no upgrade to %s. It needs a Static spec.version.version, and the "
@@ -265,6 +274,46 @@ char *release_view_next(const struct release_view *view)
     return xasprintf("kubectl get pods -n %s", view->namespace);
 }
 
+static bool needs_attention(const cJSON *condition, const char *type)
+{
+    const char *reason = json_str(condition, "reason");
+    if (str_equal(type, PROGRESSING))
+        return condition && !str_equal(reason, "Reconciled") && !str_equal(reason, "UpgradeComplete");
+    return has_status(condition, str_equal(type, ADDITIONS_KEPT) ? "True" : "False");
+}
+
+/* Progressing and Upgradeable often repeat another condition. */
+static void add_attention(cJSON *list, const cJSON *condition)
+{
+    const cJSON *other = NULL;
+    cJSON_ArrayForEach (other, list)
+        if (str_equal(json_str(other, "message"), text_at(condition, "message")))
+            return;
+    cJSON *entry = json_new_object();
+    json_add_str(entry, "type", text_at(condition, "type"));
+    json_add_str(entry, "reason", text_at(condition, "reason"));
+    json_add_str(entry, "message", text_at(condition, "message"));
+    json_add_bool(entry, "failed", release_condition_is_failure(condition));
+    json_append_item(list, entry);
+}
+
+/* Failures come first, then an upgrade, then causes before their effects. */
+static cJSON *attention_json(const cJSON *object)
+{
+    static const char *const types[] = {INITIALIZED, REFERENCES_RESOLVED, VOLUMES_CONVERGED, AVAILABLE,
+                                        PROGRESSING, UPGRADEABLE,         ADDITIONS_KEPT,    VERSIONS_LISTED};
+    cJSON *list = json_new_array();
+    for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+        if (release_condition_is_failure(kube_object_condition(object, types[i])))
+            add_attention(list, kube_object_condition(object, types[i]));
+    if (upgrade_condition(object))
+        add_attention(list, upgrade_condition(object));
+    for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+        if (needs_attention(kube_object_condition(object, types[i]), types[i]))
+            add_attention(list, kube_object_condition(object, types[i]));
+    return list;
+}
+
 cJSON *release_view_json(const struct release_view *view)
 {
     const cJSON *metadata = json_get(view->object, "metadata");
@@ -299,5 +348,6 @@ cJSON *release_view_json(const struct release_view *view)
     json_add_item(row, "upgrades", json_copy(view->upgrades));
     const cJSON *conditions = json_path(view->object, "status", "conditions", NULL);
     json_add_item(row, "conditions", cJSON_IsArray(conditions) ? json_copy(conditions) : json_new_array());
+    json_add_item(row, "attention", attention_json(view->object));
     return row;
 }

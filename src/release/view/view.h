@@ -19,6 +19,7 @@ struct release_view {
     char *versions_note;          /* "Latest version", "Newer versions unknown" or "10.0.1 available" */
     const char *versions_problem; /* why newer versions are unknown */
     const char *warning;          /* what rendered objects need and nothing has created */
+    const char *additions;        /* what other tools added to rendered objects */
     const char *unconfirmed;      /* the chart version whose batched migrations an upgrade waits for */
     int stage, stages;            /* of the hop in progress, from 1; stage 0: there is none */
     bool skips_batched_check;

@@ -54,6 +54,10 @@ static void the_reason_and_the_cause_follow_the_conditions(void **state)
         {"'phase':'Failed','upgrade':{}",
          NOT_READY "," CONDITION("Progressing", "False", "MigrationsJobFailed"), "WorkloadsNotReady",
          "MigrationsJobFailed", "has failed: About MigrationsJobFailed."},
+        {"'phase':'Failed'",
+         READY "," CONDITION("Progressing", "False", "Stalled") "," CONDITION("VolumesConverged", "False",
+                                                                              "Infeasible"),
+         "Infeasible", "", "has failed: About Infeasible."},
         {"'phase':7,'upgradeVersions':[1,'x']", "1,{}", "", "",
          "is waiting: No controller has reconciled its current spec yet."},
     };
@@ -124,6 +128,17 @@ static void an_offer_lists_its_hops_or_its_problem(void **state)
     }
 }
 
+static void the_selected_version_is_not_offered(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *object = core("'type':'Static','version':'10.0.1'", NEWER, LISTED);
+    CLEANUP_RELEASE_VIEW struct release_view view;
+    release_view_make(object, &view);
+    assert_int_equal(cJSON_GetArraySize(view.upgrades), 2);
+    assert_int_equal(release_view_check_upgrade(&view, "10.0.1", NULL), -ERROR_REFUSED);
+    assert_int_equal(release_view_check_upgrade(&view, "9.11.2", NULL), 0);
+}
+
 static const char failed[] =
     "{'status':{'observedGeneration':1,'phase':'Failed','conditions':[" HOOKS_FAILED "]}}";
 static const char running[] = "{'status':{'observedGeneration':2,'phase':'Running'," NEWER
@@ -188,6 +203,7 @@ int main(void)
         cmocka_unit_test(the_reason_and_the_cause_follow_the_conditions),
         cmocka_unit_test(only_a_static_instance_is_offered_upgrades),
         cmocka_unit_test(an_offer_lists_its_hops_or_its_problem),
+        cmocka_unit_test(the_selected_version_is_not_offered),
         cmocka_unit_test_setup_teardown(status_and_why_exit_as_they_do_for_a_neoset, stage_setup,
                                         stage_teardown),
         cmocka_unit_test_setup_teardown(a_missing_crd_is_named, stage_setup, stage_teardown),
