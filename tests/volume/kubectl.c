@@ -51,7 +51,7 @@ static int64_t count_lines(const char *name)
  * be. "no-server-N": request N finds no server. "forbidden": claims may not be written. "quota": 2Gi is too
  * much; "quota-full": every byte is. "lost-NAME": a claim's patch is not done. "born": with the first patch a
  * small claim appears. "flapping": the set's version rises behind every fourth request; "changes": its
- * generation with each look.
+ * generation with each look; "pod-starts": so does its count of Ready pods.
  * "no-namespace": there is none; "blind": whether there is one may not be asked.
  * "collector-off": what is deleted stays for a million looks. "not-orphan": a delete that would kill the
  * pods. */
@@ -114,6 +114,9 @@ static int get_set(const char *name)
     if (is_faulty("changes"))
         json_set_item(json_get(set, "metadata"), "generation",
                       json_new_int64(kube_object_generation(set) + 1));
+    cJSON *status = json_get(set, "status");
+    if (is_faulty("pod-starts"))
+        json_set_item(status, "readyReplicas", json_new_int64(json_int64_or(status, "readyReplicas", 0) + 1));
     show(set);
     if (is_faulty("flapping") && count_lines("calls") % 4 == 1)
         raise_version(set);

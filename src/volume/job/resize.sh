@@ -9,7 +9,7 @@
 # RESIZE_NAMESPACE         namespace of the StatefulSets
 # RESIZE_DECLARED          their desired state, as printed by `neosetctl resize declared`
 # RESIZE_TIMEOUT_SECONDS   how long to wait for a deleted StatefulSet to disappear, or for a driver that retries (default 300)
-# RESIZE_QUIET_SECONDS     how long a StatefulSet must be Ready and unchanged before it is deleted (default 6)
+# RESIZE_QUIET_SECONDS     how long a StatefulSet and its pod counts must be unchanged before it is deleted (default 6)
 #
 # Exit codes: 0 ready for the apply; 2 refused, nothing was written and a retry will not help; 1 any other failure, which
 # can be retried.
@@ -173,23 +173,37 @@ prove_delete() { # name
     fail "StatefulSet $1 cannot be deleted, nothing was written: $(why)"
 }
 
-# Made, ready and not on its way to anything, since pods that were born a moment ago would be lost: the delete of this very
-# state is in $work/body. Else $work/body is empty.
+# The garbage collector deletes, instead of orphaning, a pod that it has not seen yet, and the Job cannot read pods. So the
+# counts in the status must stay as they were when $work/counts.NAME was written. Pods need not be Ready: a full disk may be
+# why, or the next apply may be the fix. Leaves the delete of this very state in $work/body, else an empty file.
+counts='def counts: .status // {} | [.replicas, .readyReplicas, .updatedReplicas | . // 0];'
 read_quiet() { # name uid generation
     read_set "$1" "$work/set"
-    jq --arg uid "$2" --argjson generation "$3" "$orphan"'(.spec.replicas // 1) as $replicas |
+    [ -e "$work/counts.$1" ] || jq "$counts counts" "$work/set" >"$work/counts.$1" || fail "StatefulSet $1 cannot be read"
+    jq --arg uid "$2" --argjson generation "$3" --slurpfile before "$work/counts.$1" "$orphan$counts"'
         select(.metadata.uid == $uid and (.metadata.generation // 0) == $generation and
             (.status.observedGeneration // 0) == $generation and
-            (.status.replicas // 0) == $replicas and (.status.readyReplicas // 0) == $replicas) | orphan({})' \
+            (.status.replicas // 0) <= (.spec.replicas // 1) and counts == $before[0]) | orphan({})' \
         "$work/set" >"$work/body" || fail "StatefulSet $1 cannot be read"
     [ -s "$work/body" ]
 }
 how_far() { jq -r '"\(.status.readyReplicas // 0) of \(.spec.replicas // 1) pods are ready"' "$work/set"; }
+is_degraded() { jq -e '(.status.readyReplicas // 0) < (.spec.replicas // 1)' "$work/set" >/dev/null; }
+
+# The recreated StatefulSet lacks the annotation of `kubectl rollout restart`, so it updates every pod. With Parallel it would
+# begin with a Ready one, while another is down.
+would_restart_ready_pod() {
+    jq -e '.spec.podManagementPolicy == "Parallel" and .spec.updateStrategy.type != "OnDelete" and (.status.readyReplicas // 0) > 0
+        and .spec.template.metadata.annotations["kubectl.kubernetes.io/restartedAt"] != null' "$work/set" >/dev/null
+}
 
 check_quiet() {
     while IFS=$tab read -r name uid generation; do
         read_quiet "$name" "$uid" "$generation" ||
             fail "StatefulSet $name is not stable: $(how_far); its PVCs request the new size; rerun to continue"
+        if is_degraded && would_restart_ready_pod; then
+            fail "StatefulSet $name: $(how_far), and recreating it without its restartedAt annotation could restart a Ready one; its PVCs request the new size; rerun when all are Ready, or run \`neosetctl resize converge --allow-degraded\`, which keeps the annotation"
+        fi
     done <"$work/sets"
 }
 
@@ -201,6 +215,7 @@ delete_set() { # name uid generation
         if delete "$1"; then
             is_orphaning || fail "StatefulSet $1: ALARM: the delete did not orphan its pods: check the pods now"
             say "StatefulSet $1: deleted (cascade=orphan); its pods keep running"
+            ! is_degraded || say "StatefulSet $1: note: only $(how_far)"
             return 0
         fi
         sleep 1
@@ -301,6 +316,7 @@ done
 stop_at_infeasible
 while [ -s "$work/sets" ]; do
     wait_for_retries
+    rm -f "$work"/counts.*
     check_quiet
     sleep "$quiet_seconds"
     check_quiet
