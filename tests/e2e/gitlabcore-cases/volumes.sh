@@ -52,3 +52,38 @@ case_gitaly_volumes_expand_through_kills() {
     expect_gitaly_size 2Gi
     expect "$pods" pod_uids
 }
+
+# The test plays a driver that responds only after the StatefulSet was recreated.
+case_a_late_expansion_failure_is_reported_and_undone() {
+    install_gitaly
+    end_process resizer
+    set_values 'gitlab: {gitaly: {persistence: {size: 9Gi}}}'
+    eventually has_reason Progressing ExpandingVolumes
+    k patch pvc repo-data-gitlab-gitaly-0 --subresource=status --type merge -p '{"status": {"allocatedResources": {"storage": "9Gi"},
+        "conditions": [{"type": "ControllerResizeError", "status": "True", "message": "no such disk"}]}}' >/dev/null
+    run_passes
+    expect_match 'gitlab-gitaly-0: .*no such disk' message VolumesConverged
+    expect '' events VolumesExpanded
+    set_values 'gitlab: {gitaly: {persistence: {size: 1Gi}}}'
+    eventually is_settled
+    expect 1Gi get statefulset/gitlab-gitaly '.spec.volumeClaimTemplates[0].spec.resources.requests.storage'
+    expect_match 'still requests 9Gi' message VolumesConverged
+}
+
+case_a_pvc_that_was_expanded_directly_is_left_alone() {
+    make_class "$ns" true
+    make_volumes "$ns" 1
+    install_release 9.8.4 "$(extras "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: objects},
+        spec: {storageClassName: $ns, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}")"
+    eventually prints Bound get pvc/objects .status.phase
+    k patch pvc objects -p '{"spec": {"resources": {"requests": {"storage": "2Gi"}}}}' >/dev/null
+    k patch pvc objects --subresource=status -p '{"status": {"capacity": {"storage": "2Gi"}}}' >/dev/null
+    run_passes
+    expect Running core .status.phase
+    set_version 9.9.1
+    eventually is_settled
+    expect 9.9.1 core .status.version
+    expect 2Gi get pvc/objects .spec.resources.requests.storage
+    expect '' events DriftRepaired
+    expect '' core 'condition("AdditionsKept")'
+}
