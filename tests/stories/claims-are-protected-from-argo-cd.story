@@ -10,7 +10,7 @@ options_are() {
 }
 
 Given a PVC with options and other labels, one that a scale-down has left, and one of another workload
-claim data-db-0 old '{"argocd.argoproj.io/sync-options":"Validate=false, Delete=false"}'
+claim data-db-0 old '{"argocd.argoproj.io/sync-options":"Prune=true, Delete=false"}'
 claim data-db-5 db '{}'
 claim data-db-6 other '{}'
 When a NeoSet of two pods is created
@@ -18,7 +18,7 @@ neoset db replicas=2 claim=data
 wait_until settled db
 Then its new, mounted and retained PVCs are protected, and keep their options
 check options_are data-db-1 'Prune=false,Delete=false IgnoreExtraneous'
-wait_until options_are data-db-0 'Validate=false, Delete=false,Prune=false IgnoreExtraneous'
+wait_until options_are data-db-0 'Prune=false,Prune=true, Delete=false IgnoreExtraneous'
 wait_until options_are data-db-5 'Prune=false,Delete=false IgnoreExtraneous'
 And the other PVC is left alone
 stays 2 options_are data-db-6 'null null'

@@ -28,13 +28,29 @@ neoset db replicas=0 claim=data volumeClaimTemplates.0.spec.resources.requests.s
 Then it has no PVCs, and writes none
 wait_until volumes_say '^0 of 0 PVCs'
 stays 3 written_are
-When the other workload is gone
+When the other workload is a StatefulSet, and loses its pod
+create statefulset '{"metadata":{"name":"db"},"spec":{"replicas":0,"serviceName":"db","selector":{"matchLabels":{"app":"db"}},
+    "template":{"metadata":{"labels":{"app":"db"}},"spec":{"containers":[{"name":"app","image":"app:v1"}]}}}}'
+create revision "{\"metadata\":{\"name\":\"db-old\",\"labels\":{\"app\":\"db\"},\"ownerReferences\":[{\"apiVersion\":\"apps/v1\",\"kind\":\"StatefulSet\",
+    \"name\":\"db\",\"controller\":true,\"uid\":\"$(get statefulset db .metadata.uid)\"}]},\"revision\":1,\"data\":{}}"
+pause_for 1
 delete pod db-0
+wait_until gone claim data-db-0
+Then its retained PVC is still not ours
+stays 3 written_are
+When the StatefulSet is gone too
+delete statefulset db
 Then the retained PVC with our labels is ours
 wait_until written_are data-db-1
 wait_until volumes_say data-db-1
-When the pod that mounts a PVC is gone
+When another NeoSet mounts the last PVC, in place of that pod
+neoset other replicas=1 'template.spec.volumes=[{"name":"data","persistentVolumeClaim":{"claimName":"data-db-3"}}]'
+wait_until exists pod other-0
 delete pod copy
+wait_until gone pod copy
+stays 3 written_are data-db-1
+And then stops using it
+scale other 0
 Then that PVC is ours too
 wait_until written_are data-db-1 data-db-3
 check list_is claim 'map(.spec.resources.requests.storage) | unique | join(" ")' 1Gi

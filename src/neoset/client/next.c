@@ -56,7 +56,8 @@ char *pod_view_open_gate(const struct set_view *set, const struct pod_view *pod)
 static char *next_of_trouble(const struct set_view *set, const struct pod_view *pod)
 {
     CLEANUP_FREE char *logs = pod_view_logs(set, pod);
-    bool can_undo = set->is_rolling && !set->is_way_back && pod->version == POD_ON_UPDATE;
+    bool can_undo =
+        set->is_rolling && !set->is_way_back && !set->is_restoring && pod->version == POD_ON_UPDATE;
     return logs ? xasprintf("%s   (log of the crashed container%s)", logs,
                             can_undo ? "; neosetctl undo rolls back" : "")
                 : xasprintf("kubectl describe pod %s -n %s", pod->name, set->namespace);
@@ -135,7 +136,12 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     /* A failing pod may be why there is no primary, or why the budget allows nothing. */
     if (set->database_wait && (!trouble || str_equal(set->database_wait, NEOSET_HOOK_FAILED)))
         return set_view_next_of_database(set, pods);
-    if (str_equal(set->phase, "Failed") && is_rolling && !set->is_way_back)
+    /* Neither the template nor the spec is the likely cause then. */
+    const struct pod_view *waited = pod_views_waited_for(set, pods);
+    if (!trouble && waited && !waited->is_missing && !set->template_waits &&
+        (set->is_restoring || (str_equal(set->phase, "Failed") && !is_rolling)))
+        return next_of_trouble(set, waited);
+    if (str_equal(set->phase, "Failed") && is_rolling && !set->is_way_back && !set->is_restoring)
         return xasprintf("neosetctl undo %s -n %s   (rolls back; or apply a corrected template)", set->name,
                          set->namespace);
     if (trouble)

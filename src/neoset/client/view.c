@@ -71,6 +71,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .is_stalled = kube_object_condition_is_true(object, "Stalled"),
         .is_invalid =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_INVALID_SPEC),
+        .is_restoring = kube_object_condition_is_true(object, NEOSET_RETRIES_SUSPENDED),
         .lacks_room =
             str_equal(json_str(kube_object_condition(object, "Stalled"), "reason"), NEOSET_JOURNAL_FULL),
         .volumes_grow =
@@ -398,7 +399,8 @@ static char *phrase_of_ready(const struct set_view *set, const struct pod_view *
 {
     struct buf text = BUF_INIT(PHRASE_MAX);
     if (pod->ordinal - set->spec.start >= set->desired)
-        buf_addf(&text, "beyond the %" PRId64 " desired replicas: to be deleted", set->desired);
+        buf_addf(&text, "beyond the %" PRId64 " desired replicas: to be deleted%s", set->desired,
+                 set->is_invalid ? " once the spec is valid" : "");
     else if (pod->version != POD_ON_UPDATE)
         phrase_of_old(set, pod, &text);
     else

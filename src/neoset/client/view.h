@@ -40,6 +40,7 @@ struct set_view {
     bool owes_hooks;    /* status.hooks is not empty */
     bool is_stalled;
     bool is_invalid;     /* the controller rejects the spec, or a part of it */
+    bool is_restoring;   /* its pods predate the status, so a failure need not be the template's */
     bool lacks_room;     /* the disk of the controller's journal is full */
     bool volumes_grow;   /* VolumesConverged is False */
     bool is_adopting;    /* the adoption of a StatefulSet is unfinished */

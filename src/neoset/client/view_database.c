@@ -194,11 +194,11 @@ static char *next_of_hook(const struct set_view *set, const struct pod_views *po
         const struct pod_view *pod = &pods->items[i];
         if (pod->hook_has_failed && str_equal(pod->hook, hook_kind_text(HOOK_BEFORE_SCALE_DOWN)) &&
             spec_has_ordinal(&set->spec, pod->ordinal))
-            return xasprintf(
-                "kubectl patch neo/%s -n %s --type merge -p "
-                "'{\"spec\":{\"hooks\":{\"beforeScaleDown\":null}}}'   (keeps %s; save the hook first, "
-                "and add it back afterwards)",
-                set->name, set->namespace, pod->name);
+            return xasprintf("kubectl patch neo/%s -n %s --type merge -p "
+                             "'{\"spec\":{\"hooks\":{\"beforeScaleDown\":null}}}'   (keeps %s: first check "
+                             "that it is still a "
+                             "member and save the hook, then add it back)",
+                             set->name, set->namespace, pod->name);
         if (pod->hook_logs)
             return xasprintf("%s   (output of the failed %s hook)", pod->hook_logs, pod->hook);
         if (pod->hook_has_failed)

@@ -21,7 +21,7 @@ static const struct cached_claim *view_claim(void *context, const char *name)
 static bool view_claim_has_other_user(void *context, const char *name)
 {
     const struct view *view = context;
-    return cache_claim_has_other_user(view->controller->store, view->group->namespace, name);
+    return cache_claim_has_other_user(view->controller->store, view->group, name);
 }
 
 static bool view_open_step(void *context, enum kube_resource resource, const char *name,

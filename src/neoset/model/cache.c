@@ -295,6 +295,7 @@ void cache_drop(struct neoset_cache *cache, enum kube_resource resource, const c
         if (slot && str_equal(slot->cached->uid, uid))
             cache_remove_claim(cache, slot);
     } else if (resource == KUBE_REVISION) {
+        cache_note_statefulset(cache, last_state, false, 0);
         struct revision_slot *slot = cache_find_revision_slot(cache, namespace, name);
         if (slot && str_equal(slot->cached->uid, uid))
             cache_lose_revision(cache, slot);
@@ -344,7 +345,7 @@ void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32
         sweep_sets(cache, mark, list_version);
     } else if (resource == KUBE_POD) {
         cache_sweep_pods(cache, mark, list_version);
-        cache_sweep_mounts(cache, mark);
+        cache_sweep_users(cache, resource, mark);
     } else if (resource == KUBE_CLAIM) {
         struct claim_slot *slot = NULL, *next = NULL;
         HASH_ITER (hh, cache->claims, slot, next) {
@@ -352,6 +353,7 @@ void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32
                 cache_remove_claim(cache, slot);
         }
     } else if (resource == KUBE_REVISION) {
+        cache_sweep_users(cache, resource, mark);
         struct revision_slot *slot = NULL, *next = NULL;
         HASH_ITER (hh, cache->revisions, slot, next) {
             if (cache_is_swept(slot->mark, mark, slot->cached->version, list_version))
@@ -416,7 +418,8 @@ void cache_free(struct neoset_cache *cache)
     free_selectors(cache);
     free_groups(cache);
     cache_free_claims(cache);
-    cache_free_mounts(cache);
+    cache_free_users(&cache->mounts);
+    cache_free_users(&cache->statefulsets);
     cache_free_revisions(cache);
     intern_free(cache->pool);
     free(cache);

@@ -91,7 +91,7 @@ struct neoset_cache {
     struct set_group *groups;
     struct claim_slot *claims;
     struct claimant_slot *claimants;
-    struct mount_slot *mounts;
+    struct user_slot *mounts, *statefulsets; /* see cache_users.c */
     struct revision_slot *revisions;
     struct owner_slot *owners;
     size_t set_count;
@@ -122,8 +122,9 @@ const struct cached_claim *cache_find_claim(const struct neoset_cache *cache, co
 /* The PVCs that may belong to this NeoSet, including those of scaled-down ordinals, or NULL. */
 const struct claimant_slot *cache_find_claims(const struct neoset_cache *cache, const char *namespace,
                                               const char *set_name);
-/* A pod that no NeoSet controls mounts the PVC, and has not ended. */
-bool cache_claim_has_other_user(const struct neoset_cache *cache, const char *namespace, const char *name);
+/* A pod that the group's NeoSet does not control mounts the PVC, or a StatefulSet has the NeoSet's name. */
+bool cache_claim_has_other_user(const struct neoset_cache *cache, const struct set_group *group,
+                                const char *name);
 /* The revisions that uid controls; NULL: none. */
 const struct owner_slot *cache_find_revisions(const struct neoset_cache *cache, const char *uid);
 /* The namespace's revisions that have no controller, or NULL. */

@@ -275,6 +275,7 @@ void cache_take_revision(struct neoset_cache *cache, const cJSON *object, uint32
         slot->mark = mark;
     if (slot && cache_is_known(object, slot->cached->uid, slot->cached->version))
         return;
+    cache_note_statefulset(cache, object, true, mark);
     if (slot)
         cache_remove_revision(cache, slot);
     if (!is_ours)

@@ -20,10 +20,11 @@ bool cache_knows_pod_state(const struct neoset_cache *cache, const cJSON *object
 const char *cache_pod_version(const struct neoset_cache *cache, const char *namespace, const char *name);
 void cache_drop_pod(struct neoset_cache *cache, const char *namespace, const char *name, const char *uid);
 void cache_sweep_pods(struct neoset_cache *cache, uint32_t mark, const char *list_version);
-/* exists is false for a deleted pod. */
+/* exists is false for a deleted object. */
 void cache_note_mounts(struct neoset_cache *cache, const cJSON *pod, bool exists, uint32_t mark);
-void cache_sweep_mounts(struct neoset_cache *cache, uint32_t mark);
-void cache_free_mounts(struct neoset_cache *cache);
+void cache_note_statefulset(struct neoset_cache *cache, const cJSON *revision, bool exists, uint32_t mark);
+void cache_sweep_users(struct neoset_cache *cache, enum kube_resource resource, uint32_t mark);
+void cache_free_users(struct user_slot **index);
 void cache_notify_claim_changed(struct neoset_cache *cache, const char *namespace, const char *claim_name);
 void cache_take_claim(struct neoset_cache *cache, const cJSON *object, uint32_t mark);
 struct claim_slot *cache_find_claim_slot(const struct neoset_cache *cache, const char *namespace,

@@ -3,27 +3,31 @@
 
 #include "kube/object.h"
 
+/* Each is put in front of the options that the annotation has by then. */
 static const struct {
     const char *annotation, *option;
 } protections[] = {
-    {"argocd.argoproj.io/sync-options", "Prune=false"},
     {"argocd.argoproj.io/sync-options", "Delete=false"},
+    {"argocd.argoproj.io/sync-options", "Prune=false"},
     {"argocd.argoproj.io/compare-options", "IgnoreExtraneous"},
 };
 
-/* Options are separated by commas, and may have white space around them. */
+/* Options are separated by commas, and may have white space around them. Of "Prune=true,Prune=false", Argo CD
+ * may read only the first. */
 static bool has_option(const char *options, const char *option)
 {
     static const char blank[] = " \t\r\n";
+    size_t key_length = strcspn(option, "=") + (strchr(option, '=') != NULL);
     for (const char *at = options; at; at = strchr(at, ',')) {
         at += *at == ',';
         at += strspn(at, blank);
-        if (!str_starts_with(at, option))
+        if (strncmp(at, option, key_length) != 0)
             continue;
+        if (!str_starts_with(at, option))
+            return false;
         at += strlen(option);
         at += strspn(at, blank);
-        if (*at == ',' || *at == '\0')
-            return true;
+        return *at == ',' || *at == '\0';
     }
     return false;
 }
@@ -36,8 +40,8 @@ cJSON *claim_protection_missing(const cJSON *claim)
         options = options ? options : kube_object_annotation(claim, key);
         if (has_option(options, protections[i].option))
             continue;
-        CLEANUP_FREE char *merged = xasprintf("%s%s%s", options ? options : "",
-                                              options && *options ? "," : "", protections[i].option);
+        CLEANUP_FREE char *merged = xasprintf("%s%s%s", protections[i].option, options && *options ? "," : "",
+                                              options ? options : "");
         missing = missing ? missing : json_new_object();
         json_set_str(missing, key, merged);
     }

@@ -62,8 +62,8 @@ static bool check_hook(struct cached_set *cached, const cJSON *spec, const char 
         spec_complain(&cached->bad_setting, "spec.hooks.%s.template.spec.restartPolicy must be Never.", name);
     else if (selector_matches(json_get(spec, "selector"), labels))
         spec_complain(&cached->bad_setting,
-                      "the labels of spec.hooks.%s.template match spec.selector, so Services and "
-                      "PodDisruptionBudgets would count the hook's pod: give it other labels.",
+                      "the labels of spec.hooks.%s.template match spec.selector, so its pod would be taken "
+                      "for a member: give it other labels.",
                       name);
     else
         return true;

@@ -17,19 +17,39 @@ static bool is_shared_template(const struct plan *plan, const struct claim_templ
     return false;
 }
 
-bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim)
+/* "data-web" of the NeoSet "db" and "data" of "web-db" give the same names. */
+static bool has_labels_of_rival(const struct plan *plan, const struct cached_claim *claim)
+{
+    int ordinal = -1;
+    for (size_t i = 0; i < plan->snapshot->rival_count; i++) {
+        const struct cached_set *rival = plan->snapshot->rivals[i];
+        if (cached_set_claim_template(rival, claim->name, &ordinal) &&
+            cached_set_labels_claim(rival, claim->labels))
+            return true;
+    }
+    return false;
+}
+
+static bool has_other_user(const struct plan *plan, const struct cached_claim *claim)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
+    return snapshot->claim_has_other_user && snapshot->claim_has_other_user(snapshot->context, claim->name);
+}
+
+/* Our pod mounts whatever has the name. So either proof alone holds only if no other workload uses the PVC.
+ */
+bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim)
+{
     int ordinal = -1;
     const struct claim_template *template = cached_set_claim_template(plan->set, claim->name, &ordinal);
     if (!template)
         return false;
     const struct slot *slot = plan_find_slot(plan, ordinal);
     if (slot && slot_is_ours(slot) && cached_pod_has_claim(slot->pod, template->name))
-        return true;
+        return !(has_other_user(plan, claim) || has_labels_of_rival(plan, claim)) ||
+               cached_set_labels_claim(plan->set, claim->labels);
     return cached_set_labels_claim(plan->set, claim->labels) && !is_shared_template(plan, template) &&
-           !(snapshot->claim_has_other_user &&
-             snapshot->claim_has_other_user(snapshot->context, claim->name));
+           !has_other_user(plan, claim);
 }
 
 char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot)

@@ -29,7 +29,8 @@ static bool has_succeeded(const struct plan *plan, const struct slot *slot)
 
 bool plan_keeps_pod(const struct plan *plan, const struct slot *slot)
 {
-    if (plan_must_switch_over(plan, slot))
+    bool may_be_primary = plan->spec->awaits_switchover && !plan->set->primary && slot_is_healthy(slot);
+    if (plan_must_switch_over(plan, slot) || may_be_primary)
         return true;
     if (slot->is_desired)
         return !has_succeeded(plan, slot);

@@ -182,6 +182,8 @@ void plan_deselect_out_of_turn(struct plan *plan);
 
 /* Sets each slot's phase, and the counts. */
 void plan_phases(struct plan *plan);
+/* Waiting will not make the pod serve. */
+bool plan_is_stuck(struct plan *plan, const struct slot *slot);
 /* What the update revision does to this pod. Free the result with pod_change_done(). */
 struct pod_change plan_classify(struct plan *plan, const struct slot *slot);
 /* The settings that would avoid its recreation, or NULL; see pod_change_advice(). */
@@ -214,7 +216,7 @@ bool plan_retries_were_used(const struct plan *plan, const struct slot *slot);
 /* --- act ------------------------------------------------------------------------------------------------ */
 
 /* claims.c */
-/* One of our pods mounts the PVC; or it has our labels, and no other workload uses it. */
+/* Our pod mounts the PVC, and it has our labels; or one of the two holds, and no other workload uses it. */
 bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim);
 /* The name of a PVC that the pod was created without, or NULL. Its data may be in an emptyDir instead. */
 char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot);
@@ -326,6 +328,9 @@ bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
 bool plan_is_calling_off(const struct plan *plan);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
+/* Its update began, and it is not available. A pod that serves and only awaits an invalid hook does not
+ * count: it must not keep a fix from the failing pods. */
+bool plan_is_down_for_update(const struct plan *plan, const struct slot *slot);
 /* Sets `available` from `settled` and plan->next. */
 void plan_withhold_availability(struct plan *plan);
 /* Drops the hooks of updates that are over, and starts afterUpdate. */

@@ -83,9 +83,22 @@ void plan_phases(struct plan *plan)
         plan->available += slot->available || slot->undisturbed;
         plan->unavailable +=
             !slot->available && !(PLANT("budget-forgets-terminating") && !slot_is_live(slot));
-        plan->began_unavailable += slot_update_began(slot) && !slot->available;
+        plan->began_unavailable += plan_is_down_for_update(plan, slot);
         plan->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
     }
+}
+
+bool plan_is_stuck(struct plan *plan, const struct slot *slot)
+{
+    if (slot_is_live(slot))
+        return slot->pod->unschedulable || slot->failing_container ||
+               (slot->failing && slot_is_verified(slot));
+    if (slot->pod)
+        return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
+    return refusal && refusal->http != 409;
 }
 
 /* The pod counts as unavailable already, so it needs no further room. */

@@ -117,6 +117,13 @@ bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
            (run->state != HOOK_DUE || slot_has_revision(slot, plan->next.update_revision));
 }
 
+bool plan_is_down_for_update(const struct plan *plan, const struct slot *slot)
+{
+    bool awaits_invalid_hook = slot->settled && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
+                               plan_owes_after_update(plan, slot);
+    return slot_update_began(slot) && !slot->available && !awaits_invalid_hook;
+}
+
 void plan_withhold_availability(struct plan *plan)
 {
     for (size_t i = 0; (plan->stored.hooks.count > 0 || plan->set->budget) && i < plan->slot_count; i++) {

@@ -93,12 +93,27 @@ static bool has_room(struct plan *plan, struct slot *slot)
     return slot->is_retried;
 }
 
+/* The pod is being recreated, and has neither served again nor used up its time. */
+static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_for_lower_pod)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!pod)
+        return (slot->phase == PHASE_RECREATING || !waits_for_lower_pod) && !plan_is_stuck(plan, slot);
+    if (!slot->updated || slot->serving || slot->presence == PRESENCE_ENDED)
+        return false;
+    if (pod->deleting)
+        return !plan_is_stuck(plan, slot);
+    return !pod->state && !plan_has_passed(plan, pod->created_us + wait_ready_limit_us(plan->spec, pod));
+}
+
 void plan_count_retries(struct plan *plan)
 {
-    for (int i = 0; i < plan->spec->replicas; i++) {
-        const struct slot *slot = plan->order[i];
-        bool is_returning = !slot_is_live(slot) && (slot->phase == PHASE_RECREATING || slot->updated);
-        plan->retried += is_returning;
+    bool waits = false;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        slot->is_retried = slot->is_desired && is_returning(plan, slot, waits);
+        plan->retried += slot->is_retried;
+        waits |= plan->spec->management == NEOSET_ORDERED_READY && slot->is_desired && !slot->serving;
     }
     for (int i = 0; plan->snapshot->has_waits && i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];
@@ -124,7 +139,9 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
     bool is_unfinished = slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING;
     int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
     const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
-    if (!exited || (!is_unfinished && plan->snapshot->wall_us >= until_us))
+    /* A pod that has served since can start there, so one exit proves nothing. */
+    if (!exited || !(is_unfinished ||
+                     (plan->snapshot->wall_us < until_us && str_equal(exited->reason, "CrashLoopBackOff"))))
         return;
     CLEANUP_FREE char *terminating = plan_terminating_claim(plan, slot);
     if (!terminating && !plan_why_not_retried(plan, slot) && has_room(plan, slot))
@@ -133,6 +150,21 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
 }
 
 /* --- after a missed deadline ---------------------------------------------------------------------------- */
+
+/* Each patched container runs again after a rollback, and is only not ready. A new pod would interrupt its
+ * crash recovery. */
+static bool may_be_recovering(const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!pod->state || !pod->state->is_rollback || !slot->completion.seen || cached_pod_probes_ready(pod))
+        return false;
+    for (size_t i = 0; i < pod->state->container_count; i++) {
+        const struct cached_container *container = cached_pod_container(pod, pod->state->containers[i].name);
+        if (!container || container->state != CONTAINER_RUNNING || completion_is_previous(pod, container))
+            return false;
+    }
+    return true;
+}
 
 void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
 {
@@ -149,7 +181,8 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
                     failure);
         return;
     }
-    const char *why_not = plan_why_not_retried(plan, slot);
+    const char *why_not =
+        may_be_recovering(slot) ? "it may be in crash recovery" : plan_why_not_retried(plan, slot);
     if (why_not) {
         plan_report(plan, MESSAGE_FAILED,
                     "%s. The pod is not recreated, because %s. For details: kubectl describe pod %s -n %s.",
@@ -167,7 +200,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     }
     if (!has_room(plan, slot)) {
         plan_report(plan, MESSAGE_FAILED,
-                    "%s. The pod is not recreated while maxUnavailable other pods are being retried.",
+                    "%s. The pod is not recreated while maxUnavailable other pods are being recreated.",
                     failure);
         return;
     }

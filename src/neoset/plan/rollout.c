@@ -122,7 +122,7 @@ static void continue_updates(struct plan *plan)
     int down = 0;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        down += slot_update_began(slot) && !slot->available && !is_leaving_service(slot);
+        down += plan_is_down_for_update(plan, slot) && !is_leaving_service(slot);
     }
     for (int i = 0; i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];

@@ -35,20 +35,6 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
     return true;
 }
 
-/* Waiting will not bring the pod back. */
-static bool is_stuck(struct plan *plan, const struct slot *slot)
-{
-    if (slot_is_live(slot))
-        return slot->pod->unschedulable || slot->failing_container ||
-               (slot->failing && slot_is_verified(slot));
-    if (slot->pod)
-        return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
-    CLEANUP_FREE char *name = slot_name(plan, slot);
-    const struct refusal *refusal =
-        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
-    return refusal && refusal->http != 409;
-}
-
 /* A scale-down and an update together must not exceed maxUnavailable. A pod that is stuck does not count:
  * scaling down may be its remedy, by freeing a node or a quota. */
 static bool waits_for_update(struct plan *plan, const struct slot *victim)
@@ -62,7 +48,7 @@ static bool waits_for_update(struct plan *plan, const struct slot *victim)
         const struct slot *slot = plan->order[i];
         bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
         down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
-                !is_stuck(plan, slot);
+                !plan_is_stuck(plan, slot);
     }
     if (down >= plan->spec->max_unavailable)
         plan_report(plan, MESSAGE_CREATING,

@@ -90,6 +90,16 @@ static void report_in_doubt(struct plan *plan)
         plan_requeue_at(plan, snapshot->boot_us + OPEN_STEP_POLL_US);
 }
 
+/* Repairs continue, so what keeps one from succeeding must still be told. */
+static void report_bad_setting(struct plan *plan)
+{
+    CLEANUP_FREE char *other =
+        plan->priority >= MESSAGE_BLOCKED ? xasprintf(" Also: %s", plan->message) : NULL;
+    plan_report(plan, MESSAGE_INVALID,
+                "invalid spec: %s Meanwhile no healthy pod is updated or scaled away.%s",
+                plan->set->bad_setting, other ? other : "");
+}
+
 static void report_overall_state(struct plan *plan)
 {
     report_in_doubt(plan);
@@ -103,11 +113,7 @@ static void report_overall_state(struct plan *plan)
     if (plan->set->problem)
         plan_report(plan, MESSAGE_INVALID, "invalid spec: %s", plan->set->problem);
     if (plan->set->bad_setting)
-        plan_report(
-            plan, MESSAGE_INVALID,
-            "invalid spec: %s Meanwhile no healthy pod is updated or scaled away. Lost and failing pods "
-            "are still replaced.",
-            plan->set->bad_setting);
+        report_bad_setting(plan);
     if (plan->set->deleting)
         plan_report(plan, MESSAGE_INVALID, "the NeoSet is being deleted.");
     if (plan->spec->pause && !plan->set->waits_for_pods)

@@ -89,7 +89,7 @@ int adoption_protect_claims(struct adoption *adoption, const struct sight *sight
         return error_set(
             err, ERROR_REFUSED,
             "Argo CD could delete the PVCs once StatefulSet %s is gone, and they cannot be annotated "
-            "against that: %s. Run the command again with permission to list and patch PVCs",
+            "against that: %s. Correct that, and run the command again",
             adoption->wanted->name, error_text(own));
     adoption_say(adoption,
                  "the PVCs are not annotated against Argo CD yet; neoset-controller does that after the "

@@ -87,7 +87,9 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
         /* These repeat status.message, or report no problem. */
         if (str_equal(type, "Ready") || str_equal(type, "Reconciling") || str_equal(reason, "ScaledToZero"))
             continue;
-        bool is_bad = str_equal(type, "Stalled") ? str_equal(status, "True") : str_equal(status, "False");
+        bool is_bad = str_equal(
+            status,
+            str_equal(type, "Stalled") || str_equal(type, NEOSET_RETRIES_SUSPENDED) ? "True" : "False");
         bool is_said = message && str_equal(message, set->message);
         if (type && is_bad && !is_said)
             findings_add(findings, "condition", "%s is %s: %s%s%s", type, status,

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * When a pod that crashes after a rollback is recreated, and when it is not. */
+#include "failure_scene.h"
+
+#include "neoset/model/object.h"
+
+#define POD PODS_PATH "/mysql-0"
+#define CLAIM "/api/v1/namespaces/default/persistentvolumeclaims/data-mysql-0"
+#define WITH_CLAIMS                                                                                          \
+    "{\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{"                      \
+    "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}]}}"
+
+/* Every pod is patched to mysql:8.1 and back, and serves. */
+static void roll_there_and_back(struct scene *scene, int replicas)
+{
+    create_set(scene, replicas, 1, "mysql:8.0");
+    patch_set(scene, WITH_CLAIMS);
+    start(scene);
+    wait_for(scene, "Idle", "mysql:8.0", replicas, 60 * US_PER_S);
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", replicas, 120 * US_PER_S);
+    set_image(scene, "mysql:8.0");
+    wait_for(scene, "Completed", "mysql:8.0", replicas, 120 * US_PER_S);
+}
+
+static void kill_container(struct scene *scene, const char *pod)
+{
+    assert_true(kubelet_kill_container(sim_server_kubelet(scene->server), "default", pod, "mysql",
+                                       env_boot_us(scene->world)));
+    sim_server_poke(scene->server);
+}
+
+/* Whether mysql-0 is replaced once its container keeps exiting. */
+static bool is_recreated_for_crashing(struct scene *scene)
+{
+    CLEANUP_FREE char *before = uid_of(scene, POD);
+    behave(scene, POD, "crash");
+    pass(scene, US_PER_S);
+    kill_container(scene, "mysql-0");
+    pass(scene, 120 * US_PER_S);
+    CLEANUP_FREE char *after = uid_of(scene, POD);
+    return !str_equal(before, after);
+}
+
+static void it_is_recreated_once(void **state)
+{
+    roll_there_and_back(*state, 1);
+    assert_true(is_recreated_for_crashing(*state));
+    assert_false(is_recreated_for_crashing(*state));
+}
+
+static void one_exit_of_a_pod_that_has_served_is_no_reason(void **state)
+{
+    roll_there_and_back(*state, 1);
+    CLEANUP_FREE char *before = uid_of(*state, POD);
+    pass(*state, 610 * US_PER_S); /* the kubelet forgets its back-off */
+    kill_container(*state, "mysql-0");
+    pass(*state, 60 * US_PER_S);
+    CLEANUP_FREE char *after = uid_of(*state, POD);
+    assert_string_equal(before, after);
+}
+
+static void a_pod_in_crash_recovery_stays_past_its_deadline(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 1, 1);
+    CLEANUP_FREE char *before = uid_of(scene, POD);
+    set_image(scene, "mysql:crash");
+    pass(scene, 30 * US_PER_S);
+    behave(scene, POD, "never-ready");
+    set_image(scene, "mysql:8.0");
+    pass(scene, 900 * US_PER_S);
+    assert_says(scene, "may be in crash recovery");
+    CLEANUP_FREE char *after = uid_of(scene, POD);
+    assert_string_equal(before, after);
+}
+
+static void not_long_after_the_rollback(void **state)
+{
+    roll_there_and_back(*state, 1);
+    pass(*state, 1000 * US_PER_S);
+    assert_false(is_recreated_for_crashing(*state));
+}
+
+static void not_under_on_delete(void **state)
+{
+    roll_there_and_back(*state, 1);
+    patch_set(*state, "{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\"}}}");
+    assert_false(is_recreated_for_crashing(*state));
+}
+
+static void not_while_its_pvc_is_terminating(void **state)
+{
+    struct scene *scene = *state;
+    roll_there_and_back(scene, 1);
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", CLAIM, NULL, NULL, NULL), 200);
+    assert_false(is_recreated_for_crashing(scene));
+}
+
+/* As after the adoption of a pod that predates the claim template. */
+static void not_if_it_lacks_a_pvc(void **state)
+{
+    roll_there_and_back(*state, 1);
+    patch_set(*state,
+              "{\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"more\"},\"spec\":{"
+              "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}]}}");
+    assert_false(is_recreated_for_crashing(*state));
+}
+
+static void not_after_a_rollback_by_an_older_version(void **state)
+{
+    struct scene *scene = *state;
+    roll_there_and_back(scene, 1);
+    CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, POD), *update = NULL, *patch = json_new_object();
+    const char *text = kube_object_annotation(pod, NEOSET_STATE_ANNOTATION);
+    assert_int_equal(json_parse(text, strlen(text), &update, NULL), 0);
+    json_remove(update, "uid");
+    json_remove(update, "rollback");
+    CLEANUP_FREE char *older = json_print(update);
+    json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), NEOSET_STATE_ANNOTATION,
+                 older);
+    CLEANUP_FREE char *body = json_print(patch);
+    merge(scene, POD, body);
+    assert_false(is_recreated_for_crashing(scene));
+}
+
+static void a_pod_on_a_lost_node_does_not_prevent_it(void **state)
+{
+    struct scene *scene = *state;
+    roll_there_and_back(scene, 2);
+    behave(scene, PODS_PATH "/mysql-1", "node-lost");
+    pass(scene, US_PER_S);
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-1", NULL, NULL, NULL), 200);
+    pass(scene, 120 * US_PER_S);
+    assert_true(is_recreated_for_crashing(scene));
+}
+
+static void it_waits_for_the_pod_that_was_recreated_before(void **state)
+{
+    struct scene *scene = *state;
+    roll_there_and_back(scene, 2);
+    assert_true(kubelet_set_behaviour(sim_server_kubelet(scene->server), "never-ready"));
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-1", NULL, NULL, NULL), 200);
+    pass(scene, 10 * US_PER_S);
+    CLEANUP_FREE char *before = uid_of(scene, POD);
+    assert_false(is_recreated_for_crashing(scene));
+    behave(scene, PODS_PATH "/mysql-1", "ok");
+    pass(scene, 120 * US_PER_S);
+    CLEANUP_FREE char *after = uid_of(scene, POD);
+    assert_string_not_equal(before, after);
+}
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        scene_test(it_is_recreated_once),
+        scene_test(one_exit_of_a_pod_that_has_served_is_no_reason),
+        scene_test(a_pod_in_crash_recovery_stays_past_its_deadline),
+        scene_test(not_long_after_the_rollback),
+        scene_test(not_under_on_delete),
+        scene_test(not_while_its_pvc_is_terminating),
+        scene_test(not_if_it_lacks_a_pvc),
+        scene_test(not_after_a_rollback_by_an_older_version),
+        scene_test(a_pod_on_a_lost_node_does_not_prevent_it),
+        scene_test(it_waits_for_the_pod_that_was_recreated_before),
+    };
+    return cmocka_run_group_tests_name("rollback", tests, NULL, NULL);
+}
