@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/failure.h"
 
+#include <errno.h>
+
 enum error_code failure_code(int sqlite_code)
 {
     if (sqlite_code == SQLITE_IOERR_SHMSIZE)
@@ -24,12 +26,24 @@ enum error_code failure_code(int sqlite_code)
     }
 }
 
+/* SQLite reports a full disk only for ENOSPC from a write. A failed sync stays an error whatever its cause,
+ * because it leaves unknown what is on the disk. */
+static bool is_out_of_space(int sqlite_code, int last_errno)
+{
+    return (sqlite_code == SQLITE_IOERR_WRITE || sqlite_code == SQLITE_IOERR_TRUNCATE) &&
+           (last_errno == EDQUOT || last_errno == ENOSPC);
+}
+
 int failure_set(struct error **err, sqlite3 *db, int sqlite_code, const char *format, ...)
 {
+    /* sqlite3_system_errno() is not set by a failed COMMIT. */
+    int last_errno = errno;
     va_list args;
     va_start(args, format);
     CLEANUP_FREE char *what = xvasprintf(format, args);
     va_end(args);
+    if (is_out_of_space(sqlite_code, last_errno))
+        return error_set(err, ERROR_NO_SPACE, "%s: the disk is full (%s)", what, strerror(last_errno));
     /* The connection's message is richer where it speaks of the same failure. */
     const char *text =
         db && sqlite3_extended_errcode(db) == sqlite_code ? sqlite3_errmsg(db) : sqlite3_errstr(sqlite_code);

@@ -10,6 +10,7 @@
 /* NO_SPACE: full, also a -shm that cannot be made. LOCKED: another connection is in the way for now. CORRUPT,
  * FORBIDDEN, FAILED (anything else: of a write it means "unknown"). */
 enum error_code failure_code(int sqlite_code);
-/* Makes *err of the newest failure of db (may be NULL) with the code given; what: "journal FILE: append". */
+/* Makes *err of the newest failure of db (may be NULL) with the code given; what: "journal FILE: append".
+ * Call it before anything else can change errno, which tells an exceeded quota from a broken disk. */
 int failure_set(struct error **err, sqlite3 *db, int sqlite_code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

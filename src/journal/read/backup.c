@@ -72,9 +72,12 @@ static int fill(struct journal_reader *reader, const char *target,
     int code = sqlite3_open_v2(real, &db,
                                SQLITE_OPEN_READWRITE | SQLITE_OPEN_EXRESCODE | SQLITE_OPEN_NOFOLLOW, NULL);
     int result = code == SQLITE_OK ? 0 : fail(db, code, target, err);
-    /* It counts once it is whole and synced; until then nobody relies on it. */
+    /* It counts once it is whole and synced; until then nobody relies on it. The copy starts in WAL mode,
+     * which needs a shared mapping unless the lock is exclusive. */
     if (result == 0)
-        (void)sqlite3_exec(db, "PRAGMA synchronous=OFF; PRAGMA journal_mode=MEMORY", NULL, NULL, NULL);
+        (void)sqlite3_exec(
+            db, "PRAGMA locking_mode=EXCLUSIVE; PRAGMA synchronous=OFF; PRAGMA journal_mode=MEMORY", NULL,
+            NULL, NULL);
     if (result == 0)
         result = copy(reader, db, target, progress, context, err);
     if (result == 0)

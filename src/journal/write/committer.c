@@ -6,11 +6,14 @@
 
 #include "base/time_text.h"
 #include "journal/write/ballast.h"
+#include "journal/write/space.h"
 
 #include <utlist.h>
 
 enum { BUSY_RETRY_MS = 20, FULL_RETRY_MS = 1000, FULL_RETRY_MS_MAX = 5000, SPARE_BYTES_MAX = 1 << 20 };
 #define SOON_US (200 * US_PER_MS)
+/* The WAL holds old versions of pages, and with them deleted salts and bodies. */
+#define RECLAIM_US (60 * US_PER_S)
 
 /* --- what is durable -------------------------------------------------------------------------- */
 
@@ -119,6 +122,12 @@ static void end_watching(struct journal *journal)
 
 /* --- the jobs --------------------------------------------------------------------------------- */
 
+/* Neither full nor busy: what is on disk is unknown from then on. */
+static bool is_fatal(int result)
+{
+    return result < 0 && result != -ERROR_NO_SPACE && result != -ERROR_LOCKED;
+}
+
 /* On the worker. */
 static void run_commit(void *context)
 {
@@ -130,13 +139,22 @@ static void run_commit(void *context)
         error_free(STEAL(job->err));
         job->result = store_commit(store, job->batch, &job->err);
     }
+    if (job->result != -ERROR_NO_SPACE)
+        return;
+    error_free(STEAL(job->err));
+    job->result = space_reclaim_wal(store, &job->err);
+    if (is_fatal(job->result))
+        return;
+    error_free(STEAL(job->err));
+    job->result = store_commit(store, job->batch, &job->err);
 }
 
 /* On the worker. */
 static void run_checkpoint(void *context)
 {
     struct checkpoint_job *job = &((struct journal *)context)->checkpoint_job;
-    job->result = store_checkpoint(job->store, &job->err);
+    job->result = job->reclaims ? space_reclaim_wal(job->store, &job->err)
+                                : store_checkpoint(job->store, SQLITE_CHECKPOINT_PASSIVE, &job->err);
 }
 
 /* On the worker: is there room again? */
@@ -144,6 +162,21 @@ static void run_probe(void *context)
 {
     struct probe_job *job = &((struct journal *)context)->probe_job;
     job->has_ballast = ballast_make(job->store->place->ballast_path);
+    job->is_free_inside = !job->has_ballast && space_is_free_inside(job->store, job->limit_bytes);
+}
+
+static void on_reclaim(void *context)
+{
+    struct journal *journal = context;
+    journal->reclaim = NULL;
+    journal->wants_reclaim = true;
+    committer_pump(journal);
+}
+
+void committer_reclaim_later(struct journal *journal)
+{
+    if (!journal->reclaim)
+        journal->reclaim = env_timer_start(journal->env, RECLAIM_US, on_reclaim, journal);
 }
 
 /* What is pending is the flight from now on. */
@@ -194,7 +227,7 @@ static void on_probe(void *context)
 {
     struct journal *journal = context;
     journal->probe = NULL;
-    journal->wants_probe = true;
+    journal->wants_reclaim = journal->wants_probe = true;
     committer_pump(journal);
 }
 
@@ -211,12 +244,6 @@ static void turn_full(struct journal *journal, const char *text)
         "%s: cluster writes are paused; free space on the journal's disk and they resume automatically",
         text);
     journal->is_full = true;
-}
-
-/* Neither full nor busy: what is on disk is unknown from then on. */
-static bool is_fatal(int result)
-{
-    return result < 0 && result != -ERROR_NO_SPACE && result != -ERROR_LOCKED;
 }
 
 /* full is survived, busy is tried again, all else is the end. */
@@ -248,7 +275,7 @@ static void note_failure(struct journal *journal, int result, const struct error
  * what was begun. */
 static void note_room(struct journal *journal)
 {
-    if (journal->lost_ballast) {
+    if (journal->lost_ballast && !journal->is_free_inside) {
         if (!journal->is_full)
             turn_full(journal, "the disk of the journal is full (using the reserved space)");
         probe_after(journal, 0);
@@ -280,6 +307,7 @@ static void on_committed(void *context)
     if (job->result == 0) {
         note_durable(journal);
         note_room(journal);
+        committer_reclaim_later(journal);
         health_note_wal(journal, (int64_t)journal->store->wal_frames * STORE_FRAME_BYTES);
     } else {
         note_failure(journal, job->result, err);
@@ -296,19 +324,22 @@ static void on_checkpointed(void *context)
     /* No room for the copy, or somebody in the way: the WAL has it all, the next one will do. */
     if (is_fatal(journal->checkpoint_job.result))
         note_failure(journal, journal->checkpoint_job.result, err);
+    else if (journal->checkpoint_job.reclaims && journal->checkpoint_job.result != 1)
+        committer_reclaim_later(journal);
     committer_pump(journal);
 }
 
 static void on_probed(void *context)
 {
     struct journal *journal = context;
-    if (journal->probe_job.has_ballast) {
-        journal->lost_ballast = false;
+    journal->lost_ballast = !journal->probe_job.has_ballast;
+    journal->is_free_inside = journal->probe_job.is_free_inside;
+    if (journal->lost_ballast)
+        probe_after(journal, FULL_RETRY_MS_MAX);
+    if (!journal->lost_ballast || journal->is_free_inside) {
         /* A batch that still waits decides by itself. */
         journal->is_full = journal->flight != NULL && journal->is_full;
         health_changed(journal);
-    } else {
-        probe_after(journal, FULL_RETRY_MS_MAX);
     }
     committer_pump(journal);
 }
@@ -353,12 +384,15 @@ void committer_pump(struct journal *journal)
     if (journal->is_dead || hand_is_out(journal->hand))
         return;
     bool commits = journal->flight || (journal->wanted && batch_count(journal->pending) > 0);
-    if (store_checkpoint_is_due(journal->store)) {
-        journal->checkpoint_job = (struct checkpoint_job){.store = journal->store};
+    if (journal->wants_reclaim || store_checkpoint_is_due(journal->store)) {
+        journal->checkpoint_job =
+            (struct checkpoint_job){.store = journal->store, .reclaims = journal->wants_reclaim};
+        journal->wants_reclaim = false;
         hand_give(journal->hand, run_checkpoint, on_checkpointed, journal);
     } else if (journal->wants_probe) {
         journal->wants_probe = false;
-        journal->probe_job = (struct probe_job){.store = journal->store};
+        journal->probe_job =
+            (struct probe_job){.store = journal->store, .limit_bytes = journal->options.retention_bytes};
         hand_give(journal->hand, run_probe, on_probed, journal);
     } else if (retention_pump(journal, commits)) {
         return;
@@ -430,8 +464,9 @@ int committer_commit_now(struct journal *journal, struct error **err)
 void committer_stop(struct journal *journal)
 {
     struct env_timer **const timers[] = {
-        &journal->soon,  &journal->slow,         &journal->retry,           &journal->wake,
-        &journal->probe, &journal->health_timer, &journal->retention.timer, &journal->notes_timer};
+        &journal->soon,   &journal->slow,         &journal->retry,           &journal->wake,
+        &journal->probe,  &journal->health_timer, &journal->retention.timer, &journal->notes_timer,
+        &journal->reclaim};
     for (size_t i = 0; i < ARRAY_SIZE(timers); i++)
         env_timer_cancel(journal->env, timers[i]);
     bool committing = hand_is_out(journal->hand) && journal->commit_job.batch;

@@ -37,12 +37,15 @@ struct commit_job {
 };
 struct checkpoint_job {
     struct store *store;
+    bool reclaims; /* by space_reclaim_wal() */
     int result;
     struct error *err;
 };
 struct probe_job {
-    const struct store *store;
+    struct store *store;
+    int64_t limit_bytes;
     bool has_ballast;
+    bool is_free_inside;
 };
 
 struct look_job {
@@ -107,11 +110,12 @@ struct journal {
     struct durable_waiter *waiters; /* in order of seq */
     bool delivering;
 
-    struct env_timer *soon;  /* commit at the latest then */
-    struct env_timer *slow;  /* a commit is late then */
-    struct env_timer *retry; /* try the flight again then */
-    struct env_timer *probe; /* look for room again then */
-    struct env_timer *wake;  /* deliver what is durable */
+    struct env_timer *soon;    /* commit at the latest then */
+    struct env_timer *slow;    /* a commit is late then */
+    struct env_timer *retry;   /* try the flight again then */
+    struct env_timer *probe;   /* look for room again then */
+    struct env_timer *reclaim; /* empty the WAL then */
+    struct env_timer *wake;    /* deliver what is durable */
     struct env_timer *health_timer;
 
     size_t pending_notes; /* entries in `pending` that came from journal_note() */
@@ -119,8 +123,10 @@ struct journal {
 
     bool is_slow;
     bool is_full;
-    bool lost_ballast; /* it was given up: full until it is back */
+    bool lost_ballast;   /* it was given up: full until it is back */
+    bool is_free_inside; /* not full although the ballast is lost: see space_is_free_inside() */
     bool wants_probe;
+    bool wants_reclaim;
     bool is_dead;
     char *problem;
     char *locked_by;        /* who keeps our newest commit from being made, or NULL */
@@ -149,6 +155,8 @@ void journal_append_checkpoint(struct journal *journal);
 /* committer.c */
 /* Gives the worker what is next to do, if it is free. */
 void committer_pump(struct journal *journal);
+/* After any write: the WAL is to be emptied within a minute. */
+void committer_reclaim_later(struct journal *journal);
 /* Cancels the timers, takes the store back; what was handed over is durable or in flight again. */
 void committer_stop(struct journal *journal);
 /* Blocks: pending and flight in one transaction, on this thread. At start and at the end only. */

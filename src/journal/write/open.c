@@ -175,6 +175,7 @@ int journal_open(struct env *env, const struct journal_options *options, struct 
     }
     /* A program that cannot do without the reserve calls journal_require_reserve(). */
     (void)ballast_make(journal->place.ballast_path);
+    committer_reclaim_later(journal);
     committer_pump(journal); /* what an interrupted run left to delete */
     *ret = journal;
     return 0;

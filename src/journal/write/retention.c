@@ -153,6 +153,7 @@ static void on_slice(void *context)
 {
     struct journal *journal = context;
     struct retention *retention = &journal->retention;
+    committer_reclaim_later(journal);
     if (note_result(journal) && retention->job.rows == 0)
         rest(journal, retention->job.goes_on);
     committer_pump(journal);

@@ -6,10 +6,11 @@
 #include "journal/row.h"
 #include "journal/settings.h"
 #include "journal/write/ballast.h"
+#include "journal/write/space.h"
 
 #include <unistd.h>
 
-enum { CHECKPOINT_PAGES = 2000, OPEN_BUSY_MS = 10000 };
+enum { OPEN_BUSY_MS = 10000 };
 
 static const char *const statement_texts[STORE_STATEMENT_COUNT] = {
 #define X(name, sql) [STORE_##name] = sql,
@@ -102,7 +103,7 @@ static int open_once(const struct store_options *options, struct store **ret, st
     struct store *store = xcalloc(1, sizeof(*store));
     store->place = options->place;
     store->chain = chain_make();
-    store->checkpoint_at = CHECKPOINT_PAGES;
+    store->checkpoint_at = STORE_CHECKPOINT_PAGES;
     int result = set_up(store, options, err);
     if (result < 0) {
         store_close(store, false);
@@ -223,6 +224,8 @@ int store_commit(struct store *store, struct batch *batch, struct error **err)
     if (code != SQLITE_OK)
         return fail(store, code, "begin", err);
     code = insert_all(store, batch);
+    if (code == SQLITE_OK && store->is_behind)
+        code = space_allocate_pages(store);
     if (code != SQLITE_OK)
         return fail(store, code, "append", err);
     code = store_run(store, STORE_COMMIT, -1);
@@ -244,17 +247,21 @@ bool store_checkpoint_is_due(const struct store *store)
     return store->wal_frames >= store->checkpoint_at;
 }
 
-int store_checkpoint(struct store *store, struct error **err)
+int store_checkpoint(struct store *store, int mode, struct error **err)
 {
     int frames = 0;
     int done = 0;
-    int code = sqlite3_wal_checkpoint_v2(store->db, "main", SQLITE_CHECKPOINT_PASSIVE, &frames, &done);
+    /* First, because a partial checkpoint skips pages and would leave holes in the file. */
+    int code = space_allocate_pages(store);
+    if (code == SQLITE_OK)
+        code = sqlite3_wal_checkpoint_v2(store->db, "main", mode, &frames, &done);
     /* All copied: the next commit begins the WAL anew. A reader in the way: not before it grew by as much
      * again. */
     bool complete = code == SQLITE_OK && done >= frames;
-    store->checkpoint_at = (complete ? 0 : store->wal_frames) + CHECKPOINT_PAGES;
+    store->checkpoint_at = (complete ? 0 : store->wal_frames) + STORE_CHECKPOINT_PAGES;
     if (complete)
         store->wal_frames = 0;
+    store->is_behind = !complete;
     if (code != SQLITE_OK)
         return failure_set(err, store->db, code, "journal %s: checkpoint", store->place->path);
     return 0;

@@ -58,7 +58,7 @@
                         " (SELECT id FROM operation WHERE id <= ?1 ORDER BY id LIMIT ?2)")
 
 /* Of the WAL: a page of SQLite's usual size and what stands before it. */
-enum { STORE_FRAME_BYTES = 4096 + 24 };
+enum { STORE_FRAME_BYTES = 4096 + 24, STORE_CHECKPOINT_PAGES = 2000 };
 
 enum store_statement {
 #define X(name, sql) STORE_##name,
@@ -76,6 +76,7 @@ struct store {
     uint8_t tip_hash[SHA256_SIZE];
     struct place_files files; /* as they were after the first commit */
     bool has_files;
+    bool is_behind;    /* the newest checkpoint did not complete */
     int wal_frames;    /* in the WAL after the newest commit */
     int checkpoint_at; /* frames at which the next checkpoint is due */
 };
@@ -96,8 +97,8 @@ void store_close(struct store *store, bool checkpoint);
  * rolled back, the same batch may be tried again as it is. Anything else: unknown, the process must end. */
 int store_commit(struct store *store, struct batch *batch, struct error **err);
 bool store_checkpoint_is_due(const struct store *store);
-/* PASSIVE: never waits for readers. Errors as of store_commit(). */
-int store_checkpoint(struct store *store, struct error **err);
+/* mode is a SQLITE_CHECKPOINT_ constant. Never waits for readers. Errors as of store_commit(). */
+int store_checkpoint(struct store *store, int mode, struct error **err);
 /* Deletes at most limit rows of each table up to pruned_seq, in one transaction; only the bodies when
  * bodies_only. *ret_rows: how many entries and bodies went. */
 int store_prune(struct store *store, int64_t through_seq, int limit, bool bodies_only, int64_t *ret_rows,

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What the writer does about disk space. A WAL shrinks only after a checkpoint, and a checkpoint needs room
+ * in the database file, so that room is allocated while there still is some. Called by whoever holds the
+ * store. */
+#pragma once
+
+#include "journal/write/store.h"
+
+/* Grows the file to the size that a complete checkpoint will need, with the open transaction if there is one.
+ * Returns a SQLite result code. */
+int space_allocate_pages(struct store *store);
+/* Checkpoints, and empties the WAL unless the disk is so full that the WAL might not get its space back.
+ * Never waits for readers. Returns 1 if the WAL is empty, else 0 or an error as of store_commit(). */
+int space_reclaim_wal(struct store *store, struct error **err);
+/* Whether the file has outgrown limit_bytes, and retention has since freed so much of it that the journal
+ * needs no more of the disk. The file never shrinks, so there may never be room for the reserve again. */
+bool space_is_free_inside(struct store *store, int64_t limit_bytes);
