@@ -60,7 +60,8 @@ struct journal_open_operation {
     const char *name;
     const char *come_from;
     const char *go_to;
-    int64_t begun_us;
+    const char *detail; /* of its `begin`; may be NULL */
+    int64_t begun_us;   /* stays the same when retention gives the operation a new id */
 };
 
 /* Opens, creates or migrates the file; takes the lock; writes the `start` entry (durable on return). Blocks:
@@ -128,7 +129,9 @@ void journal_on_health(struct journal *journal, env_callback *changed, void *con
 typedef void journal_warning(void *context, const char *sentence);
 void journal_on_warning(struct journal *journal, journal_warning *warning, void *context);
 
-/* What is open, including what was appended and is not durable yet. */
+/* What is open, including what was appended and is not durable yet. Retention may give a wait, or an
+ * operation without open steps, a new id between two turns of the loop: find them by their object each time.
+ */
 const struct journal_open_step *journal_open_step_find(const struct journal *journal, int64_t step);
 /* The open step on an object that is not a `block`, or NULL. */
 const struct journal_open_step *journal_open_step_on(const struct journal *journal, const char *object,

@@ -32,6 +32,7 @@ struct acknowledged {
     char *head; /* the newest */
     int64_t seq;
     int count;
+    bool has_resting; /* the first commit opened what resting_life() never ends */
 };
 
 static struct acknowledged acknowledged;
@@ -123,6 +124,24 @@ static void long_life(struct journal_fixture *fixture)
     journal_fixture_crash(fixture);
 }
 
+/* An operation and its wait stay open, while a size limit removes each day that ends. */
+static void resting_life(struct journal_fixture *fixture)
+{
+    fixture->options.retention_bytes = 1;
+    if (!try_open(fixture))
+        return;
+    int64_t operation = journal_fixture_begin(fixture, "adopt");
+    journal_wait_begin(fixture->journal, operation, JOURNAL_WAIT_FAILED, "NeoSet", "db", "mysql", 0,
+                       "resting");
+    acknowledged.has_resting = true;
+    for (int day = 0; day < 3 && !vfs_power_is_off(); day++) {
+        roll(fixture, 1);
+        env_sim_run_for(fixture->env, 24 * 3600 * US_PER_S);
+    }
+    assert_true(vfs_power_is_off() || !journal_open_operation_at(fixture->journal, operation));
+    journal_fixture_crash(fixture);
+}
+
 /* Enough rows for a checkpoint in the middle of it. */
 static void fat_life(struct journal_fixture *fixture)
 {
@@ -149,6 +168,11 @@ static char *check_after(struct journal_fixture *fixture)
         return xstrdup(error_text(err));
     if (acknowledged.head && journal_check_head(fixture->journal, acknowledged.head) != JOURNAL_HEAD_GOES_ON)
         return xasprintf("acknowledged entry %lld is lost", (long long)acknowledged.seq);
+    const struct journal_open_operation *resting =
+        journal_open_operation_find(fixture->journal, "adopt", "NeoSet", "db", "mysql");
+    if (acknowledged.has_resting && acknowledged.count > 0 &&
+        !(resting && str_equal(journal_operation_failure(fixture->journal, resting->seq), "resting")))
+        return xstrdup("the open operation or its wait is lost");
     char *problem = journal_fixture_verify(fixture);
     if (problem)
         return problem;
@@ -222,6 +246,12 @@ static void a_cut_while_retention_works_loses_nothing_either(void **state)
     cut_at_each_call(long_life, LONG_LIFE_CUTS, 1);
 }
 
+static void a_cut_while_retention_moves_what_is_open_loses_nothing_either(void **state)
+{
+    (void)state;
+    cut_at_each_call(resting_life, LONG_LIFE_CUTS, 1);
+}
+
 static void a_cut_around_checkpoints_loses_nothing_either(void **state)
 {
     (void)state;
@@ -252,6 +282,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_cut_at_any_call_loses_nothing_that_was_acknowledged),
         cmocka_unit_test(a_cut_while_retention_works_loses_nothing_either),
+        cmocka_unit_test(a_cut_while_retention_moves_what_is_open_loses_nothing_either),
         cmocka_unit_test(a_cut_around_checkpoints_loses_nothing_either),
         cmocka_unit_test(a_disk_that_lies_is_caught),
     };

@@ -132,12 +132,18 @@ void journal_append_checkpoint(struct journal *journal)
 
 /* --- effects ---------------------------------------------------------------------------------- */
 
+cJSON *detail_parse(const char *text)
+{
+    CLEANUP_JSON cJSON *detail = NULL;
+    bool is_object = text && json_parse(text, strlen(text), &detail, NULL) == 0 && cJSON_IsObject(detail);
+    return is_object ? STEAL(detail) : json_new_object();
+}
+
 static void open_operation(struct journal *journal, struct batch_row *row)
 {
     const struct journal_entry *entry = &row->entry;
-    CLEANUP_JSON cJSON *detail = NULL;
-    if (entry->detail && json_parse(entry->detail, strlen(entry->detail), &detail, NULL) < 0)
-        detail = NULL;
+    CLEANUP_JSON cJSON *detail = detail_parse(entry->detail);
+    int64_t begun_us = json_int64_or(detail, JOURNAL_DETAIL_FIRST_BEGUN_US, entry->at_us);
     const char *from = json_str(detail, JOURNAL_DETAIL_FROM);
     const char *to = json_str(detail, JOURNAL_DETAIL_TO);
     row->effect.come_from = batch_copy_text(journal->pending, from ? from : "");
@@ -150,7 +156,8 @@ static void open_operation(struct journal *journal, struct batch_row *row)
                                               .name = entry->name,
                                               .come_from = row->effect.come_from,
                                               .go_to = row->effect.go_to,
-                                              .begun_us = entry->at_us,
+                                              .detail = entry->detail,
+                                              .begun_us = begun_us,
                                           });
 }
 

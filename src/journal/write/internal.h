@@ -151,6 +151,14 @@ struct batch_row *journal_append_row_at(struct journal *journal, const struct jo
 int64_t journal_mono_us(const struct journal *journal);
 /* A `checkpoint` entry when one is due. */
 void journal_append_checkpoint(struct journal *journal);
+/* An entry's detail as an object, which is empty if the text is NULL or no object. The caller's. */
+cJSON *detail_parse(const char *text);
+
+/* Members of the detail of what retention began again (carry.h). */
+#define JOURNAL_DETAIL_FIRST_BEGUN_US "first_begun_us"
+#define JOURNAL_DETAIL_CARRIED_US "carried_us"
+/* wait.c: ends the open wait and begins it again for this operation, with the time that it has spent. */
+void wait_carry(struct journal *journal, int64_t seq, int64_t operation);
 
 /* committer.c */
 /* Gives the worker what is next to do, if it is free. */

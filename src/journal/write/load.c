@@ -217,6 +217,9 @@ static int read_operation(struct journal *journal, sqlite3_stmt *statement, stru
 {
     (void)err;
     const char *namespace = text(statement, 3);
+    CLEANUP_JSON cJSON *detail = detail_parse(text(statement, 8));
+    int64_t begun_us =
+        json_int64_or(detail, JOURNAL_DETAIL_FIRST_BEGUN_US, sqlite3_column_int64(statement, 7));
     open_set_add_operation(journal->open, &(struct journal_open_operation){
                                               .seq = sqlite3_column_int64(statement, 0),
                                               .action = text(statement, 1),
@@ -225,7 +228,8 @@ static int read_operation(struct journal *journal, sqlite3_stmt *statement, stru
                                               .name = text(statement, 4),
                                               .come_from = text(statement, 5),
                                               .go_to = text(statement, 6),
-                                              .begun_us = sqlite3_column_int64(statement, 7),
+                                              .detail = text(statement, 8),
+                                              .begun_us = begun_us,
                                           });
     return 0;
 }
@@ -234,6 +238,7 @@ static int read_wait(struct journal *journal, sqlite3_stmt *statement, struct er
 {
     (void)err;
     const char *namespace = text(statement, 4);
+    CLEANUP_JSON cJSON *detail = detail_parse(text(statement, 10));
     open_set_add_wait(
         journal->open,
         &(struct open_wait){
@@ -246,6 +251,7 @@ static int read_wait(struct journal *journal, sqlite3_stmt *statement, struct er
             .reason = text(statement, 9),
             .budget_us = sqlite3_column_int64(statement, 6),
             .spent_us = PLANT("deadline-restarted-by-a-restart") ? 0 : sqlite3_column_int64(statement, 7),
+            .carried_us = json_int64_or(detail, JOURNAL_DETAIL_CARRIED_US, 0),
             .held = sqlite3_column_type(statement, 8) == SQLITE_NULL,
             .since_mono_us = sqlite3_column_int64(statement, 8),
         });
@@ -271,12 +277,11 @@ int load_open(struct journal *journal, struct error **err)
              "e.") ", o.unknowns FROM open_step AS o CROSS JOIN entry AS e ON e.seq = o.step"
                    " ORDER BY o.step",
          read_step},
-        {"SELECT id, kind, object, namespace, name, come_from, go_to, begun_us FROM operation WHERE ended_us "
-         "IS NULL"
-         " ORDER BY id",
+        {"SELECT id, kind, object, namespace, name, come_from, go_to, begun_us,"
+         " (SELECT detail FROM entry WHERE seq = id) FROM operation WHERE ended_us IS NULL ORDER BY id",
          read_operation},
         {"SELECT o.wait, e.operation, o.action, o.object, o.namespace, o.name, o.budget_us, o.spent_us, "
-         "o.since_us, e.reason"
+         "o.since_us, e.reason, e.detail"
          " FROM open_wait AS o CROSS JOIN entry AS e ON e.seq = o.wait ORDER BY o.wait",
          read_wait},
         {"SELECT (SELECT pruned_seq FROM meta), at_us FROM entry WHERE seq > (SELECT pruned_seq FROM meta)"

@@ -213,7 +213,7 @@ struct journal_open_operation *open_set_add_operation(struct open_set *set,
 {
     size_t text_size = size_of(operation->action) + size_of(operation->object) +
                        size_of(operation->namespace) + size_of(operation->name) +
-                       size_of(operation->come_from) + size_of(operation->go_to);
+                       size_of(operation->come_from) + size_of(operation->go_to) + size_of(operation->detail);
     struct item *item = add(&set->operations, operation->seq, text_size, operation->action, operation->object,
                             operation->namespace, operation->name);
     struct journal_open_operation *copy = &item->operation;
@@ -224,6 +224,7 @@ struct journal_open_operation *open_set_add_operation(struct open_set *set,
     copy->name = keep(item, operation->name);
     copy->come_from = keep(item, operation->come_from);
     copy->go_to = keep(item, operation->go_to);
+    copy->detail = keep(item, operation->detail);
     return copy;
 }
 

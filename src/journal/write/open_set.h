@@ -16,6 +16,7 @@ struct open_wait {
     const char *reason; /* NULL */
     int64_t budget_us;
     int64_t spent_us;      /* up to since_mono_us */
+    int64_t carried_us;    /* spent before retention began it again; not part of spent_us */
     int64_t since_mono_us; /* boot clock since the start of this run */
     bool held;
 };

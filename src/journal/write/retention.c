@@ -3,6 +3,8 @@
 
 #include "base/time_text.h"
 #include "journal/failure.h"
+#include "journal/write/carry.h"
+#include "journal/write/space.h"
 
 #include <stdio.h>
 
@@ -74,7 +76,7 @@ static int look_behind_open(struct retention_job *job)
     int64_t cut_seq = 0;
     uint8_t hash[SHA256_SIZE];
     int result = query(job, by_age, INT64_MAX, job->before_us, &cut_seq, hash);
-    job->is_held = cut_seq != 0;
+    job->is_held_past_age = cut_seq != 0;
     return result;
 }
 
@@ -93,11 +95,11 @@ static int survey(struct retention_job *job)
     job->goes_on = result == 0 && used > job->limit_bytes / 100 * percent;
     if (result < 0 || !job->goes_on)
         return result;
-    result = query(job, oldest_bodies, job->lowest_open, BODIES_AT_ONCE, &job->bodies_through, NULL);
+    result = query(job, oldest_bodies, job->lowest_fixed, BODIES_AT_ONCE, &job->bodies_through, NULL);
     if (result < 0 || job->bodies_through)
         return result;
-    result = query(job, by_size, job->lowest_open, 0, &job->cut_seq, job->cut_hash);
-    job->is_held = job->is_held || (result == 0 && !job->cut_seq && used > job->limit_bytes);
+    result = query(job, by_size, job->lowest_fixed, 0, &job->cut_seq, job->cut_hash);
+    job->is_held_past_size = result == 0 && !job->cut_seq && used > job->limit_bytes;
     return result;
 }
 
@@ -112,6 +114,13 @@ static void run_slice(void *context)
     struct retention_job *job = &((struct journal *)context)->retention.job;
     job->result = store_prune(job->store, job->through_seq, RETENTION_SLICE_ROWS, job->bodies_only,
                               &job->rows, &job->err);
+    if (job->result != -ERROR_NO_SPACE)
+        return;
+    error_free(STEAL(job->err));
+    job->result = space_reclaim_wal(job->store, &job->err);
+    if (job->result >= 0)
+        job->result = store_prune(job->store, job->through_seq, RETENTION_SLICE_ROWS, job->bodies_only,
+                                  &job->rows, &job->err);
 }
 
 /* --- on the loop ------------------------------------------------------------------------------ */
@@ -154,6 +163,7 @@ static void on_slice(void *context)
     struct journal *journal = context;
     struct retention *retention = &journal->retention;
     committer_reclaim_later(journal);
+    retention->has_rows_left = retention->job.result < 0;
     if (note_result(journal) && retention->job.rows == 0)
         rest(journal, retention->job.goes_on);
     committer_pump(journal);
@@ -172,7 +182,10 @@ static void on_announced(void *context)
 static void announce_range(struct journal *journal)
 {
     struct retention *retention = &journal->retention;
-    const struct retention_job *job = &retention->job;
+    struct retention_job *job = &retention->job;
+    int64_t before_seq = journal->last_seq;
+    /* In the same batch, so that what is open is never on disk without its entries. */
+    carry_forward(journal, job->cut_seq);
     CLEANUP_FREE char *hash = hex_encode(job->cut_hash, SHA256_SIZE);
     CLEANUP_FREE char *detail =
         xasprintf("{\"from\":%lld,\"through\":%lld,\"hash\":\"%s\"}", (long long)retention->pruned_seq + 1,
@@ -185,6 +198,9 @@ static void announce_range(struct journal *journal)
                                          .detail = detail});
     row->effect.pruned_seq = job->cut_seq;
     row->effect.pruned_hash = batch_copy(journal->pending, job->cut_hash, SHA256_SIZE);
+    /* With this much open, going on at once could move the same items without end. */
+    if (journal->last_seq - before_seq > JOURNAL_CHECKPOINT_ENTRIES / 2)
+        job->goes_on = false;
     retention->through_seq = job->cut_seq;
     retention->bodies_only = false;
 }
@@ -223,7 +239,12 @@ static void watch_held(struct journal *journal)
 {
     struct retention *retention = &journal->retention;
     int64_t now_us = env_boot_us(journal->env);
-    int64_t seq = retention->job.is_held ? open_set_lowest(journal->open) : 0;
+    const struct journal_open_step *step =
+        retention->job.is_held_past_size ? carry_oldest_step(journal) : NULL;
+    int64_t seq =
+        retention->job.is_held_past_age && !retention->job.cut_seq ? open_set_lowest(journal->open) : 0;
+    if (step)
+        seq = step->seq;
     if (seq != retention->held_seq) {
         retention->held_seq = seq;
         retention->warn_boot_us = now_us + HELD_LONG_US;
@@ -250,7 +271,8 @@ static void on_survey(void *context)
         return;
     }
     watch_held(journal);
-    if (retention->job.cut_seq)
+    /* An old operation may have opened a step since the survey began. */
+    if (retention->job.cut_seq && retention->job.cut_seq < carry_lowest_fixed(journal))
         announce_range(journal);
     else if (retention->job.bodies_through)
         announce_bodies(journal);
@@ -273,6 +295,7 @@ static void give_survey(struct journal *journal)
         .before_us = age_us > 0 ? MAX(env_wall_us(journal->env) - age_us, (int64_t)1) : 0,
         .limit_bytes = journal->options.retention_bytes,
         .lowest_open = MIN(open_set_lowest(journal->open), journal->durable_seq + 1),
+        .lowest_fixed = MIN(carry_lowest_fixed(journal), journal->durable_seq + 1),
         .goes_on = retention->job.goes_on && retention->look_now,
     };
     retention->look_now = false;
@@ -302,6 +325,9 @@ bool retention_pump(struct journal *journal, bool busy)
     if (!work || (busy && retention->commits_since_slice < COMMITS_A_SLICE))
         return false;
     retention->commits_since_slice = 0;
+    /* A survey would count these rows as in use, and let more go than it must. */
+    if (retention->has_rows_left)
+        retention->phase = RETENTION_DELETES;
     if (retention->phase == RETENTION_DELETES)
         give_slice(journal);
     else

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * How old entries are let go (README.md, "Retention"): first bodies, then whole ranges below a `checkpoint`
- * entry with nothing open inside, in slices of 1,000 rows between the commits. The chain still verifies and
- * the gap is explained. */
+ * entry, after what is open inside has moved (carry.h), in slices of 1,000 rows between the commits. The
+ * chain still verifies and the gap is explained. */
 #pragma once
 
 #include "base/error.h"
@@ -27,17 +27,19 @@ enum retention_phase {
 struct retention_job {
     struct store *store;
     /* in */
-    int64_t before_us;   /* entries older go; 0: no age limit */
-    int64_t limit_bytes; /* 0: no size limit */
-    bool goes_on;        /* size: it has begun and is not down yet; survey: it is still too much */
-    int64_t lowest_open; /* nothing at or above may go */
-    int64_t through_seq; /* slice: rows up to this one */
+    int64_t before_us;    /* entries older go; 0: no age limit */
+    int64_t limit_bytes;  /* 0: no size limit */
+    bool goes_on;         /* size: it has begun and is not down yet; survey: it is still too much */
+    int64_t lowest_open;  /* nothing at or above may go for its age */
+    int64_t lowest_fixed; /* nor, at or above this one, for the size limit */
+    int64_t through_seq;  /* slice: rows up to this one */
     bool bodies_only;
     /* out */
     int64_t cut_seq; /* survey: entries up to this may go; 0: none */
     uint8_t cut_hash[SHA256_SIZE];
     int64_t bodies_through; /* survey: bodies up to this step may go; 0: none */
-    bool is_held;           /* survey: more would go if nothing were open */
+    bool is_held_past_age;  /* survey: more would go if nothing were open */
+    bool is_held_past_size; /* survey: no range can go, and the journal is over its limit */
     int64_t rows;           /* slice: deleted */
     int result;
     struct error *err;
@@ -48,6 +50,7 @@ struct retention {
     int64_t through_seq;
     bool bodies_only;
     bool look_now;
+    bool has_rows_left; /* up to through_seq, because a slice failed */
     int64_t pruned_seq; /* entries up to this one are gone */
     int commits_since_slice;
     int64_t held_seq;        /* what is open and keeps others; 0: nothing does */

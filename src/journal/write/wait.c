@@ -5,8 +5,6 @@
 
 #include "base/time_text.h"
 
-#include <stdio.h>
-
 /* Of a run: a clock step or a long downtime must not turn healthy objects into failures. */
 #define GRACE_US (60 * US_PER_S)
 
@@ -22,6 +20,32 @@ static int64_t spent_at(const struct open_wait *wait, int64_t mono_us)
     return wait->spent_us + (wait->held ? 0 : MAX((int64_t)0, mono_us - wait->since_mono_us));
 }
 
+/* Of wait, all but seq, spent_us, since_mono_us and held. */
+static int64_t append_begin(struct journal *journal, struct open_wait wait)
+{
+    CLEANUP_FREE char *detail = wait.carried_us
+                                    ? xasprintf("{\"budget_us\":%lld,\"" JOURNAL_DETAIL_CARRIED_US "\":%lld}",
+                                                (long long)wait.budget_us, (long long)wait.carried_us)
+                                    : xasprintf("{\"budget_us\":%lld}", (long long)wait.budget_us);
+    struct batch_row *row = journal_append_row(journal, &(struct journal_entry){
+                                                            .kind = JOURNAL_WAIT_BEGIN,
+                                                            .operation = wait.operation,
+                                                            .action = wait.action,
+                                                            .object = wait.object,
+                                                            .namespace = wait.namespace,
+                                                            .name = wait.name,
+                                                            .reason = wait.reason,
+                                                            .detail = detail,
+                                                        });
+    row->effect.budget_us = wait.budget_us;
+    wait.seq = row->entry.seq;
+    wait.reason = row->entry.reason;
+    wait.since_mono_us = row->entry.mono_us;
+    open_set_add_wait(journal->open, &wait);
+    journal_append_checkpoint(journal);
+    return wait.seq;
+}
+
 int64_t journal_wait_begin(struct journal *journal, int64_t operation, const char *action, const char *object,
                            const char *namespace, const char *name, int64_t budget_us, const char *reason)
 {
@@ -29,33 +53,13 @@ int64_t journal_wait_begin(struct journal *journal, int64_t operation, const cha
     const struct open_wait *found = open_set_wait_on(journal->open, action, object, namespace, name);
     if (found)
         return found->seq;
-    char detail[64];
-    snprintf(detail, sizeof(detail), "{\"budget_us\":%lld}", (long long)budget_us);
-    struct batch_row *row = journal_append_row(journal, &(struct journal_entry){
-                                                            .kind = JOURNAL_WAIT_BEGIN,
-                                                            .operation = operation,
-                                                            .action = action,
-                                                            .object = object,
-                                                            .namespace = namespace,
-                                                            .name = name,
-                                                            .reason = reason,
-                                                            .detail = detail,
-                                                        });
-    row->effect.budget_us = budget_us;
-    int64_t seq = row->entry.seq;
-    open_set_add_wait(journal->open, &(struct open_wait){
-                                         .seq = seq,
-                                         .operation = operation,
-                                         .action = action,
-                                         .object = object,
-                                         .namespace = namespace,
-                                         .name = name,
-                                         .reason = row->entry.reason,
-                                         .budget_us = budget_us,
-                                         .since_mono_us = row->entry.mono_us,
-                                     });
-    journal_append_checkpoint(journal);
-    return seq;
+    return append_begin(journal, (struct open_wait){.operation = operation,
+                                                    .action = action,
+                                                    .object = object,
+                                                    .namespace = namespace,
+                                                    .name = name,
+                                                    .reason = reason,
+                                                    .budget_us = budget_us});
 }
 
 /* A row about an open wait. detail is the row's own object: {"wait":...,"spent_us":...} and what is added. */
@@ -116,6 +120,29 @@ void journal_wait_end(struct journal *journal, int64_t seq, const char *outcome)
     journal_append_checkpoint(journal);
 }
 
+void wait_carry(struct journal *journal, int64_t seq, int64_t operation)
+{
+    const struct open_wait *wait = must_find(journal, seq);
+    CLEANUP_FREE char *action = xstrdup(wait->action);
+    CLEANUP_FREE char *object = xstrdup(wait->object);
+    CLEANUP_FREE char *namespace = xstrdup_or_null(wait->namespace);
+    CLEANUP_FREE char *name = xstrdup(wait->name);
+    CLEANUP_FREE char *reason = xstrdup_or_null(wait->reason);
+    const struct open_wait copy = {.operation = operation,
+                                   .action = action,
+                                   .object = object,
+                                   .namespace = namespace,
+                                   .name = name,
+                                   .reason = reason,
+                                   .budget_us = wait->budget_us,
+                                   .carried_us = journal_wait_spent_us(journal, seq)};
+    bool was_held = wait->held;
+    journal_wait_end(journal, seq, "carried");
+    int64_t next = append_begin(journal, copy);
+    if (was_held)
+        journal_wait_hold(journal, next, NULL);
+}
+
 int64_t journal_wait_find(const struct journal *journal, const char *action, const char *object,
                           const char *namespace, const char *name)
 {
@@ -125,7 +152,8 @@ int64_t journal_wait_find(const struct journal *journal, const char *action, con
 
 int64_t journal_wait_spent_us(const struct journal *journal, int64_t wait)
 {
-    return spent_at(must_find(journal, wait), journal_mono_us(journal));
+    const struct open_wait *found = must_find(journal, wait);
+    return found->carried_us + spent_at(found, journal_mono_us(journal));
 }
 
 bool journal_wait_is_held(const struct journal *journal, int64_t wait)
@@ -139,7 +167,7 @@ bool journal_wait_has_spent(const struct journal *journal, int64_t seq, int64_t 
     const struct open_wait *wait = must_find(journal, seq);
     if (wait->held || env_boot_us(journal->env) - first_seen_boot_us < GRACE_US)
         return false;
-    return spent_at(wait, journal_mono_us(journal)) >= budget_us;
+    return journal_wait_spent_us(journal, seq) >= budget_us;
 }
 
 const char *journal_operation_failure(const struct journal *journal, int64_t operation)

@@ -6,6 +6,7 @@
 
 #include "base/time_text.h"
 #include "journal/verify.h"
+#include "journal/write/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -175,12 +176,123 @@ static void what_keeps_a_journal_above_its_size_limit_is_named(void **state)
     fixture->options.retention_bytes = 8 << 20;
     journal_fixture_open(fixture);
     journal_on_warning(fixture->journal, take_warning, &listener);
-    int64_t wait = journal_wait_begin(fixture->journal, 0, "approval", "NeoSet", "db", "other", DAY_US, NULL);
+    int64_t step = journal_fixture_intent(fixture, journal_fixture_begin(fixture, "adopt"), "mysql-0");
     fill(fixture, 12000);
     env_sim_run_for(fixture->env, DAY_US / 2);
     assert_in_range(listener.count, 1, 2);
-    CLEANUP_FREE char *named = xasprintf("entry %lld (wait approval of NeoSet db/other)", (long long)wait);
+    CLEANUP_FREE char *named = xasprintf("entry %lld (step ", (long long)step);
     assert_non_null(strstr(listener.text, named));
+    assert_int_equal(number(fixture, "SELECT pruned_seq FROM meta"), 0);
+}
+
+struct resting {
+    int64_t begun_us;
+    int64_t begun_boot_us;
+};
+
+/* A rollout with a running wait, a held one and a failure; and a wait without an operation. */
+static struct resting leave_open(struct journal_fixture *fixture)
+{
+    struct journal *journal = fixture->journal;
+    struct resting resting = {env_wall_us(fixture->env), env_boot_us(fixture->env)};
+    int64_t operation = journal_append(
+        journal, &(struct journal_entry){.kind = JOURNAL_BEGIN,
+                                         .action = "rollout",
+                                         .object = "NeoSet",
+                                         .namespace = "db",
+                                         .name = "held",
+                                         .detail = "{\"from\":\"v1\",\"to\":\"v2\",\"actor\":\"helm\"}"});
+    journal_wait_begin(journal, operation, "ready", "Pod", "db", "held-1", DAY_US, NULL);
+    journal_wait_begin(journal, 0, "approval", "NeoSet", "db", "other", DAY_US, NULL);
+    int64_t held = journal_wait_begin(journal, operation, "ready", "Pod", "db", "held-0", DAY_US, NULL);
+    env_sim_run_for(fixture->env, 7 * US_PER_S);
+    journal_wait_hold(journal, held, "paused");
+    fill(fixture, 10500); /* so that the next is outside the first range */
+    journal_wait_begin(journal, operation, JOURNAL_WAIT_FAILED, "NeoSet", "db", "held", 0, "it crashed");
+    return resting;
+}
+
+static void expect_still_open(struct journal_fixture *fixture, const struct resting *resting)
+{
+    const struct journal *journal = fixture->journal;
+    const struct journal_open_operation *operation =
+        journal_open_operation_find(journal, "rollout", "NeoSet", "db", "held");
+    assert_non_null(operation);
+    assert_true(operation->seq > number(fixture, "SELECT pruned_seq FROM meta"));
+    assert_string_equal(operation->go_to, "v2");
+    assert_non_null(strstr(operation->detail, "\"actor\":\"helm\""));
+    assert_int_equal(operation->begun_us, resting->begun_us);
+    assert_string_equal(journal_operation_failure(journal, operation->seq), "it crashed");
+    int64_t passed_us = env_boot_us(fixture->env) - resting->begun_boot_us;
+    int64_t running = journal_wait_find(journal, "ready", "Pod", "db", "held-1");
+    assert_int_equal(journal_wait_spent_us(journal, running), passed_us);
+    assert_true(journal_wait_has_spent(journal, running, passed_us, resting->begun_boot_us));
+    assert_int_equal(
+        journal_wait_spent_us(journal, journal_wait_find(journal, "approval", "NeoSet", "db", "other")),
+        passed_us);
+    int64_t held = journal_wait_find(journal, "ready", "Pod", "db", "held-0");
+    assert_true(journal_wait_is_held(journal, held));
+    assert_int_equal(journal_wait_spent_us(journal, held), 7 * US_PER_S);
+    assert_int_equal(number(fixture, "SELECT count(*) FROM open_wait"), 4);
+    must_verify(fixture);
+}
+
+static void open_operations_and_waits_move_out_of_the_way_of_the_size_limit(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 8 << 20;
+    journal_fixture_open(fixture);
+    struct resting resting = leave_open(fixture);
+    for (int round = 1; round <= 2; round++) {
+        env_sim_run_for(fixture->env, 120 * US_PER_S);
+        assert_true(number(fixture, "SELECT min(seq) FROM entry") >= 10000 * round);
+        expect_still_open(fixture, &resting);
+        journal_fixture_restart(fixture);
+        expect_still_open(fixture, &resting);
+        if (round == 1)
+            fill(fixture, 10000);
+    }
+    int64_t operation = journal_open_operation_find(fixture->journal, "rollout", "NeoSet", "db", "held")->seq;
+    journal_fixture_outcome(fixture, JOURNAL_APPLIED, journal_fixture_intent(fixture, operation, "held-0"));
+    journal_wait_go(fixture->journal, journal_wait_find(fixture->journal, "ready", "Pod", "db", "held-0"));
+    journal_fixture_end(fixture, operation, "completed");
+    journal_fixture_settle(fixture);
+    must_verify(fixture);
+}
+
+static void more_open_waits_than_the_limit_holds_move_once_a_minute(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 1 << 20;
+    journal_fixture_open(fixture);
+    for (int i = 0; i < 11000; i++) {
+        CLEANUP_FREE char *name = xasprintf("mysql-%d", i);
+        journal_wait_begin(fixture->journal, 0, "ready", "Pod", "db", name, DAY_US, NULL);
+    }
+    journal_fixture_settle(fixture);
+    env_sim_run_for(fixture->env, 90 * US_PER_S);
+    assert_int_equal(number(fixture, "SELECT count(*) FROM entry WHERE kind = 'pruned'"), 1);
+    assert_int_equal(number(fixture, "SELECT count(*) FROM open_wait"), 11000);
+    must_verify(fixture);
+}
+
+static void an_operation_that_opens_a_step_during_the_survey_stays(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 8 << 20;
+    journal_fixture_open(fixture);
+    int64_t operation = journal_fixture_begin(fixture, "rollout");
+    fill(fixture, 10500);
+    while (fixture->journal->retention.phase != RETENTION_LOOKS)
+        assert_true(env_sim_step(fixture->env));
+    int64_t step = journal_fixture_intent(fixture, operation, "mysql-0");
+    journal_fixture_settle(fixture);
+    env_sim_run_for(fixture->env, 120 * US_PER_S);
+    assert_int_equal(number(fixture, "SELECT pruned_seq FROM meta"), 0);
+    journal_fixture_outcome(fixture, JOURNAL_APPLIED, step);
+    env_sim_run_for(fixture->env, 120 * US_PER_S);
+    assert_true(number(fixture, "SELECT pruned_seq FROM meta") > operation);
+    must_verify(fixture);
 }
 
 static void an_open_wait_keeps_its_range_too(void **state)
@@ -316,6 +428,9 @@ int main(void)
         TEST(nothing_goes_below_what_is_open),
         TEST(what_keeps_old_entries_for_long_is_named),
         TEST(what_keeps_a_journal_above_its_size_limit_is_named),
+        TEST(open_operations_and_waits_move_out_of_the_way_of_the_size_limit),
+        TEST(more_open_waits_than_the_limit_holds_move_once_a_minute),
+        TEST(an_operation_that_opens_a_step_during_the_survey_stays),
         TEST(an_open_wait_keeps_its_range_too),
         TEST(near_its_size_limit_bodies_go_first_then_ranges),
         TEST(a_crash_between_the_announcement_and_the_deletion_is_finished_by_the_next_run),

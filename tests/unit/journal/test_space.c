@@ -141,6 +141,26 @@ static void it_is_reclaimed_when_it_also_used_up_the_reserve(void **state)
     expect_to_work(fixture);
 }
 
+/* An open step holds it past its limit until the disk is full. */
+static void a_journal_that_filled_its_disk_prunes_itself_and_works_without_the_reserve(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 48 * (int64_t)MIB;
+    open_on_disk_of(fixture, "size=112m");
+    int64_t step = journal_fixture_intent(fixture, journal_fixture_begin(fixture, "rollout"), "mysql-0");
+    fill(fixture, 200);
+    env_sim_run_for(fixture->env, 120 * US_PER_S);
+    assert_int_equal(journal_health(fixture->journal), JOURNAL_FULL);
+    journal_fixture_outcome(fixture, JOURNAL_APPLIED, step);
+    env_sim_run_for(fixture->env, 120 * US_PER_S);
+    expect_to_work(fixture);
+    journal_fixture_restart(fixture);
+    journal_require_reserve(fixture->journal);
+    env_sim_run_for(fixture->env, 10 * US_PER_S);
+    expect_to_work(fixture);
+    assert_non_null(journal_open_operation_find(fixture->journal, "rollout", "NeoSet", "db", "mysql"));
+}
+
 static void a_quota_is_a_full_disk(void **state)
 {
     struct journal_fixture *fixture = *state;
@@ -239,6 +259,7 @@ int main(void)
         TEST(it_is_reclaimed_after_a_restart_too),
         TEST(it_is_reclaimed_when_it_holds_many_new_pages),
         TEST(it_is_reclaimed_when_it_also_used_up_the_reserve),
+        TEST(a_journal_that_filled_its_disk_prunes_itself_and_works_without_the_reserve),
         TEST(a_quota_is_a_full_disk),
         TEST(a_deleted_salt_leaves_the_files_within_a_minute),
         TEST(a_backup_needs_no_shared_mapping),
