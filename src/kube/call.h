@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One request of a kube_client with all its terms, also a streaming one. kube_get and kube_write are made of
- * it, and the watch. Only src/kube includes this. */
+ * One request of a kube_client with all its options, including streaming. kube_get(), kube_write() and
+ * watches are built on it. Only src/kube includes this. */
 #pragma once
 
 #include "kube/response.h"
@@ -9,7 +9,7 @@
 #define KUBE_ACCEPT_METADATA_LIST                                                                            \
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
-/* Everything is borrowed for the call of kube_call_start. */
+/* Everything is borrowed until kube_call_start() returns. */
 struct kube_request {
     const char *method;
     const char *path;
@@ -20,19 +20,19 @@ struct kube_request {
     size_t body_length;
     const char *audit_id;
     enum http_pool pool;
-    int64_t timeout_us; /* from now on, the wait for credentials included; 0: none */
+    int64_t timeout_us; /* includes the wait for credentials; 0: none */
     int64_t idle_timeout_us;
-    bool write;                /* leaves at most once; everything else is read again after a 401 */
-    bool stores_nothing;       /* a write that may be repeated after all */
+    bool write;                /* sent at most once; a read is retried after a 401 */
+    bool stores_nothing;       /* a write that is safe to retry, such as a dry run */
     bool keeps_managed_fields; /* in the response to a write; otherwise the parser skips them */
     bool fresh_connection;
     bool (*before_send)(void *context);
-    /* With on_data a 2xx body is streamed and not kept. Both are called for a 2xx only, and may cancel this
-     * very call; false of on_data ends it as well, and done is called. */
+    /* With on_data, a 2xx body is streamed and not stored. Both callbacks run only for a 2xx, and may cancel
+     * this call. If on_data returns false, the call ends and done is called. */
     void (*on_status)(void *context);
     bool (*on_data)(void *context, const char *bytes, size_t length);
 };
 
-/* done is called once, from the loop, unless the call is cancelled (kube_call_cancel) first. */
+/* done is called once from the event loop, unless kube_call_cancel() is called first. */
 struct kube_call *kube_call_start(struct kube_client *client, const struct kube_request *request,
                                   kube_done *done, void *context);

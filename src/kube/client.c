@@ -26,19 +26,19 @@ struct kube_client {
     struct kube_counters counters;
 };
 
-/* waiting for credentials --> under way --> done
+/* waiting for credentials --> in flight --> done
  *                                 +--retry of what stores nothing--> waiting */
 struct kube_call {
     struct kube_client *client;
-    struct kube_request request; /* strings owned */
+    struct kube_request request; /* the call owns its strings */
     char *body;
     kube_done *done;
     void *context;
     int64_t deadline_us; /* boot clock; INT64_MAX: none */
-    bool waiting;        /* wait is in the credential's list */
+    bool waiting;        /* `wait` is queued for credentials */
     struct kube_credential_wait wait;
     struct env_timer *deadline; /* while waiting */
-    struct env_timer *begin;    /* the second try begins in a turn of its own */
+    struct env_timer *begin;    /* starts a retry from the event loop */
     struct kube_identity *identity;
     struct env_http *http;
     bool tried_again;    /* after a 401 */
@@ -69,8 +69,7 @@ static void call_free(struct kube_call *call)
     free(call);
 }
 
-/* Tells the caller, who may start new calls, cancel others, or free the client: call and client are not
- * touched after. */
+/* The callback may start or cancel calls, or free the client, so neither call nor client is used after it. */
 static void finish(struct kube_call *call, struct kube_decoded *decoded)
 {
     kube_done *done = call->done;
@@ -130,7 +129,7 @@ static bool retry_later(struct kube_call *call, const struct http_answer *http, 
     return true;
 }
 
-/* A read that was refused with a 401 is tried once more, with new credentials if there are any. */
+/* After a 401, a repeatable request is retried once, with new credentials if there are any. */
 static bool try_again(struct kube_call *call, const struct http_answer *http)
 {
     if (http->outcome != HTTP_ANSWERED || http->status != 401)
@@ -143,7 +142,7 @@ static bool try_again(struct kube_call *call, const struct http_answer *http)
     return true;
 }
 
-/* Where the credentials could not be renewed, the server's "Unauthorized" alone would mislead. */
+/* Adds why the credentials could not be renewed, because "Unauthorized" alone would mislead. */
 static void add_credential_problem(const struct kube_call *call, struct kube_decoded *decoded)
 {
     const char *problem = kube_credential_problem(call->client->credential);
@@ -156,7 +155,7 @@ static void on_http_done(void *context, const struct http_answer *http)
     struct kube_call *call = context;
     struct kube_client *client = call->client;
     call->http = NULL;
-    /* A certificate that is not trusted (any more): its authority may have been replaced in the file. */
+    /* The server's certificate is not trusted. The CA file may have been rotated, so read it again. */
     if (http->outcome != HTTP_ANSWERED && http->code == ERROR_FORBIDDEN)
         kube_credential_refused(client->credential, call->identity->generation);
     if (client->warn && http->warnings)
@@ -177,7 +176,7 @@ static void on_http_done(void *context, const struct http_answer *http)
     finish(call, &decoded);
 }
 
-/* The owner may cancel the call in each of these: it is not touched after theirs. */
+/* The owner may cancel the call in each of these callbacks, so the call is not used after them. */
 static bool on_http_before_send(void *context)
 {
     struct kube_call *call = context;
@@ -197,7 +196,7 @@ static bool on_http_data(void *context, const char *bytes, size_t length)
     return call->request.on_data(call->context, bytes, length);
 }
 
-/* The headers of a request; the array is the caller's and borrows. */
+/* The caller frees the array. Its strings are borrowed. */
 static struct http_header *make_headers(const struct kube_call *call, size_t *ret_count)
 {
     const struct kube_request *request = &call->request;
@@ -226,7 +225,7 @@ static struct http_header *make_headers(const struct kube_call *call, size_t *re
     return headers;
 }
 
-/* What is left of the call's time; INT64_MAX without a bound. */
+/* The time until the call's deadline, or INT64_MAX if it has none. */
 static int64_t left_us(const struct kube_call *call)
 {
     if (call->deadline_us == INT64_MAX)
@@ -264,7 +263,8 @@ static void send_request(struct kube_call *call)
     call->http = env_http_submit(client->env, &http, &callbacks, call);
 }
 
-/* The time that a person takes to log in does not count, except for a real write: its horizon is fixed. */
+/* An interactive login does not count against the timeout, except for a write that stores something: its
+ * horizon is fixed. */
 static bool pauses_for_login(const struct kube_call *call)
 {
     const struct kube_exec_plugin *plugin = call->client->config->exec;

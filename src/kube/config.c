@@ -4,7 +4,7 @@
 #include "kube/kubeconfig.h"
 #include "kube/pem.h"
 
-/* Where the kubelet puts a pod's account (fixed by Kubernetes). */
+/* Where the kubelet mounts a pod's service account. */
 #define ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount/"
 
 enum { KUBECONFIG_FILES_MAX = 100, NAMESPACE_FILE_MAX = 1024 };
@@ -56,7 +56,7 @@ struct kube_config *kube_config_of_url(const char *base_url)
     return config;
 }
 
-/* "https://10.96.0.1:443", "https://[fd00::1]:443"; the caller's. */
+/* "https://10.96.0.1:443" or "https://[fd00::1]:443". The caller frees it. */
 static char *service_url(const char *host, const char *port)
 {
     bool ipv6 = strchr(host, ':') && *host != '[';
@@ -75,7 +75,7 @@ static char *pod_namespace(struct env *env)
     return text.length ? buf_take(&text) : xstrdup("default");
 }
 
-/* The service account of the pod we run in. */
+/* Uses the service account of this process's pod. */
 static int load_in_cluster(struct env *env, struct kube_config **ret, struct error **err)
 {
     const char *host = env_variable(env, "KUBERNETES_SERVICE_HOST");
@@ -121,7 +121,7 @@ static int add_file(struct env *env, struct kubeconfig *merged, const char *path
     return kubeconfig_add(merged, path, buf_text(&text), text.length, err);
 }
 
-/* As add_file, but a file that does not exist is nothing to speak of. */
+/* Like add_file(), but a missing file is not an error. */
 static int add_file_if_there(struct env *env, struct kubeconfig *merged, const char *path, struct error **err)
 {
     bool found;
@@ -137,7 +137,7 @@ static int add_file_if_there(struct env *env, struct kubeconfig *merged, const c
     return result;
 }
 
-/* Each file of a colon-separated list. A file that is named twice is read once. */
+/* Adds each file of a colon-separated list. A file that is listed twice is read once. */
 static int add_list(struct env *env, struct kubeconfig *merged, const char *list, struct error **err)
 {
     CLEANUP_FREE char *copy = xstrdup(list);
@@ -173,8 +173,8 @@ static int refuse_nothing(const char *list, const char *home_file, struct error 
                      looked);
 }
 
-/* The sources in kubectl's order: --kubeconfig alone, else KUBECONFIG's list, else ~/.kube/config; and where
- * they define nothing, the pod's service account. */
+/* Uses kubectl's order: --kubeconfig, else the files in KUBECONFIG, else ~/.kube/config. If these define
+ * nothing, uses the pod's service account. */
 static int load(struct env *env, const struct kube_config_options *options, struct kube_config **ret,
                 struct error **err)
 {

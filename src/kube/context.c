@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
- * One context of a merged kubeconfig, checked and turned into a kube_config. */
+ *
+ * Validates one context of a merged kubeconfig and turns it into a kube_config. */
 #include "base/time_text.h"
 #include "kube/kubeconfig.h"
 #include "kube/pem.h"
@@ -9,7 +10,7 @@
 
 enum { LIST_MAX = 1000 }; /* arguments, variables, groups */
 
-/* What is being read: one entry, and how messages call it. */
+/* The kubeconfig entry that is being read, and its name in error messages. */
 struct reading {
     struct env *env;
     struct kubeconfig_entry entry;
@@ -32,7 +33,7 @@ static int copy_at(const struct reading *reading, const char *key, char **ret)
     return result;
 }
 
-/* Relative paths in a kubeconfig begin at its own folder. */
+/* Relative paths in a kubeconfig are resolved from that file's directory. */
 static char *path_from(const struct reading *reading, const char *path)
 {
     return *path == '/' ? xstrdup(path) : xasprintf("%s/%s", reading->entry.folder, path);
@@ -49,8 +50,8 @@ static int file_at(const struct reading *reading, const char *key, char **ret_pa
     return result;
 }
 
-/* Reads KEY-data (inline, wins) or the file that KEY names. *ret_pem and *ret_path stay as they are when
- * there is neither. */
+/* Reads the inline KEY-data, or else the file that KEY names. If there is neither, *ret_pem and *ret_path are
+ * unchanged. */
 static int pem_at(const struct reading *reading, const char *key, const char *label, char **ret_pem,
                   char **ret_path)
 {
@@ -200,7 +201,7 @@ static int read_plugin_environment(const struct reading *reading, const cJSON *e
     return 0;
 }
 
-/* command and args as one vector. */
+/* Joins command and args into one argv. */
 static int read_plugin_command(const struct reading *reading, const cJSON *exec, char ***ret)
 {
     const char *command = NULL;
@@ -276,8 +277,7 @@ static int read_plugin(const struct reading *reading, const cJSON *exec, struct 
     return result;
 }
 
-/* The cluster's own words to plug-ins: extensions: [{name: client.authentication.k8s.io/exec, extension:
- * ...}]. */
+/* The cluster's extension named client.authentication.k8s.io/exec as JSON, or NULL. The caller frees it. */
 static char *plugin_extension(const cJSON *cluster)
 {
     const cJSON *element;
@@ -289,7 +289,8 @@ static char *plugin_extension(const cJSON *cluster)
     return NULL;
 }
 
-/* Ways of old that are refused by name: a silent fall-back would act as somebody else, or as nobody. */
+/* Refuses unsupported authentication settings by name. Ignoring them would send requests as another user, or
+ * anonymously. */
 static int refuse_unsupported(const struct reading *reading)
 {
     const cJSON *provider = json_get(reading->entry.value, "auth-provider");
@@ -363,7 +364,7 @@ static int read_certificate(const struct reading *reading, struct kube_config *c
     return 0;
 }
 
-/* A header value: no control characters, so that nothing can be smuggled into the request. */
+/* The text becomes an HTTP header value, where a control character would allow header injection. */
 static int check_header_text(const struct reading *reading, const char *key, const char *text)
 {
     if (text && str_has_control_character(text))
@@ -393,7 +394,7 @@ static int read_user(const struct reading *reading, struct kube_config *config)
     int result = refuse_unsupported(reading);
     if (result == 0)
         result = read_impersonation(reading, config);
-    /* Without TLS no credential is sent (as kubectl). */
+    /* Like kubectl, send no credentials without TLS. */
     if (result < 0 || str_starts_with(config->server.base_url, "http://"))
         return result;
     result = read_certificate(reading, config);
@@ -406,7 +407,7 @@ static int read_user(const struct reading *reading, struct kube_config *config)
     if (result == 0)
         result = check_header_text(reading, "token", config->token);
     const cJSON *exec = json_get(reading->entry.value, "exec");
-    /* A static token or certificate wins over a plug-in (as kubectl). */
+    /* As in kubectl, a static token or certificate takes precedence over a plugin. */
     bool has_static = config->token || config->token_file || config->server.certificate_pem;
     if (result == 0 && exec && !cJSON_IsNull(exec) && !has_static)
         result = read_plugin(reading, exec, config);
@@ -433,8 +434,8 @@ static int choose_context(const struct kubeconfig *merged, const char *wanted, s
     return 0;
 }
 
-/* The cluster or user that the context names. -ERROR_NOT_FOUND with a sentence when it is nowhere; for a user
- * that the context leaves out, 0 and a NULL value: nobody in particular. */
+/* Finds the cluster or user that the context names. Returns -ERROR_NOT_FOUND if it is not defined. If the
+ * context names no user, returns 0 and an entry with a NULL value, which means anonymous. */
 static int find_part(const struct kubeconfig *merged, enum kubeconfig_section section, const char *key,
                      const struct kubeconfig_entry *context, struct kubeconfig_entry *ret, struct error **err)
 {

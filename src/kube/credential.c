@@ -8,12 +8,13 @@
 
 #include <utlist.h>
 
-/* Bound tokens live an hour and the kubelet renews them at 80 %: a minute is what every client takes. */
+/* Bound service account tokens last an hour, and the kubelet renews them at 80% of that. Other clients also
+ * reread them every minute. */
 #define REREAD_US (60 * US_PER_S)
 #define PLUGIN_TIMEOUT_US (30 * US_PER_S)
 /* A person may have to type a code or use a browser. */
 #define LOGIN_TIMEOUT_US (900 * US_PER_S)
-/* A plug-in may call a cloud: not for each request that is refused. */
+/* The minimum time between plugin runs. A plugin may call a cloud API, so it must not run for every 401. */
 #define PLUGIN_PAUSE_US (5 * US_PER_S)
 
 enum { PLUGIN_OUTPUT_MAX = 1024 * 1024, PLUGIN_ENVIRONMENT_MAX = 1002, STDERR_SHOWN = 200 };
@@ -23,15 +24,15 @@ struct kube_credential {
     const struct kube_config *config;
     struct kube_identity *current; /* NULL: nothing yet */
     uint64_t generation;
-    bool refused;       /* current was answered with a 401 */
-    int64_t read_us;    /* boot clock, of the files' last reading */
-    int64_t expires_us; /* wall clock, of a plug-in's answer */
-    int64_t started_us; /* boot clock, of the plug-in's last start; -1: never */
-    bool plugin_failed; /* the last run did */
-    char *problem;      /* of the last reading or run; NULL: it went well */
+    bool refused;       /* the server refused `current` */
+    int64_t read_us;    /* boot clock: when the files were last read */
+    int64_t expires_us; /* wall clock: when the plugin's credential expires */
+    int64_t started_us; /* boot clock: when the plugin last started; -1: never */
+    bool plugin_failed; /* in its last run */
+    char *problem;      /* why the last reload or run failed, or NULL */
     struct env_child *child;
-    struct env_timer *start_timer; /* the plug-in's next start */
-    struct env_timer *serve_timer; /* answers the first of waits */
+    struct env_timer *start_timer; /* the plugin's next start */
+    struct env_timer *serve_timer; /* calls back the first of `waits` */
     struct kube_credential_wait *waits;
 };
 
@@ -68,7 +69,7 @@ static bool server_equal(const struct http_server *a, const struct http_server *
            str_equal(a->key_pem, b->key_pem);
 }
 
-/* Makes server (taken over) and token the identity in use, unless nothing changed. */
+/* Makes server and token the current identity, unless they are unchanged. Takes ownership of server. */
 static void use(struct kube_credential *credential, struct http_server server, const char *token)
 {
     CLEANUP_FREE char *authorization = token ? xasprintf("Bearer %s", token) : NULL;
@@ -94,8 +95,8 @@ static void set_problem(struct kube_credential *credential, char *problem)
     credential->problem = problem;
 }
 
-/* Replaces *pem by the file's content when that is readable PEM: a rotation caught half-way keeps the old
- * one. */
+/* Replaces *pem with the file's content if that is valid PEM. A half-written file during a rotation leaves
+ * the old value. */
 static void reread_pem(struct kube_credential *credential, const char *path, const char *label, char **pem)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(KUBE_PEM_MAX);
@@ -130,7 +131,7 @@ static int read_token(struct kube_credential *credential, char **ret)
     return result;
 }
 
-/* What the files say now. A file that cannot be read leaves what was read before. */
+/* Reloads the token and certificate files. If a file cannot be read, its previous content stays in use. */
 static void read_files(struct kube_credential *credential)
 {
     const struct kube_config *config = credential->config;
@@ -149,7 +150,7 @@ static void read_files(struct kube_credential *credential)
         token = xstrdup_or_null(config->token);
     }
     if (config->token_file && !token)
-        http_server_done(&server); /* nobody: say so rather than call as nobody */
+        http_server_done(&server); /* fail instead of sending anonymous requests */
     else
         use(credential, server, token);
     if (token)
@@ -164,7 +165,7 @@ static void serve_soon(struct kube_credential *credential)
         credential->serve_timer = env_timer_start(credential->env, 0, serve, credential);
 }
 
-/* Is what we have good for another request? */
+/* Whether the current identity can be used for another request. */
 static bool is_valid(const struct kube_credential *credential)
 {
     if (!credential->current)
@@ -183,7 +184,8 @@ static struct kube_identity *reference(struct kube_identity *identity)
     return identity;
 }
 
-/* Answers one that waits, and is called again while there are more: each may cancel others, or free us. */
+/* Calls back one waiter per timer event, because a callback may cancel other waiters or free the
+ * credential. */
 static void serve(void *context)
 {
     struct kube_credential *credential = context;
@@ -211,7 +213,7 @@ static char *plugin_problem(const struct kube_exec_plugin *plugin, const struct 
                      result->exit_code, *line ? ": " : "", line);
 }
 
-/* Reads what the plug-in printed, and uses it. */
+/* Parses the plugin's output and makes it the current identity. */
 static int take_plugin_answer(struct kube_credential *credential, const struct child_result *result,
                               struct error **err)
 {
@@ -273,7 +275,7 @@ static void start_plugin(void *context)
     credential->child = env_child_start(credential->env, &spec, plugin_done, credential);
 }
 
-/* At most one run at a time, and after a failed one a pause. */
+/* Schedules a plugin run unless one is pending. After a failed run, the next one is delayed. */
 static void want_plugin(struct kube_credential *credential)
 {
     if (credential->child || credential->start_timer)

@@ -17,7 +17,7 @@ cJSON *kube_event_peek(const char *line, size_t length)
 {
     static const char *const path[] = {"object", "metadata", NULL};
     static const struct json_omission managed = {.parent = "metadata", .key = "managedFields", .depth = 3};
-    /* As servers write it; written in any other way it is read as a whole. */
+    /* API servers write the type first and without spaces. Any other form needs a full parse. */
     if (!begins_with(line, length, "{\"type\":\"MODIFIED\"") &&
         !begins_with(line, length, "{\"type\":\"ADDED\""))
         return NULL;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One line of a watch, read. Pure. Only src/kube and tests include this. */
+ * Parses one line of a watch stream. No I/O. Only src/kube and tests include this. */
 #pragma once
 
 #include "base/json.h"
@@ -17,17 +17,17 @@ struct kube_event {
     enum kube_event_type type;
     cJSON *tree;
     cJSON *object;       /* in tree */
-    const char *version; /* of object, in tree; NULL for an error */
+    const char *version; /* the object's resourceVersion, in tree; NULL for an error */
 };
 
-/* The object of an ADDED or MODIFIED line with its metadata alone (without managedFields), which is a
- * fraction of the work; NULL: another line, or one that kube_event_parse() has to judge. What follows the
- * metadata is not looked at. The caller's. */
+/* Parses only the metadata, without managedFields, of the object in an ADDED or MODIFIED event. That is much
+ * faster than a full parse, and ignores the rest of the line. Returns NULL for any other line, which needs
+ * kube_event_parse(). The caller frees the object. */
 cJSON *kube_event_peek(const char *line, size_t length);
-/* What is probably its object's resourceVersion, found by a search for the key: a quote inside of a string is
- * escaped, so that no string looks like it. False: none is found, or it does not fit into version. */
+/* Guesses the object's resourceVersion by searching the text for that key. No string value can match, because
+ * quotes inside strings are escaped. False if there is none, or if it does not fit in `room` bytes. */
 bool kube_event_guess_version(const char *line, size_t length, char *version, size_t room);
-/* -ERROR_INVALID with a sentence that repeats nothing of the line. kube_event_done frees *ret. */
+/* Returns -ERROR_INVALID with a message that does not quote the line. Free *ret with kube_event_done(). */
 int kube_event_parse(const char *line, size_t length, bool keeps_managed_fields, struct kube_event *ret,
                      struct error **err);
 void kube_event_done(struct kube_event *event);

@@ -48,7 +48,7 @@ void kubeconfig_free(struct kubeconfig *merged)
         return;
     for (size_t i = 0; i < KUBECONFIG_SECTION_COUNT; i++) {
         struct entry *entry = merged->entries[i];
-        HASH_CLEAR(hh, merged->entries[i]); /* the table; the entries stay linked */
+        HASH_CLEAR(hh, merged->entries[i]); /* frees only the table; the entries stay linked */
         while (entry) {
             struct entry *next = entry->hh.next;
             free(entry->name);
@@ -75,7 +75,7 @@ static char *folder_of(const char *path)
     return slash == path ? xstrdup("/") : xstrndup(path, (size_t)(slash - path));
 }
 
-/* An object, or NULL for a file that says nothing. */
+/* Sets *ret to an object, or to NULL for an empty file. */
 static int parse(const char *path, const char *text, size_t length, cJSON **ret, struct error **err)
 {
     size_t at = 0;
@@ -85,7 +85,7 @@ static int parse(const char *path, const char *text, size_t length, cJSON **ret,
     if (at == length)
         return 0;
     CLEANUP_JSON cJSON *tree = NULL;
-    /* A JSON text that YAML would read otherwise (tabs, long keys) is still JSON. */
+    /* Try JSON first, because a YAML parser misreads some valid JSON (tabs, long keys). */
     if (text[at] != '{' || json_parse(text, length, &tree, NULL) < 0) {
         struct yaml_documents documents = {0};
         int result = yaml_parse_last_wins(text, length, path, &documents, err);
@@ -153,7 +153,7 @@ static int add_entry(struct kubeconfig *merged, enum kubeconfig_section section,
     if (found && found->source == source)
         return error_set(err, ERROR_INVALID, "%s has the name '%s' twice in %s", source->path, name,
                          sections[section].list);
-    /* The first file that names it wins whole: nothing of a later one is mixed in (as kubectl). */
+    /* As in kubectl, the first file that defines a name wins, and later entries are not merged into it. */
     if (found)
         return 0;
     struct entry *entry = xcalloc(1, sizeof(*entry));
@@ -234,7 +234,7 @@ const char *kubeconfig_current_context(const struct kubeconfig *merged)
     return merged->current_context;
 }
 
-/* "a, b", grown by one. */
+/* Appends name to a comma-separated list. */
 static void add_to_text(char **text, const char *name)
 {
     char *longer = xasprintf("%s%s%s", *text, **text ? ", " : "", name);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Kubeconfig files, read and merged (kubeconfig.c), and one context of them turned into a kube_config
- * (context.c). Only config.c uses this: who else wants a configuration calls kube_config_load(). */
+ * Reads and merges kubeconfig files (kubeconfig.c), and turns one context into a kube_config (context.c).
+ * Only config.c uses this; other code calls kube_config_load(). */
 #pragma once
 
 #include "base/json.h"
@@ -16,11 +16,11 @@ void kubeconfig_free(struct kubeconfig *merged);
 DEFINE_CLEANUP(cleanup_kubeconfig, struct kubeconfig, kubeconfig_free);
 #define CLEANUP_KUBECONFIG __attribute__((cleanup(cleanup_kubeconfig)))
 
-/* Adds the text of one file (YAML or JSON; empty is fine). What an earlier file has set stays as it is. path
- * is for messages, and its folder is where relative paths inside begin. */
+/* Adds the text of one file, which is YAML, JSON or empty. Values from earlier files take precedence. path
+ * appears in messages, and relative paths in the file are resolved from its directory. */
 int kubeconfig_add(struct kubeconfig *merged, const char *path, const char *text, size_t length,
                    struct error **err);
-/* Nothing was added, or only files that define nothing. */
+/* Whether no file has defined an entry or a current-context. */
 bool kubeconfig_is_empty(const struct kubeconfig *merged);
 
 enum kubeconfig_section { KUBECONFIG_CLUSTER, KUBECONFIG_USER, KUBECONFIG_CONTEXT, KUBECONFIG_SECTION_COUNT };
@@ -29,8 +29,8 @@ enum kubeconfig_section { KUBECONFIG_CLUSTER, KUBECONFIG_USER, KUBECONFIG_CONTEX
 struct kubeconfig_entry {
     const char *name;
     const cJSON *value; /* an object */
-    const char *file;   /* that defines it */
-    const char *folder; /* of that file */
+    const char *file;   /* the file that defines it */
+    const char *folder; /* that file's directory */
 };
 
 /* False when there is none of that name. */
@@ -38,18 +38,17 @@ bool kubeconfig_find(const struct kubeconfig *merged, enum kubeconfig_section se
                      struct kubeconfig_entry *ret);
 /* NULL when no file sets it. */
 const char *kubeconfig_current_context(const struct kubeconfig *merged);
-/* "a.yaml, b.yaml": where it came from; and the names of a section, at most twenty, "" when there are none.
- * The caller's. */
+/* For messages: the files that were merged, as "a.yaml, b.yaml", and up to twenty names of a section, or ""
+ * if it has none. The caller frees the text. */
 char *kubeconfig_files_text(const struct kubeconfig *merged);
 char *kubeconfig_names_text(const struct kubeconfig *merged, enum kubeconfig_section section);
 
-/* The string at key of an entry's object: *ret borrowed, NULL when absent, null or empty. Anything else than
- * a string is refused. where names the object for the message, e.g. "user 'admin' of /home/a/.kube/config".
- */
+/* Sets *ret to the borrowed string at key, or to NULL if it is absent, null or empty. Any other type is an
+ * error. `where` names the object in the message, such as "user 'admin' of /home/a/.kube/config". */
 int kubeconfig_text(const cJSON *object, const char *key, const char *where, const char **ret,
                     struct error **err);
 
-/* The context that options choose, with its certificate files read. *ret is the caller's. */
+/* Resolves the context that options select, and reads its certificate files. The caller frees *ret. */
 int kubeconfig_resolve(const struct kubeconfig *merged, struct env *env,
                        const struct kube_config_options *options, struct kube_config **ret,
                        struct error **err);

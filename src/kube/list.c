@@ -3,8 +3,8 @@
 
 #include "kube/call.h"
 
-/* A list that the server forgot in the middle of it - a chunk came too late, or its history was compacted -
- * is begun anew so often; the last time it is asked for in one piece, of which nothing can be forgotten. */
+/* A continue token expires if the next page is requested too late or etcd was compacted. The list then
+ * restarts, up to ANEW_MAX times. The last attempt is not paginated, so it cannot expire. */
 enum { CHUNKS_MAX = 10000, ANEW_MAX = 3 };
 
 struct kube_list {
@@ -28,7 +28,7 @@ static void list_free(struct kube_list *list)
     free(list);
 }
 
-/* Moves them: a copy would double the memory that a large list needs. */
+/* Moves the items, because a copy would double the memory of a large list. */
 static void take_items(cJSON *all, cJSON *items)
 {
     while (items->child)

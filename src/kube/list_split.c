@@ -31,7 +31,7 @@ static bool is_separator(const struct list_split *split)
     return split->in_items && !split->in_element;
 }
 
-/* The bytes belong to the present element, to the envelope, or (between elements) to nobody. */
+/* Appends the bytes to the current element or the envelope. Bytes between elements are dropped. */
 static int keep(struct list_split *split, const char *bytes, size_t length)
 {
     if (is_separator(split))
@@ -63,8 +63,8 @@ static bool key_is_items(const struct list_split *split)
     return split->key_length == 5 && memcmp(split->key, "items", 5) == 0;
 }
 
-/* An opening bracket. *ret_boundary: bytes from here on belong elsewhere; 1 when it is itself the last of the
- * old. */
+/* Handles "{" or "[". *ret_boundary is 0 if the bracket begins an element, 1 if it opens "items" and so still
+ * belongs to the envelope, and otherwise -1. */
 static int open_bracket(struct list_split *split, char byte, int *ret_boundary)
 {
     *ret_boundary = -1;
@@ -144,7 +144,7 @@ static int feed_other(struct list_split *split, char byte)
 
 int list_split_feed(struct list_split *split, const char *bytes, size_t length)
 {
-    const char *from = bytes; /* bytes from here to the present one are not kept yet */
+    const char *from = bytes; /* the first byte that is not stored yet */
     for (const char *at = bytes; at < bytes + length; at++) {
         int result = 0;
         if (split->in_string)

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What every object that we send begins with, and the references between objects. Reading them is object.h's;
- * what an object says beyond that is its maker's. */
+ * Builds the parts that all manifests share: apiVersion, kind, metadata and owner references. object.h reads
+ * them. The caller adds the rest of the object. */
 #pragma once
 
 #include "base/json.h"
 #include "kube/resource.h"
 
-/* apiVersion and kind, which object has not yet. */
+/* Adds apiVersion and kind. object must not have them yet. */
 void kube_add_type(cJSON *object, enum kube_resource resource);
-/* {"apiVersion", "kind", "metadata": {"name", "namespace"}}; namespace NULL: it has none. The caller's. */
+/* {"apiVersion", "kind", "metadata": {"name", "namespace"}}. A NULL namespace is omitted. The caller frees
+ * it. */
 cJSON *kube_manifest(enum kube_resource resource, const char *namespace, const char *name);
-/* An item of metadata.ownerReferences; the caller's. is_controller: as the one that looks after it, which
- * cannot be deleted in the foreground as long as it is there. */
+/* An item for metadata.ownerReferences. is_controller sets controller and blockOwnerDeletion, so a foreground
+ * deletion of the owner waits for this dependent. The caller frees it. */
 cJSON *kube_owner_reference(enum kube_resource resource, const char *name, const char *uid,
                             bool is_controller);

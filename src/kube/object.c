@@ -27,7 +27,7 @@ static int escaped_code(const char *at, size_t left)
 
 static const char replacement[6] = {'\\', 'u', 'f', 'f', 'f', 'd'};
 
-/* Writes U+FFFD over an escape that stands for no character. Returns how many bytes are done. */
+/* Replaces an escape for NUL or a lone surrogate with U+FFFD. Returns how many bytes to skip. */
 static size_t tame_escape(char *at, size_t left)
 {
     int code = escaped_code(at, left);
@@ -40,7 +40,7 @@ static size_t tame_escape(char *at, size_t left)
     return 2;
 }
 
-/* From the opening quote; returns the place behind the closing one. */
+/* Repairs the string whose opening quote is text[at]. Returns the position after its closing quote. */
 static size_t tame_string(char *text, size_t length, size_t at)
 {
     at++;
@@ -53,7 +53,7 @@ static size_t tame_string(char *text, size_t length, size_t at)
     return at + 1;
 }
 
-/* Writes over what json_parse refuses and a server may hold; the length stays. */
+/* Overwrites what an API server may return but json_parse() refuses. The length does not change. */
 static void tame(char *text, size_t length)
 {
     int depth = 0;
@@ -82,7 +82,7 @@ static int parse(const char *text, size_t length, const struct json_omission *om
                     : json_parse(text, length, ret_tree, err);
 }
 
-/* Servers hold what json_parse refuses; omission may be NULL. */
+/* If parsing fails, repairs a copy of the text and parses that. omission may be NULL. */
 static int parse_or_tame(const char *text, size_t length, const struct json_omission *omission,
                          cJSON **ret_tree, struct error **err)
 {
@@ -156,7 +156,7 @@ bool kube_object_is_deleting(const cJSON *object)
     return metadata_text(object, "deletionTimestamp") != NULL;
 }
 
-/* -1 when text is NULL or no time. */
+/* -1 if text is NULL or not an RFC 3339 time. */
 static int64_t time_us(const char *text)
 {
     int64_t at_us;
@@ -281,9 +281,9 @@ cJSON *kube_object_raw(const cJSON *tree)
     return json_new_raw(buf_text(&spelt));
 }
 
-/* --- of damaged text ------------------------------------------------------------------------------------ */
+/* --- names in corrupt JSON ------------------------------------------------------------------------------ */
 
-/* The value of "member" in text, when it is a plain name; its length, 0: none. */
+/* Finds the value of `member` in text. Returns its length, or 0 if it is missing or not a valid name. */
 static size_t find_name(const char *text, size_t length, const char *member, const char **ret)
 {
     enum { NAME_MAX_BYTES = 253 };
@@ -306,7 +306,8 @@ static size_t find_name(const char *text, size_t length, const char *member, con
 
 char *kube_object_guess_name(const char *text, size_t length)
 {
-    /* Servers write name and namespace first in metadata; further on others' objects are named. */
+    /* API servers write name and namespace first in metadata. Later names belong to other objects, such as
+     * owners. */
     enum { LOOK_BYTES = 1024 };
     static const char metadata[] = "\"metadata\"";
     const char *begin = memmem(text, length, metadata, sizeof(metadata) - 1);

@@ -8,7 +8,7 @@ struct kube_owners {
     struct kube_client *client;
     char *namespace;
     cJSON *owners;
-    const cJSON *owner; /* that is asked about */
+    const cJSON *owner; /* the one being checked */
     int64_t timeout_us;
     struct kube_call *call;
     cJSON *gone;
@@ -26,7 +26,7 @@ static void owners_free(struct kube_owners *owners)
 
 static void ask_next(struct kube_owners *owners);
 
-/* The API server itself says that there is no object of this name. */
+/* Whether the 404 comes from the API server and is about this object, not about its resource. */
 static bool says_absent(const struct kube_answer *answer)
 {
     const char *name = json_path_str(answer->body, "details", "name", NULL);

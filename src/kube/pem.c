@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <openssl/evp.h>
 
-/* text without white space; the caller's. */
+/* text without white space. The caller frees it. */
 static char *without_space(const char *text)
 {
     char *dense = xmalloc(strlen(text) + 1);
@@ -16,7 +16,7 @@ static char *without_space(const char *text)
     return dense;
 }
 
-/* OpenSSL takes '=' anywhere and '-' as an end: look first. */
+/* OpenSSL accepts '=' anywhere and stops at '-', so the text is validated first. */
 static bool is_base64(const char *dense, size_t length, size_t *ret_padding)
 {
     size_t padding = 0;

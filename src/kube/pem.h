@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Base64 and PEM, as far as kubeconfigs and plug-ins need them. Looks only for what a wrong file would lack:
- * the TLS library is the judge of certificates. No message holds key material. */
+ * Base64 and PEM for kubeconfigs and credential plugins. The checks only catch a wrong file; the TLS library
+ * validates certificates. No message contains key material. */
 #pragma once
 
 #include "base/error.h"
 
 enum { KUBE_PEM_MAX = 1024 * 1024 }; /* bytes of a certificate or key file */
 
-/* Standard base64; white space is skipped, anything else refused. *ret is NUL-terminated and the caller's;
- * bytes that hold a NUL are refused (PEM is text). what names the thing for the message. */
+/* Decodes standard base64. White space is skipped, and any other invalid character is an error. So is a NUL
+ * in the result, because PEM is text. `what` names the value in messages. *ret is NUL-terminated, and the
+ * caller frees it. */
 int kube_base64_decode(const char *text, const char *what, char **ret, struct error **err);
-/* The caller's. */
+/* The caller frees the result. */
 char *kube_base64_encode(const char *text);
 char *kube_base64_encode_bytes(const void *bytes, size_t length);
 /* Refuses a text that has no "-----BEGIN ...label-----" line, e.g. label "CERTIFICATE" or "PRIVATE KEY". */

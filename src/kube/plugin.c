@@ -100,7 +100,7 @@ int kube_plugin_parse(const struct kube_exec_plugin *plugin, const char *output,
     return result;
 }
 
-/* Key material does not stay behind in freed memory. */
+/* Zeroes the secret, so that it does not remain in freed memory. */
 static void wipe(char *secret)
 {
     if (secret)

@@ -15,7 +15,7 @@ static const struct kube_resource_info resources[] = {
 #undef X
 };
 
-/* What kubectl calls them besides kind and plural. */
+/* kubectl's short names. */
 static const struct {
     const char *name;
     enum kube_resource resource;
@@ -24,7 +24,7 @@ static const struct {
     {"sts", KUBE_STATEFULSET}, {"crd", KUBE_DEFINITION}, {"glc", KUBE_GITLABCORE},
 };
 
-/* What kube_resource_intern made, in the order of their numbers behind those of the table. */
+/* The resources that kube_resource_intern() registered. others[i] has the value KUBE_RESOURCE_COUNT + i. */
 static struct kube_resource_info *others[KUBE_OTHERS_MAX];
 static char *other_ids[KUBE_OTHERS_MAX];
 static size_t other_count;
@@ -174,8 +174,8 @@ char *kube_percent_encode(const char *text)
     return encoded;
 }
 
-/* Appends "/segment". A segment of dots alone would be taken for a relative path on the way, and a DELETE
- * would then reach the namespace instead of the object in it. */
+/* Appends "/segment". "." and ".." are encoded: path normalization would resolve them, and a DELETE could
+ * then reach the namespace instead of an object in it. */
 static void add_segment(char **path, const char *segment)
 {
     PRE(*segment);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The resources that neoset speaks of, and their paths. Everything is percent-encoded; nothing has a fixed
- * size. */
+ * The API resources that neoset uses, and their URL paths. Paths are percent-encoded and have no length
+ * limit. */
 #pragma once
 
 #include "base/error.h"
@@ -49,25 +49,26 @@ const struct kube_resource_info *kube_resource_info(enum kube_resource resource)
 /* The name of a kind in the journal, the same for all its versions: "Gateway.networking.istio.io". The group
  * is left out for the kinds above, and for groups without a dot ("apps"), which no CRD can use. */
 const char *kube_resource_id(enum kube_resource resource);
-/* By id, kind, plural, singular or kubectl's short name ("neo", "po", "pvc", "sts" ...), in any case;
- * -ERROR_NOT_FOUND. */
+/* Finds a resource by id, kind, plural, singular or kubectl's short name ("neo", "po", "pvc", "sts" ...),
+ * ignoring case. Returns -ERROR_NOT_FOUND if there is none. */
 int kube_resource_by_name(const char *name, enum kube_resource *ret);
 enum { KUBE_OTHERS_MAX = 1024 };
-/* A resource that is not in the table above, as a server's discovery names it (a user's manifest may be of
- * any kind). The same kind and group are the same resource for as long as the process lives: its info, its
- * paths and kube_resource_by_name know it from now on. This list of names only grows, and nothing else is
- * kept beside it: the one thing here that changes. -ERROR_TOO_LARGE: more than KUBE_OTHERS_MAX. */
+/* Registers a resource from API discovery, because a user's manifest may be of a kind that the table above
+ * lacks. The same kind, group and version give the same value until the process exits, and every function
+ * here accepts it. The registry only grows, and is this module's only mutable state. Returns -ERROR_TOO_LARGE
+ * beyond KUBE_OTHERS_MAX resources. */
 int kube_resource_intern(const struct kube_resource_info *info, enum kube_resource *ret);
-/* "apps/v1/deployments/namespaced", from which kube_resource_of_text makes the same resource again in another
- * process, with its kind or id; the caller's. -ERROR_INVALID: text is none. */
+/* "apps/v1/deployments/namespaced". The caller frees it. From this text and the kind or id,
+ * kube_resource_of_text() restores the resource in another process. It returns -ERROR_INVALID for malformed
+ * text. */
 char *kube_resource_text(enum kube_resource resource);
 int kube_resource_of_text(const char *text, const char *kind, enum kube_resource *ret);
 
-/* "apps/v1", or "v1" for the core group; the caller's. */
+/* "apps/v1", or "v1" for the core group. The caller frees it. */
 char *kube_resource_api_version(enum kube_resource resource);
 
-/* "/apis/apps/v1", or "/api/v1" for the core group: where its group and version answer discovery; the
- * caller's. */
+/* The discovery path of the resource's API version: "/apis/apps/v1", or "/api/v1" for the core group. The
+ * caller frees it. */
 char *kube_resource_root(enum kube_resource resource);
 
 /* One object, by name. Strings are borrowed. */
@@ -77,12 +78,12 @@ struct kube_ref {
     const char *name;
 };
 
-/* "/apis/apps/v1/namespaces/NS/controllerrevisions[/NAME[/SUBRESOURCE]]"; namespace NULL or "": all
- * namespaces (only without a name). A name must not be empty: an empty one would address the whole
- * collection. The caller's. */
+/* "/apis/apps/v1/namespaces/NS/controllerrevisions[/NAME[/SUBRESOURCE]]". Without a name, a NULL or ""
+ * namespace means all namespaces. A name must not be empty, because that would address the whole collection.
+ * The caller frees the path. */
 char *kube_path(enum kube_resource resource, const char *namespace, const char *name,
                 const char *subresource);
 /* Appends ?name=value or &name=value, encoded, to *path. */
 void kube_path_add_query(char **path, const char *name, const char *value);
-/* RFC 3986 unreserved characters stay; the caller's. */
+/* Encodes all but the unreserved characters of RFC 3986. The caller frees the result. */
 char *kube_percent_encode(const char *text);

@@ -10,7 +10,7 @@
 
 enum { LINE_SIZE = 513 };
 
-/* What a status code means when the Status does not say more. Reasons are the API's (metav1.StatusReason). */
+/* The error code for an HTTP status. reason is a metav1.StatusReason. */
 static enum error_code code_of_status(int http, const char *reason)
 {
     if (http == 409)
@@ -73,9 +73,9 @@ void kube_first_line(const char *text, char *line, size_t size)
     line[length] = '\0';
 }
 
-/* May the first line of the message be kept? Only where the server composes it of names, verbs and fields.
- * Texts of validation and of reading a manifest (422, 400, a 500 without a reason) echo values, in their
- * first line too: 'Pod "x" is invalid: spec.containers[0].env[0].value: Invalid value: "hunter2"'. */
+/* Whether the message's first line may be stored: only if the server builds it from names, verbs and fields.
+ * Validation and decoding errors (422, 400, a 500 without a reason) quote values even in their first line:
+ * 'Pod "x" is invalid: spec.containers[0].env[0].value: Invalid value: "hunter2"'. */
 static bool message_is_safe(const char *reason)
 {
     static const char *const safe[] = {
@@ -126,7 +126,8 @@ static void add_causes(const struct kube_answer *answer, struct buf *summary)
     }
 }
 
-/* Of a body that the server could not decode: the end of its words, which names fields and no values. */
+/* For a request that the server could not decode, adds the end of the message, which names fields but no
+ * values. */
 static void add_undecoded(const char *message, struct buf *summary)
 {
     static const char strict[] = "strict decoding error: ", into[] = " into ";
@@ -140,7 +141,8 @@ static void add_undecoded(const char *message, struct buf *summary)
     buf_addf(summary, ": %s%s", unknown ? "" : "a value of the wrong type for ", line);
 }
 
-/* Of an apply that does not fit the schema: the first field path. The text after it may quote the value. */
+/* For an apply that does not fit the schema, adds the first field path. The text after it may quote the
+ * value. */
 static void add_mistyped_path(const char *message, struct buf *summary)
 {
     const char *path =
@@ -193,7 +195,7 @@ static void cut_quote(char *line)
         name_end[1] = '\0';
 }
 
-/* What a Status from the API server itself adds to its code and reason. */
+/* Adds the causes of a Status, and as much of its message as is safe to store. */
 static void add_explanation(const struct kube_answer *answer, struct buf *summary)
 {
     char line[LINE_SIZE];
@@ -211,7 +213,7 @@ static void add_explanation(const struct kube_answer *answer, struct buf *summar
         add_mistyped_path(answer->message, summary);
 }
 
-/* "409 Conflict: metadata.uid (FieldValueInvalid): first line", cut. */
+/* Builds the summary, truncated to fit: "409 Conflict: metadata.uid (FieldValueInvalid): first line". */
 static void summarise(struct kube_answer *answer)
 {
     CLEANUP_BUF struct buf summary = BUF_INIT(64 * 1024);
@@ -249,7 +251,7 @@ static bool is_status(const cJSON *tree)
     return str_equal(json_str(tree, "kind"), "Status");
 }
 
-/* Reason, message, causes and waiting time of a Status body. */
+/* Reads the reason, message, causes and retryAfterSeconds of a Status. */
 static void take_status(const cJSON *status, struct kube_answer *answer)
 {
     const char *reason = json_str(status, "reason");
@@ -262,7 +264,7 @@ static void take_status(const cJSON *status, struct kube_answer *answer)
         answer->retry_after_us = MIN(seconds, 86400) * US_PER_S;
 }
 
-/* --- who is no API server --- */
+/* --- responses that are not from an API server --- */
 
 #define CHECK_SERVER "check `server` in the kubeconfig"
 
@@ -277,7 +279,7 @@ const char *kube_stranger_of_body(const char *bytes, size_t length)
            "front of it; " CHECK_SERVER;
 }
 
-/* What servers answer to plain HTTP on their TLS port: Go's (kube-apiserver), nginx, Apache. */
+/* Recognizes how Go (kube-apiserver), nginx and Apache respond to plain HTTP on a TLS port. */
 static bool is_wrong_protocol(const struct http_answer *http)
 {
     static const char *const words[] = {"HTTP request to an HTTPS server",
@@ -323,7 +325,8 @@ void kube_decode_none(enum kube_outcome outcome, enum error_code code, const cha
     summarise(&ret->answer);
 }
 
-/* The body of a 2xx that cannot be read. One that begins as an object is an API server's, damaged. */
+/* Explains a 2xx body that cannot be parsed. Returns NULL if it begins with "{", which counts as a corrupt
+ * response from the API server. */
 static const char *stranger_of_success(const struct http_answer *http)
 {
     const char *page = kube_stranger_of_body(http->body, http->body_length);
@@ -332,7 +335,7 @@ static const char *stranger_of_success(const struct http_answer *http)
     return "the response is not JSON, so the address is probably not an API server; " CHECK_SERVER;
 }
 
-/* Who writes knows what it asked for; who reads may want all. */
+/* Most writers do not need managedFields in the response. A reader may. */
 static int parse_body(const struct http_answer *http, enum kube_decode_mode mode, cJSON **ret_tree,
                       struct error **problem)
 {
@@ -458,14 +461,15 @@ bool kube_answer_is_unreadable(const struct kube_answer *answer)
     return false;
 }
 
-/* A 404 that speaks of no object: the server has no such collection. */
+/* A 404 that names no object means that the server does not serve the resource. */
 static bool is_missing_collection(const struct kube_answer *answer)
 {
     const char *name = json_path_str(answer->body, "details", "name", NULL);
     return answer->http == 404 && !(name && *name);
 }
 
-/* The transport says itself what to do about the network and about certificates. */
+/* The remedy for a common error, or "". The transport's messages already have one for network and certificate
+ * errors. */
 static const char *advice(const struct kube_answer *answer)
 {
     PRE(!answer->stranger);

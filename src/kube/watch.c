@@ -96,14 +96,14 @@ static const char *plural(const struct kube_watch *watch)
     return kube_resource_info(watch->resource)->plural;
 }
 
-/* "pods in namespace default", for messages; the caller's. */
+/* "pods in namespace default", for messages. The caller frees it. */
 static char *what(const struct kube_watch *watch)
 {
     return watch->namespace ? xasprintf("%s in namespace %s", plural(watch), watch->namespace)
                             : xasprintf("%s in all namespaces", plural(watch));
 }
 
-/* Why a list or watch (verb) did not work, in words. */
+/* The message for a failed request. verb is "list" or "watch". The caller frees it. */
 static char *refusal(const struct kube_watch *watch, const char *verb, const struct kube_answer *answer)
 {
     CLEANUP_FREE char *collection = what(watch);
@@ -183,7 +183,7 @@ static void next_try(void *context)
     if (!watch->relist) {
         watch_start_stream(watch);
     } else {
-        /* While a list keeps failing, its reason stands. */
+        /* While a list keeps failing, the state stays STALE and keeps its reason. */
         if (!watch->continue_token && watch->state != KUBE_WATCH_STALE)
             watch_set_state(watch, KUBE_WATCH_LISTING, NULL);
         if (!watch->stopped)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Keeps one collection in view for ever: lists in chunks (limit, continue), watches with bookmarks, resumes
- * at the last resourceVersion, relists on 410, backs off with jitter, notices a frozen stream and takes a
- * fresh connection. Holds no objects itself: it hands each one to its owner, who keeps small facts. Never
- * writes.
+ * Lists and watches one collection until it is stopped, like client-go's reflector. It lists in pages (limit,
+ * continue), watches with bookmarks, resumes at the last resourceVersion, relists on 410 and backs off with
+ * jitter. It replaces a silent stream on a new connection. It stores no objects: each is passed to the owner,
+ * which keeps the cache. Never writes.
  *
  *            +------ 410, ERROR line, malformed line ------+
  *            v                                             |
@@ -23,7 +23,7 @@ struct kube_watch_spec {
     const char *namespace;      /* NULL: all */
     const char *label_selector; /* NULL: none */
     const char *field_selector; /* NULL: none */
-    unsigned page_limit;        /* objects a list page; 0: 500 */
+    unsigned page_limit;        /* objects per list page; 0: 500 */
     bool keeps_managed_fields;  /* otherwise the parser skips them */
     bool metadata_only;         /* objects come as PartialObjectMetadata: without spec and status */
 };
@@ -31,43 +31,43 @@ struct kube_watch_spec {
 enum kube_watch_state {
     KUBE_WATCH_LISTING,
     KUBE_WATCH_FRESH, /* listed and streaming */
-    KUBE_WATCH_STALE, /* the list failed, or the stream is gone or frozen; reason says why */
+    KUBE_WATCH_STALE, /* the list failed, or the stream broke or timed out; reason says why */
 };
 
-/* Each is called from the loop, never inside kube_watch_start, and may stop the watch (but not free the
- * client). */
+/* Each is called from the event loop, never inside kube_watch_start(). It may stop the watch, but must not
+ * free the client. */
 struct kube_watch_callbacks {
-    /* A full list begins: what is not seen between list_begin and list_end is gone. A list that fails
-     * half-way begins again: list_begin without a list_end before it starts the count anew. */
+    /* A full list begins. An object that is not reported between list_begin and list_end was deleted. If a
+     * list fails halfway, list_begin is called again without a list_end, and the owner starts over. */
     void (*list_begin)(void *context);
     void (*list_end)(void *context);
-    /* One object, from a list page or an ADDED/MODIFIED line; borrowed for the call. Elements of a list of a
-     * built-in kind have no kind and apiVersion of their own (the server leaves them out). May repeat what is
-     * known. */
+    /* One object from a list page or an ADDED or MODIFIED event, borrowed for the call. The server omits kind
+     * and apiVersion from the list items of built-in kinds. The same version may be reported again. */
     void (*object)(void *context, const cJSON *object);
-    /* Whether this state is known already: then the rest of the line is not even read. object has nothing but
-     * its metadata, without managedFields; borrowed for the call. It is asked only where may_know, which a
-     * guess of the resourceVersion is shown to, says yes. Neither may stop the watch. Optional, both or none.
-     */
+    /* These skip the full parse of an event that the owner has already cached. may_know gets a guess at the
+     * resourceVersion. If it returns true, knows gets the object with only its metadata, without
+     * managedFields and borrowed for the call. If that returns true too, the event is skipped. Neither may
+     * stop the watch. Set both or neither. */
     bool (*may_know)(void *context, const char *version);
     bool (*knows)(void *context, const cJSON *object);
     void (*deleted)(void *context, const cJSON *last_state);
-    /* A list ended that is older than what was seen before: the server's storage was restored from a backup,
-     * and what was known is of another time, however new it looks. Instead of list_end; the list begins
-     * anew, onto nothing. Optional: without it the list is taken as it is. */
+    /* Called instead of list_end if the list is older than a resourceVersion seen earlier, which means that
+     * etcd was restored from a backup. The owner must drop its cache, even objects that look newer. The list
+     * then restarts. Optional: without it, the older list is accepted. */
     void (*went_back)(void *context);
-    /* reason: a sentence that may go anywhere (names the missing definition or permission ...), or NULL.
-     * FRESH keeps the reason of the trouble before it until the stream has lived for 5 s; then it is FRESH
-     * without one. Optional. */
+    /* reason is NULL or a message that is safe to store or log, such as which CRD or RBAC permission is
+     * missing. FRESH keeps the reason of the previous failure until the stream has lasted 5 s, and is then
+     * reported again without one. Optional. */
     void (*state)(void *context, enum kube_watch_state state, const char *reason);
 };
 
-/* spec and callbacks are copied. The client outlives the watch. */
+/* spec and callbacks are copied. The client must outlive the watch. */
 struct kube_watch *kube_watch_start(struct kube_client *client, const struct kube_watch_spec *spec,
                                     const struct kube_watch_callbacks *callbacks, void *context);
-/* No callback comes any more. NULL is fine. */
+/* No callback is called afterwards. Accepts NULL. */
 void kube_watch_stop(struct kube_watch *watch);
-/* The resourceVersion that the list had and the stream has come to; NULL while it lists. */
+/* The last resourceVersion from a complete list or the stream. NULL until the first list is complete, and
+ * again after went_back. */
 const char *kube_watch_version(const struct kube_watch *watch);
 bool kube_watch_is_fresh(const struct kube_watch *watch);
 /* During the state callback: the API server's HTTP status that made the watch STALE, or 0. */

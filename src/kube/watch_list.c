@@ -3,14 +3,15 @@
 
 #include <stdio.h>
 
-/* The server cuts a read at 60 s (--request-timeout); a page that takes longer never comes. */
+/* The API server ends a read after 60 s (--request-timeout), so a slower page never arrives. */
 #define PAGE_TIMEOUT_US (90 * US_PER_S)
 #define PAGE_IDLE_US (30 * US_PER_S)
 #define MISSING_RETRY_US (5 * US_PER_S)
 
 enum { PAGES_MAX = 100000 };
 
-/* resourceVersion is left out: a list from whatever a cache holds could go back in time. */
+/* resourceVersion is omitted, because a list from the API server's cache could be older than what was already
+ * seen. */
 static char *page_path(const struct kube_watch *watch)
 {
     char limit[16];
@@ -54,7 +55,7 @@ static void on_page_status(void *context)
     watch_leave(watch);
 }
 
-/* What the page is instead; bytes: those that were no List's, NULL when it ended too early. */
+/* Says why the page is not a List. bytes is the chunk that was refused, or NULL if the page has ended. */
 static const char *no_list(const struct kube_watch *watch, const char *bytes, size_t length)
 {
     const struct buf *kept = &watch->page.envelope;
@@ -77,7 +78,7 @@ static bool on_page_data(void *context, const char *bytes, size_t length)
     return result == 0;
 }
 
-/* What the page says besides its objects. */
+/* Reads the page's resourceVersion and continue token. */
 static int read_envelope(struct kube_watch *watch, char **ret_version, char **ret_continue)
 {
     CLEANUP_JSON cJSON *envelope = NULL;
@@ -96,8 +97,8 @@ static int read_envelope(struct kube_watch *watch, char **ret_version, char **re
     return 0;
 }
 
-/* A list that asks for no resourceVersion shows the newest state: it cannot be older than what was seen
- * before. */
+/* A list without a resourceVersion returns the most recent state, so an older one means that etcd was
+ * restored. */
 static bool is_of_the_past(const struct kube_watch *watch)
 {
     return watch->version && kube_version_compare(watch->list_version, watch->version) < 0;
@@ -128,7 +129,7 @@ static void next_page(struct kube_watch *watch)
         watch_try_later(watch, -1);
         return;
     }
-    /* The list is a picture of the moment that its first page names. */
+    /* All pages are a snapshot at the first page's resourceVersion. */
     if (!watch->list_version)
         watch->list_version = STEAL(version);
     str_replace(&watch->continue_token, more);
@@ -137,11 +138,10 @@ static void next_page(struct kube_watch *watch)
     watch_schedule(watch, 0);
 }
 
-/* In the middle of a list the next try takes up where this one failed, unless the server does not take the
- * token. */
+/* The retry requests the same page again, unless the server may be refusing the continue token. */
 static void after_bad_page(struct kube_watch *watch, const struct kube_answer *answer)
 {
-    /* A token that is older than what the server keeps is ordinary. */
+    /* An expired continue token is normal, so it does not make the watch STALE. */
     if (answer->code != ERROR_GONE || !watch->continue_token)
         watch_set_stale(watch, "list", answer);
     if (answer->http >= 400 && answer->http != 429 &&

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The parts of a watch, as they know each other: watch.c keeps its state and decides what is tried next,
- * watch_list.c lists page by page, watch_stream.c reads the stream line by line. Only watch*.c includes this.
- */
+ * Shared by watch*.c only. watch.c keeps the state and decides what to try next. watch_list.c lists page by
+ * page, and watch_stream.c reads the stream line by line. */
 #pragma once
 
 #include "base/time_text.h"
@@ -11,7 +10,8 @@
 #include "kube/object.h"
 #include "kube/watch.h"
 
-/* A server that refuses the same so often in a row may do so because of the token or version that we send. */
+/* After this many failures in a row, a 5xx restarts the list: the continue token or resourceVersion may be
+ * the cause. */
 enum { WATCH_REFUSALS_MAX = 3 };
 
 #define WATCH_TOO_LARGE "an object is larger than 8 MiB"
@@ -30,66 +30,68 @@ struct kube_watch {
     void *context;
 
     enum kube_watch_state state;
-    char *reason; /* of the state as it was reported; NULL: none */
+    char *reason; /* as last reported, or NULL */
     bool reported;
     int stale_status;         /* see kube_watch_stale_status */
-    char *trouble;            /* the newest, until a stream has lived; NULL: none */
-    struct env_timer *proves; /* then the stream has; only while there is trouble */
+    char *trouble;            /* the last failure, until a stream has lasted 5 s; or NULL */
+    struct env_timer *proves; /* clears `trouble` after that time */
     struct kube_call *call;
-    struct env_timer *timer; /* the next try; or, while there is a stream, our patience with it */
-    bool relist;             /* the next try lists */
+    struct env_timer *timer; /* the next attempt, or the stream's timeout */
+    bool relist;             /* the next attempt is a list */
     unsigned failures;       /* in a row */
-    char *version;           /* the stream goes on from here; NULL: list first */
-    bool fresh_connection;   /* the last stream fell silent */
+    char *version;           /* the stream resumes here; NULL: list first */
+    bool fresh_connection;   /* the next stream needs a new connection */
 
-    char *list_version;   /* of the list under way, from its first page */
-    char *continue_token; /* of its next page; NULL: the first */
+    char *list_version;   /* of the list in progress, from its first page */
+    char *continue_token; /* for the next page; NULL: the first page */
     unsigned pages;
     struct list_split page;
 
-    struct buf line;          /* the beginning of a line whose end has not come */
-    int64_t stream_began_us;  /* boot clock; 0: no status line yet */
-    int64_t heard_us;         /* boot clock, of the stream's newest byte that is no blank */
-    struct kube_decoded last; /* an ERROR line that ended the stream */
-    char *broken;             /* why we gave the page or stream up ourselves; NULL: we did not */
+    struct buf line;          /* an incomplete line */
+    int64_t stream_began_us;  /* boot clock; 0: no HTTP status yet */
+    int64_t heard_us;         /* boot clock: the stream's last byte other than white space */
+    struct kube_decoded last; /* the ERROR event that ended the stream */
+    char *broken;             /* why the client aborted the page or stream, or NULL */
 
-    unsigned entered; /* callbacks of ours that are running */
-    bool stopped;     /* freed by the outermost of them */
+    unsigned entered; /* depth of watch_enter() calls */
+    bool stopped;     /* the outermost watch_leave() frees the watch */
 };
 
 /* --- watch.c --- */
 
-/* Every callback from below runs between these two, because the owner may stop us in the callbacks that we
- * make meanwhile. After that nothing is reported or started any more. */
+/* Every HTTP or timer callback runs between these two, because the owner may stop the watch from its own
+ * callbacks. A stopped watch reports and starts nothing, and the last watch_leave() frees it. */
 void watch_enter(struct kube_watch *watch);
 void watch_leave(struct kube_watch *watch);
 
 void watch_set_state(struct kube_watch *watch, enum kube_watch_state state, const char *reason);
-/* The stream is answered. One that breaks at once, again and again, is no news each time. */
+/* Call when the server accepts the stream. The last failure stays as the reason for 5 s, so that a stream
+ * that keeps breaking is not reported as recovered each time. */
 void watch_set_fresh(struct kube_watch *watch);
-/* STALE, because of what the list or watch (verb) was answered. */
+/* Reports STALE because of this response. verb is "list" or "watch". */
 void watch_set_stale(struct kube_watch *watch, const char *verb, const struct kube_answer *answer);
-/* Gives up what is arriving, for a reason of our own. */
+/* Records in watch->broken why the client aborts the page or stream. */
 void watch_give_up(struct kube_watch *watch, const char *verb, const char *problem);
-/* The same for one object that cannot be taken: which, as far as its bytes tell, and the way out. */
+/* The same for an object that is too large or cannot be parsed. The message names it, if its bytes show a
+ * name, and gives the remedy. */
 void watch_give_up_object(struct kube_watch *watch, const char *verb, const char *problem, const char *bytes,
                           size_t length, bool is_too_large);
 
-/* The next try begins a list from its first page. */
+/* Makes the next attempt a list from the first page. */
 void watch_want_list(struct kube_watch *watch);
 void watch_schedule(struct kube_watch *watch, int64_t delay_us);
-/* After a back-off, or as late as the server asked for; -1: it did not. */
+/* Schedules the next attempt after a back-off of at least retry_after_us (-1: no Retry-After). */
 void watch_try_later(struct kube_watch *watch, int64_t retry_after_us);
-/* A stream that lived so long proves that the server is well: the back-off begins anew. */
+/* A stream that lasts this long shows that the server is healthy, and resets the back-off. */
 #define WATCH_GOOD_STREAM_US (5 * US_PER_S)
 
-/* Of a request: what both ask for. */
+/* The selectors and the Accept header, for both list and watch requests. */
 void watch_add_selectors(const struct kube_watch *watch, char **path);
 const char *watch_accept(const struct kube_watch *watch, bool list);
 
-/* --- the others --- */
+/* --- watch_list.c and watch_stream.c --- */
 
-/* Asks for the next page; its answer schedules what comes then. */
+/* Requests the next page. Its response schedules the next attempt. */
 void watch_start_page(struct kube_watch *watch);
-/* Streams from watch->version; its end schedules what comes then. */
+/* Watches from watch->version. The end of the stream schedules the next attempt. */
 void watch_start_stream(struct kube_watch *watch);

@@ -6,13 +6,14 @@
 #include <ctype.h>
 #include <stdio.h>
 
-/* A watch is answered at once, or after 3 s when the cache is behind; a credential plug-in may take 30 s
- * before. */
+/* The API server accepts a watch at once, or after 3 s if its cache is behind. A credential plugin may take
+ * 30 s before that. */
 #define STATUS_TIMEOUT_US (40 * US_PER_S)
-/* timeoutSeconds is random in this range, as client-go's: bounds a hung stream and spreads the reconnects. */
+/* timeoutSeconds is random in this range, as in client-go. That limits a hung stream and spreads out
+ * reconnects. */
 #define STREAM_MIN_S 300
 #define STREAM_MAX_S 600
-/* The server has ended the stream by then, if it lives. */
+/* A healthy server has ended the stream this long after timeoutSeconds. */
 #define STREAM_GRACE_US (30 * US_PER_S)
 /* Most servers send a bookmark every minute, but bookmarks are optional: with etcd 3.4 an idle collection
  * gets none. So after this time the server is checked, and only a failed check is reported. */
@@ -34,8 +35,8 @@ static char *stream_path(const struct kube_watch *watch, unsigned seconds)
     return path;
 }
 
-/* The watch repeats what the answers to our own writes have brought: that is seen before all of it is read.
- */
+/* The watch repeats the objects that our own writes returned. This detects them without parsing the whole
+ * line. */
 static bool is_repeated(struct kube_watch *watch, const char *line, size_t length)
 {
     char guess[VERSION_ROOM];
@@ -51,7 +52,8 @@ static bool is_repeated(struct kube_watch *watch, const char *line, size_t lengt
     return true;
 }
 
-/* One event. False: the stream ends here, watch->broken or watch->last says why. */
+/* Handles one event. False ends the stream; watch->broken or watch->last says why, unless the watch was
+ * stopped. */
 static bool on_line(struct kube_watch *watch, const char *line, size_t length)
 {
     struct kube_event event;
@@ -85,7 +87,7 @@ static bool on_line(struct kube_watch *watch, const char *line, size_t length)
     return more;
 }
 
-/* One large object must not hold its memory for ever. */
+/* Frees a large buffer, so that one large object does not hold memory forever. */
 static void clear_line(struct kube_watch *watch)
 {
     if (watch->line.room > LINE_ROOM_KEPT)
@@ -102,7 +104,7 @@ static bool has_content(const char *bytes, size_t length)
     return false;
 }
 
-/* Every whole line in bytes, the first of them behind what watch->line holds already. */
+/* Handles each complete line in bytes. The first continues the incomplete line in watch->line. */
 static bool take_lines(struct kube_watch *watch, const char *bytes, size_t length)
 {
     const char *end = bytes + length;
@@ -152,7 +154,7 @@ static void on_stream_status(void *context)
     watch_leave(watch);
 }
 
-/* Resumes at the last version: at once when the stream has lived, else after a back-off. */
+/* Resumes at the last resourceVersion: at once if the stream lasted 5 s, otherwise after a back-off. */
 static void resume(struct kube_watch *watch, bool lived)
 {
     if (lived)
@@ -164,7 +166,7 @@ static void resume(struct kube_watch *watch, bool lived)
 static void after_error_line(struct kube_watch *watch)
 {
     const struct kube_answer *answer = &watch->last.answer;
-    /* Too old is ordinary: the list that follows says so by its state. */
+    /* "Too old resource version" is normal. The relist reports LISTING instead of STALE. */
     if (answer->code != ERROR_GONE)
         watch_set_stale(watch, "watch", answer);
     if (answer->http != 429)
@@ -172,7 +174,7 @@ static void after_error_line(struct kube_watch *watch)
     watch_try_later(watch, answer->retry_after_us);
 }
 
-/* The stream was cut. */
+/* The connection broke during the stream. */
 static void after_loss(struct kube_watch *watch, const struct kube_answer *answer, bool lived)
 {
     watch_set_stale(watch, "watch", answer);
@@ -183,8 +185,8 @@ static void after_refusal(struct kube_watch *watch, const struct kube_answer *an
 {
     if (answer->code != ERROR_GONE)
         watch_set_stale(watch, "watch", answer);
-    /* Too old; the definition is gone; a version that this server does not understand (400, 422, or a 500).
-     */
+    /* Relist if the resourceVersion is too old, the CRD was deleted, or the server does not understand the
+     * resourceVersion (400, 422 or repeated 5xx). */
     if (answer->code == ERROR_GONE || answer->code == ERROR_NOT_FOUND || answer->code == ERROR_INVALID ||
         (answer->http >= 500 && watch->failures >= WATCH_REFUSALS_MAX))
         watch_want_list(watch);
@@ -280,7 +282,7 @@ static void abandon_stream(struct kube_watch *watch)
 
 static void be_patient(struct kube_watch *watch, int64_t wait_us);
 
-/* No status line has come, or the stream may have fallen silent. */
+/* No HTTP status has arrived in time, or the stream may be idle. */
 static void on_patience_end(void *context)
 {
     struct kube_watch *watch = context;
@@ -294,7 +296,7 @@ static void on_patience_end(void *context)
     watch_leave(watch);
 }
 
-/* Looks again after so long. */
+/* Restarts the stream's timeout. */
 static void be_patient(struct kube_watch *watch, int64_t wait_us)
 {
     env_timer_cancel(watch->env, &watch->timer);
