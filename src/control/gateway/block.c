@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Rule 5 of "In doubt" in README.md: a step that is open and no longer wanted is first made impossible, then
- * closed. */
+ * Closes an open step that is no longer needed, once its request can no longer be applied (README.md, "In
+ * doubt", rule 5). */
 #include "control/gateway/internal.h"
 
 #include <utlist.h>
 
-/* Every attempt was answered 401 or 429: the server never executed it. */
+/* Whether every attempt got a 401 or 429, which the API server does not execute. */
 static bool was_never_executed(const struct flight *flight)
 {
     return !flight->unanswered && !flight->in_doubt && !flight->recovered;
@@ -19,8 +19,8 @@ static void horizon_is_over(void *context)
     flight_read(flight, 0);
 }
 
-/* A create has no precondition that could be used up: after the horizon nothing of it is under way any more.
- */
+/* For a step that cannot be blocked, such as a create, which has no precondition to invalidate. After the
+ * horizon, none of its requests can be applied. */
 static void wait_for_horizon(struct flight *flight)
 {
     struct env *env = flight->gateway->options.env;
@@ -29,7 +29,8 @@ static void wait_for_horizon(struct flight *flight)
     flight->timer = env_timer_start(env, MAX(0, left_us), horizon_is_over, flight);
 }
 
-/* A server that refuses a block (a policy against our patches) refuses the next one too. */
+/* The back-off after a rejected block. What rejected it, such as an admission policy, rejects the next one
+ * too. */
 static int64_t block_pause_us(unsigned refused)
 {
     enum { FIRST_S = 10, LAST_S = 300, DOUBLINGS = 5 };
@@ -48,7 +49,7 @@ static struct step_request *block_request(const struct flight *blocked)
     return request;
 }
 
-/* An open block of the same object that is not ours. */
+/* An open block step on the same object, or NULL. */
 static struct flight *find_block(const struct flight *blocked)
 {
     struct flight *flight = NULL;
@@ -93,15 +94,15 @@ void flight_give_up(struct flight *flight)
         return;
     }
     if (env_boot_us(flight->gateway->options.env) < flight->block_after_boot_us)
-        return; /* it is read again from time to time, and the plans are asked again */
+        return; /* a later GET enqueues the operation's object again */
     if (!flight->block_wanted) {
-        /* It may have been decided since it was read last. */
+        /* Read the object first: the step may have been applied or overtaken since the last GET. */
         flight->block_wanted = true;
         flight_read(flight, 0);
         return;
     }
     if (!flight_has_room(flight)) {
-        flight->block_wanted = false; /* the plans are asked again */
+        flight->block_wanted = false; /* a later reconcile decides again */
         return;
     }
     struct flight *block = flight->block ? flight->block : find_block(flight);
@@ -109,7 +110,8 @@ void flight_give_up(struct flight *flight)
         send_block(flight);
         return;
     }
-    /* Of an ended run, or of a step before: it is resolved first, and then this one is read again. */
+    /* The block belongs to an earlier run or an earlier step. Resolve it first, then read this step's object
+     * again. */
     block->blocks = flight;
     flight->block = block;
     flight_set_state(flight, FLIGHT_BLOCKING);
@@ -121,16 +123,16 @@ void flight_give_up(struct flight *flight)
 void flight_block_ended(struct flight *blocked, enum journal_kind kind)
 {
     if (blocked->state != FLIGHT_BLOCKING)
-        return; /* it was sent again, or is being read: it finds out by itself */
+        return; /* the step is being resent or read, which resolves it */
     if (kind == JOURNAL_APPLIED) {
-        /* The block moved the object from the version that the step needs; read, since it may be another's
-         * block. */
+        /* The block changed the resourceVersion. Read the object anyway, because the block may have been sent
+         * for another step. */
         str_replace(&blocked->last_summary, "no longer needed; blocked before it was applied");
         flight_read(blocked, 0);
         return;
     }
-    /* absent, overtaken: something else moved the object, perhaps the step itself. rejected, not_sent:
-     * nothing moved; the plans are asked again. */
+    /* absent or overtaken: another write changed the object, perhaps the step itself. rejected or not_sent:
+     * the object is unchanged, and a later reconcile decides again. */
     if (kind == JOURNAL_REJECTED) {
         flight_park(blocked);
         blocked->block_after_boot_us =

@@ -66,7 +66,7 @@ void flight_set_open(struct flight *flight)
     flight_wake_operation(flight);
 }
 
-/* A verdict that closes: the outcome of the same name. */
+/* The journal outcome for a verdict that closes the step. */
 static enum journal_kind kind_of_verdict(enum step_verdict verdict)
 {
     switch (verdict) {
@@ -85,7 +85,8 @@ static enum journal_kind kind_of_verdict(enum step_verdict verdict)
     UNREACHABLE();
 }
 
-/* A person's word: annotation apps.neo.io/settle = "KEY=applied|absent; why". True: it settles this step. */
+/* Whether the annotation apps.neo.io/settle settles this step. Its value is "KEY=applied|absent; why". The
+ * caller frees *ret_reason. */
 static bool settled_by_person(const struct flight *flight, const cJSON *object, enum step_verdict *ret,
                               char **ret_reason)
 {
@@ -142,7 +143,8 @@ static const char *verdict_reason(const struct flight *flight, enum step_verdict
     return verdict == STEP_ABSENT ? "not applied, and the request can no longer succeed" : NULL;
 }
 
-/* What a step needs has not moved: an orphaning delete under way is open and has moved its object. */
+/* Whether the step's precondition still holds. The verdict open does not imply this: an orphan delete can be
+ * open after it has changed the object. */
 static bool is_unmoved(const struct flight *flight, const cJSON *object)
 {
     if (!object)
@@ -150,9 +152,9 @@ static bool is_unmoved(const struct flight *flight, const cJSON *object)
     return str_equal(json_path_str(object, "metadata", "resourceVersion", NULL), flight->version);
 }
 
-/* The step is open. A reading that was begun after the horizon of the attempts that nobody answered, and that
- * shows what the step needs unmoved, says that they were not applied and never will be: what was answered to
- * the others counts again. */
+/* For an open step. If a GET that began after the horizon of the unanswered attempts finds the object
+ * unchanged, those attempts were not applied and never will be. The responses to the other attempts then
+ * decide the outcome. */
 static void end_old_doubt(struct flight *flight, const cJSON *object)
 {
     if (flight->unanswered && is_unmoved(flight, object) &&
@@ -160,7 +162,8 @@ static void end_old_doubt(struct flight *flight, const cJSON *object)
         flight->unanswered = false;
 }
 
-/* Another leader overwrites our key, and makes the changes that we would have made. */
+/* Whether the verdict is valid only if no other controller has led. Another leader overwrites our key, and
+ * makes the changes that we would have made. */
 static bool assumes_one_leader(const struct flight *flight, enum step_verdict verdict, const cJSON *object)
 {
     if (!flight->unanswered || flight->was_blocked || verdict == STEP_OPEN)
@@ -181,13 +184,14 @@ static void take_verdict(struct flight *flight, const cJSON *object)
             return;
         }
     }
-    /* A standby can neither resend nor block the step, and would keep it open for ever. */
+    /* A standby can neither resend nor block the step, and would keep it open forever. */
     if (verdict == STEP_OPEN && flight->other_leader_wrote && !leads &&
         flight->read_boot_us >= flight_horizon_boot_us(flight))
         verdict = flight->unanswered ? STEP_UNCONFIRMED : STEP_ABSENT;
     CLEANUP_FREE char *settled = NULL;
     enum step_verdict word;
-    /* The word itself moved the version, so that what was open looks as if it could never be any more. */
+    /* Writing the settle annotation changes the resourceVersion, so an open step can appear absent or
+     * unconfirmed. */
     bool may_settle = verdict == STEP_OPEN || verdict == STEP_ABSENT || verdict == STEP_UNCONFIRMED;
     if (may_settle && settled_by_person(flight, object, &word, &settled))
         verdict = word;
@@ -198,8 +202,8 @@ static void take_verdict(struct flight *flight, const cJSON *object)
         return;
     }
     if (verdict == STEP_OPEN) {
-        /* Whoever is woken by it may give the step up in the same breath: that waits for a reading of its
-         * own. */
+        /* Read the flag first. flight_set_open() notifies the reconciler, which may give the step up at once,
+         * and that request must wait for a GET of its own. */
         bool block_wanted = flight->block_wanted;
         flight_set_open(flight);
         if (block_wanted)
@@ -210,7 +214,8 @@ static void take_verdict(struct flight *flight, const cJSON *object)
                  settled ? settled : verdict_reason(flight, verdict, object));
 }
 
-/* The API server itself says that the object is not there: not a proxy, and not a missing definition. */
+/* Whether the API server reports the object as not found. A 404 from a proxy or for a missing CRD does not
+ * count. */
 static bool says_not_found(const struct kube_answer *answer)
 {
     return answer->http == 404 && str_equal(json_str(answer->body, "kind"), "Status") &&

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Edges of a step (control/crash.h) at which more has to be done than to ask whether the process ends there.
- */
+ * The crash points (control/crash.h) that need a timer or a journal callback. */
 #include "control/gateway/internal.h"
 
 #ifdef NEOSET_CRASH_POINTS
@@ -17,7 +16,7 @@ static void crash_without_answer(void *context)
     crash_now();
 }
 
-/* The bytes are written right after this hook returns: the end comes one turn of the loop later. */
+/* The request is written just after this function returns, so a timer delays the crash. */
 void flight_pass_answer_edge(struct flight *flight)
 {
     struct env *env = flight->gateway->options.env;
@@ -36,7 +35,7 @@ void flight_end_at_answer_edge(const struct flight *flight)
 
 /* --- "done" --------------------------------------------------------------------------------------------- */
 
-/* The flight is gone when its outcome is durable. */
+/* A copy of what the crash point needs, because the flight is freed before its outcome is durable. */
 struct done_edge {
     struct gateway *gateway;
     const char *kind_text;

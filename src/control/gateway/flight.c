@@ -27,7 +27,8 @@ void flight_set_state(struct flight *flight, enum flight_state next)
     flight->state = next;
 }
 
-/* After the connection stands and before the first byte: do we still lead? From here on it may have left. */
+/* The last leadership check, after connecting and before the first byte. Once it returns true, the request
+ * may have been sent. */
 static bool may_leave(void *context)
 {
     struct flight *flight = context;
@@ -71,7 +72,8 @@ static void pause_is_over(void *context)
     flight_set_open(flight);
 }
 
-/* 401, 429: it was not executed. After a pause the plans say whether it is still wanted. */
+/* After a 401 or 429 the request was not executed. After a back-off, a reconcile decides whether the step is
+ * still needed. */
 static void take_again(struct flight *flight, const struct kube_answer *answer)
 {
     const struct gateway_options *options = &flight->gateway->options;
@@ -83,8 +85,8 @@ static void take_again(struct flight *flight, const struct kube_answer *answer)
     flight_notify(flight, JOURNAL_UNKNOWN, flight->last_http, NULL);
 }
 
-/* It never left. The first attempt closes the step; after earlier ones it is as undecided as before. A server
- * that cannot be reached is not asked for every step anew. */
+/* The request was never sent. A first attempt closes the step; after earlier attempts it stays in doubt. All
+ * new steps back off, so that each does not try an unreachable API server again. */
 static void take_not_sent(struct flight *flight)
 {
     struct gateway *gateway = flight->gateway;
@@ -98,7 +100,7 @@ static void take_not_sent(struct flight *flight)
         flight_read(flight, backoff_us(flight, -1));
 }
 
-/* The object in a 2xx answer; a Status (of a finished delete) and a cut body are none. */
+/* The object in a 2xx response. NULL for a truncated body, and for the Status of a finished delete. */
 static const cJSON *answered_object(const struct kube_answer *answer)
 {
     if (answer->body_cut || str_equal(json_str(answer->body, "kind"), "Status"))
@@ -106,7 +108,8 @@ static const cJSON *answered_object(const struct kube_answer *answer)
     return answer->body;
 }
 
-/* Said of a 2xx in the journal, by whoever looks why the step is in doubt. */
+/* If a 2xx did not come from the API server, keeps that for the journal as the reason why the step is in
+ * doubt. */
 static void note_foreign(struct flight *flight, const struct kube_answer *answer,
                          const struct response_target *target)
 {
@@ -128,8 +131,8 @@ static void take_answer(struct flight *flight, const struct kube_answer *answer)
         flight_close(flight, JOURNAL_APPLIED, answer->http, answered_object(answer), NULL);
         return;
     case RESPONSE_REJECTED:
-        /* An earlier attempt that nobody answered may have been applied, or still be: this answer is not its.
-         */
+        /* This response rejects only the newest attempt. An earlier one without a response may have been
+         * applied, or may still be. */
         flight->refused = true;
         if (flight->unanswered)
             fall_in_doubt(flight, backoff_us(flight, -1));
@@ -177,7 +180,7 @@ static void write_done(void *context, const struct kube_answer *answer)
     gateway_check_stopped(gateway);
 }
 
-/* Why it does not leave although it is durable; NULL: it does. */
+/* Why the request must not be sent although its journal entry is durable, or NULL. */
 static const char *why_not_now(const struct flight *flight)
 {
     const struct gateway_options *options = &flight->gateway->options;
@@ -185,7 +188,8 @@ static const char *why_not_now(const struct flight *flight)
         return "the lease was lost before it was sent";
     if (flight->gateway->stopping)
         return "stopped before it was sent";
-    /* The disk was full or stuck meanwhile. A create has no precondition that would know it. */
+    /* The disk was full or slow, so the decision may be stale. A create has no precondition to detect
+     * that. */
     if (env_boot_us(options->env) - flight->decided_boot_us >= HORIZON_US)
         return "the step expired while waiting for the journal";
     return NULL;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Flights by the object that they write, and by the object of their operation. */
+ * Indexes flights by the object that they write, and by the object of their operation. */
 #include "control/gateway/internal.h"
 
 #include <utlist.h>
 
-/* Of nearly all keys: a kind, a namespace and a name. */
+/* Large enough for nearly every "<kind>/<namespace>/<name>". */
 enum { LOOKUP_ROOM = 256 };
 
 char *gateway_object_key(enum kube_resource resource, const char *namespace, const char *name)
@@ -13,10 +13,10 @@ char *gateway_object_key(enum kube_resource resource, const char *namespace, con
     return xasprintf("%s/%s/%s", kube_resource_id(resource), namespace ? namespace : "", name);
 }
 
-/* A key to look up with, which is done for each pod in each turn: in room where it fits. */
+/* A lookup key. Each reconcile looks up every pod, so a key that fits is built on the stack. */
 struct lookup {
     char room[LOOKUP_ROOM];
-    char *long_key; /* the lookup's */
+    char *long_key; /* allocated for a key that does not fit */
 };
 
 static void lookup_done(struct lookup *lookup)

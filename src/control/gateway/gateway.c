@@ -7,7 +7,7 @@
 #include <ctype.h>
 #include <utlist.h>
 
-/* --- the life of a flight ------------------------------------------------------------------------------- */
+/* --- flights -------------------------------------------------------------------------------------------- */
 
 struct flight *flight_make(struct gateway *gateway, enum step_kind kind, enum kube_resource resource,
                            const char *namespace, const char *name)
@@ -95,7 +95,7 @@ bool gateway_is_busy(const struct gateway *gateway, enum kube_resource operation
     return own == IN_FLIGHT_RESERVED;
 }
 
-/* --- life ----------------------------------------------------------------------------------------------- */
+/* --- make and free -------------------------------------------------------------------------------------- */
 
 static void resume(struct gateway *gateway)
 {
@@ -138,7 +138,7 @@ void gateway_free(struct gateway *gateway)
     free(gateway);
 }
 
-/* --- when nothing new may be sent ----------------------------------------------------------------------- */
+/* --- when steps are refused ----------------------------------------------------------------------------- */
 
 static bool has_room(const struct gateway *gateway, enum kube_resource operation_resource, bool in_reserve)
 {
@@ -175,9 +175,9 @@ void gateway_hold_until(struct gateway *gateway, int64_t until_boot_us)
     gateway->hold_timer = env_timer_start(env, until_boot_us - env_boot_us(env), hold_is_over, gateway);
 }
 
-/* --- taking a step in ----------------------------------------------------------------------------------- */
+/* --- submitting a step ---------------------------------------------------------------------------------- */
 
-/* What recovery needs and no column holds. The caller's. */
+/* The JSON of what recovery needs and the journal has no column for. The caller frees it. */
 static char *intent_detail(const struct flight *flight)
 {
     CLEANUP_JSON cJSON *detail = json_new_object();
@@ -203,7 +203,8 @@ static char *intent_detail(const struct flight *flight)
     return json_print(detail);
 }
 
-/* A pod template can hold one in env and args, and an update in place in its old or new image. */
+/* A pod template can hold a password in env and args. An in-place update can hold one in its old or new image
+ * reference. */
 static bool may_hold_password(const struct step_request *request, const char *bytes)
 {
     if (request->kind != STEP_UPDATE_IN_PLACE)
@@ -219,8 +220,9 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     int64_t seq = journal_next_seq(journal);
     flight->key = xasprintf("%s-%lld", journal_nonce(journal), (long long)seq);
     flight->body = preconditions_make_bytes(request, flight->key);
-    /* Not even a digest of it: uid and version name the content (README.md, "Secrets"). */
-    /* A block holds none of its data, and recovery needs the bytes to send it again. */
+    /* A write to a Secret stores neither its body nor a digest; uid and resourceVersion identify the content
+     * (README.md, "Secrets"). */
+    /* A block is the exception: it holds no Secret data, and recovery needs its bytes to send it again. */
     bool is_secret = step_is_secret(flight->resource) && flight->kind != STEP_BLOCK;
     bool keeps_body = info->keep_body && !is_secret && !may_hold_password(request, flight->body);
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-1", flight->key);
@@ -268,8 +270,8 @@ static struct flight *flight_of_request(struct gateway *gateway, const struct st
     return flight;
 }
 
-/* A step of an operation's object is in doubt: nothing else may take capacity away from it (README.md, rule
- * 7). What is open and not in doubt is the plan's to weigh: it knows which steps may go side by side. */
+/* While a step of a workload is in doubt, no step may lower that workload's availability (README.md, rule 7).
+ * Other open steps are left to the planner, which knows which may run concurrently. */
 static bool something_is_in_doubt(const struct gateway *gateway, const struct step_request *request)
 {
     const struct workload *workload = gateway_find_workload(
@@ -288,8 +290,9 @@ static bool is_same_step(const struct flight *flight, const struct step_request 
            str_equal(flight->subresource, request->subresource);
 }
 
-/* No version guards a create: with other bytes it is another step, whatever it is called. After a restart the
- * bytes are gone; made again with the step's key they must have the digest that the journal has. */
+/* A create has no resourceVersion precondition, so a different body is a different step, whatever its
+ * fingerprint. After a restart the body may be unknown. It is then rebuilt with the step's key, and must
+ * match the digest in the journal. */
 static bool has_same_bytes(struct flight *flight, const struct step_request *request)
 {
     if (flight->body && !step_creates(flight->kind))
@@ -303,8 +306,8 @@ static bool has_same_bytes(struct flight *flight, const struct step_request *req
     return true;
 }
 
-/* An open step is asked for again: the same bytes leave once more. One that wants others ends at its horizon.
- */
+/* Handles a request for an object that has an open step. The same step is sent again with the same bytes. A
+ * different one is refused until the open step has closed. */
 static int submit_again(struct flight *flight, const struct step_request *request, step_done *done,
                         void *context)
 {
@@ -316,7 +319,7 @@ static int submit_again(struct flight *flight, const struct step_request *reques
         return -ERROR_REFUSED;
     if (!has_same_bytes(flight, request))
         return -ERROR_CONFLICT;
-    /* What no column holds of a step that an ended run began. */
+    /* A recovered step may lack these, because the journal has no column for them. */
     str_replace(&flight->field_manager, request->field_manager);
     flight->is_forced = request->is_forced;
     flight->is_strict = request->is_strict;
@@ -342,7 +345,7 @@ static int submit(struct gateway *gateway, const struct step_request *request, s
         return submit_again(open, request, done, context);
     if (!has_room(gateway, request->operation_resource, request->restores_service))
         return -ERROR_REFUSED;
-    /* Open in the journal and not taken up: recovery has not been here yet, or could not read it. */
+    /* The journal has an open step without a flight: recovery has not run yet, or could not read the step. */
     if (journal_open_step_on(gateway->options.journal, kube_resource_id(request->resource),
                              request->namespace, request->name))
         return -ERROR_CONFLICT;
@@ -377,7 +380,7 @@ void gateway_forget(struct gateway *gateway, const void *context)
     }
 }
 
-/* --- handing over: the only place where a step's request is made ---------------------------------------- */
+/* --- sending: the only place that builds a step's HTTP request ------------------------------------------ */
 
 static char *write_path(const struct flight *flight)
 {
@@ -501,7 +504,7 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
     count_outcome(&gateway->metrics, kind);
     if (kind != JOURNAL_APPLIED)
         gateway_remember_closed(gateway, flight);
-    /* Out of the table first: who is told may submit the next step for this object at once. */
+    /* Unlink first, because the callback may submit the next step for this object at once. */
     flight_unlink(flight);
     gateway_note_decided(gateway, flight);
     struct flight *blocked = flight->blocks;
@@ -522,7 +525,7 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
     gateway_check_stopped(gateway);
 }
 
-/* --- questions ------------------------------------------------------------------------------------------ */
+/* --- queries -------------------------------------------------------------------------------------------- */
 
 bool gateway_is_open(const struct gateway *gateway, enum kube_resource resource, const char *namespace,
                      const char *name)
@@ -600,10 +603,10 @@ void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operati
     if (!workload)
         return;
     struct flight *next = NULL;
-    /* The workload is gone with its last flight: what comes next is looked at before. */
+    /* Closing the last flight frees the workload, so read the next pointer first. */
     for (struct flight *flight = workload->flights; flight; flight = next) {
         next = flight->workload_next;
-        /* Without room the turn's own submits may have been refused: what it did not submit may be wanted. */
+        /* While the gateway refuses steps, a step that was not submitted again may still be needed. */
         if (flight->state == FLIGHT_OPEN && flight->kind != STEP_BLOCK && flight_has_room(flight))
             flight_give_up(flight);
     }
@@ -623,7 +626,7 @@ void gateway_metrics_get(const struct gateway *gateway, struct gateway_metrics *
 
 /* --- stopping ------------------------------------------------------------------------------------------- */
 
-/* What still waits for an answer, or for its intent to be durable so that it can be closed not_sent. */
+/* Whether the step waits for a response, or for a journal commit after which it is sent or closed. */
 static bool is_in_flight(const struct flight *flight)
 {
     return flight->state == FLIGHT_INTENT || flight->state == FLIGHT_SENT || flight->state == FLIGHT_UNKNOWN;
@@ -647,7 +650,7 @@ void gateway_check_stopped(struct gateway *gateway)
         if (is_in_flight(flight))
             return;
     }
-    /* From the loop, not from inside the call that closed the last one. */
+    /* Call back from the event loop, not from inside the call that closed the last step. */
     env_timer_cancel(gateway->options.env, &gateway->stop_timer);
     gateway->stop_timer = env_timer_start(gateway->options.env, 0, stop_now, gateway);
 }

@@ -84,8 +84,7 @@ void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operati
  * went_back: the journal is an old copy, so all are closed as overtaken. done is called when each step has a
  * verdict or is parked. The next reconcile handles those with the verdict open. */
 void gateway_recover(struct gateway *gateway, bool went_back, env_callback *done, void *context);
-/* A controller with another journal has led. From now on only its key proves that an open step was applied.
- */
+/* A controller with another journal has led. From now on, only a step's key proves that it was applied. */
 void gateway_note_other_leader(struct gateway *gateway);
 /* For how long a request that was sent for an open step may still be applied. */
 int64_t gateway_pending_us(const struct gateway *gateway);
@@ -101,8 +100,9 @@ void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_
  */
 void gateway_record_operation(struct gateway *gateway, const char *kind, const struct kube_ref *object,
                               const cJSON *detail);
-/* Another journal has led: ends every open operation without a verdict. One with a step that an earlier run
- * left open stays open, so call this again after gateway_recover(). */
+/* Call after a controller with another journal has led. Ends every open operation as handed over. An
+ * operation with a step that an earlier run left open stays open, so call this again after
+ * gateway_recover(). */
 void gateway_hand_over_operations(struct gateway *gateway);
 /* gateway_hand_over_operations() was called in this run. */
 bool gateway_has_seen_other_leader(const struct gateway *gateway);

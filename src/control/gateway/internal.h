@@ -95,7 +95,7 @@ struct flight {
     bool parked;                 /* cannot be resolved for now; may need `neosetctl settle` */
     unsigned reads_failed;       /* in a row */
     unsigned blocks_refused;     /* in a row */
-    int64_t block_after_boot_us; /* no block before this moment */
+    int64_t block_after_boot_us; /* no block is sent before this time */
     bool delays_service;         /* it delays a write that would return its pod to service */
     bool block_wanted;           /* block it if it is still open after this GET */
     int64_t open_since_boot_us;
@@ -110,7 +110,7 @@ struct flight {
     void *context;
 
     struct flight *blocks; /* of a block: the blocked flight; NULL once that is closed */
-    struct flight *block;  /* its in-flight block */
+    struct flight *block;  /* the block step that it waits for */
 };
 
 struct closed_key {
@@ -130,7 +130,7 @@ enum {
 /* The step keys that late.c looks up in the journal. */
 struct late {
     bool forgot;                    /* closed_keys has evicted a key of this run */
-    uint64_t *asked;                /* ASKED_PLACES of them, or NULL */
+    uint64_t *asked;                /* ASKED_PLACES hashes of keys already looked up, or NULL */
     struct journal_look *questions; /* not looked up yet, newest last; or NULL */
     size_t count;
     bool asking;
@@ -288,7 +288,7 @@ void flight_give_up(struct flight *flight);
 void flight_block_ended(struct flight *blocked, enum journal_kind kind);
 
 /* recover.c */
-/* A recovered step has its first verdict or is parked. With NULL, only checks whether recovery is
+/* Call when a recovered step has its first verdict or is parked. With NULL, only checks whether recovery is
  * complete. */
 void gateway_note_decided(struct gateway *gateway, struct flight *decided);
 

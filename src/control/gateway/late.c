@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Rule 6 of "In doubt" in README.md: a key that turns up on an object although its step was closed as
- * anything but applied gets a `late` entry, once. The keys of this run are known by heart, the oldest are
- * forgotten; for those and for ended runs the journal is asked, a few keys at a time. Everything is bounded:
- * a key that finds no room is asked about when it is seen next. */
+ * Detects late writes (README.md, "In doubt", rule 6). If an object shows the key of a step that was closed
+ * as not applied, the step gets one `late` entry.
+ *
+ * The newest such keys of this run are kept in memory. Older keys and those of earlier runs are looked up in
+ * the journal, in batches. The lookup queue is bounded: a key that does not fit is looked up when it is next
+ * seen. */
 #include "control/gateway/internal.h"
 
 #include <ctype.h>
@@ -31,7 +33,7 @@ void gateway_remember_closed(struct gateway *gateway, const struct flight *fligh
 static void append_late(struct gateway *gateway, int64_t step, int64_t operation)
 {
     struct late *late = &gateway->late;
-    /* The journal does not show yet what was appended just now. */
+    /* A journal lookup does not see the newest entries yet, so check those here. */
     for (size_t i = 0; i < LATE_NEWEST; i++)
         if (late->newest[i] == step)
             return;
@@ -81,7 +83,7 @@ static void put_question(struct gateway *gateway, uint64_t nonce, int64_t step)
     ask(gateway);
 }
 
-/* "0123456789abcdef-42", and nothing else. */
+/* Parses a step key. Accepts only the form "0123456789abcdef-42". */
 static bool read_key(const char *key, uint64_t *ret_nonce, int64_t *ret_step)
 {
     enum { NONCE_DIGITS = 16, STEP_DIGITS_MAX = 18 };
@@ -99,12 +101,12 @@ static bool read_key(const char *key, uint64_t *ret_nonce, int64_t *ret_step)
     return *ret_step > 0;
 }
 
-/* Who asks about a key that has its place already is not heard again. */
+/* Whether the key was already looked up. If not, marks it, unless the lookup queue is full. */
 static bool was_asked(struct late *late, uint64_t nonce, int64_t step)
 {
     if (!late->asked)
         late->asked = xcalloc(ASKED_PLACES, sizeof(*late->asked));
-    /* Odd: different steps of a run stay different. The nonces are random. */
+    /* The multiplier is odd, so different steps of a run get different hashes. The nonces are random. */
     uint64_t mark = nonce ^ ((uint64_t)step * 0x9E3779B97F4A7C15ULL);
     uint64_t *place = &late->asked[mark % ASKED_PLACES];
     if (*place == mark)
@@ -125,7 +127,7 @@ static void ask_journal(struct gateway *gateway, const char *key)
         return;
     bool is_of_this_run = strncmp(key, journal_nonce(journal), strlen(journal_nonce(journal))) == 0;
     if (is_of_this_run && !late->forgot)
-        return; /* applied, or its late entry is there */
+        return; /* the step was applied, or already has its `late` entry */
     if (!was_asked(late, nonce, step) && late->count < QUESTIONS_MAX)
         put_question(gateway, nonce, step);
 }

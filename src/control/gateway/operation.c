@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The operations of the gateway's steps: opened by their first intent, ended when no step of them is open any
- * more. */
+ * Begins and ends operations. An operation begins with its first intent, and ends only when none of its steps
+ * is open. */
 #include "control/gateway/internal.h"
 
 #include "journal/history.h"
@@ -35,7 +35,7 @@ static int64_t append_begin(struct gateway *gateway, const char *kind, const str
                                                   .detail = text});
 }
 
-/* outcome NULL: handed over. */
+/* A NULL outcome means that the operation is handed over to another leader. */
 static void append_end(struct gateway *gateway, int64_t operation, const char *outcome, const char *reason)
 {
     struct journal_entry end = {
@@ -81,7 +81,7 @@ static void end_operation(struct gateway *gateway, const struct workload *worklo
     }
     struct pending_end *end = find_pending_end(gateway, operation);
     if (end && !end->outcome)
-        return; /* a verdict would be about the other leader's work */
+        return; /* already handed over: the other leader records the outcome */
     if (!end) {
         end = xcalloc(1, sizeof(*end));
         end->operation = operation;
@@ -123,7 +123,7 @@ void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_
                            const char *namespace, const char *name, const char *outcome, const char *reason)
 {
     PRE(outcome);
-    /* A process that was frozen past its Lease judges by a stale cache and expired timers. */
+    /* A process that was frozen past its Lease would decide from a stale cache and expired timers. */
     if (!is_leader(gateway))
         return;
     const struct workload *workload = gateway_find_workload(gateway, resource, namespace, name);
@@ -138,7 +138,7 @@ void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_
             end_operation(gateway, workload, open[i], outcome, reason);
 }
 
-/* What has no goal in words (a repair, a clean-up) is stored with an empty one. */
+/* An operation without a target, such as a repair or a cleanup, is stored with "" as its target. */
 static bool has_goal(const struct journal_open_operation *open, const struct step_request *request)
 {
     return str_equal(open->go_to ? open->go_to : "", request->go_to ? request->go_to : "");
@@ -161,7 +161,8 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
             gateway, request->operation_resource, request->operation_namespace, request->operation_name);
         if (has_flights(workload, open->seq))
             return 0;
-        /* Who looks for failures in history finds it also when something else took its place. */
+        /* A failing operation ends as failed even when it is replaced, so that a search for failures finds
+         * it. */
         const char *failure = journal_operation_failure(journal, open->seq);
         const char *reason =
             json_bool_or(request->operation_detail, HISTORY_UNDO, false) ? "undone" : "replaced";

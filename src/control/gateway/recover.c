@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Takes over what ended runs left open: each such step becomes a flight again, made from its intent, and is
- * resolved by reading the API server. */
+ * Recovers the steps that earlier runs left open. Each becomes a flight again, built from its intent, and is
+ * resolved with a GET. */
 #include "control/gateway/internal.h"
 
 #include "base/injected_bug.h"
 
 #include <utlist.h>
 
-/* Copies of what is open, since closing a step changes the journal's list. */
+/* A copy of an open step, because closing a step changes the journal's list. */
 struct open_copy {
     int64_t seq;
     int64_t operation;
@@ -116,7 +116,7 @@ static struct flight *flight_of_copy(struct gateway *gateway, const struct open_
     return flight;
 }
 
-/* A block finds the flight that it makes impossible: it names its seq. */
+/* Links a recovered block to the step that it blocks, whose seq is in the block's detail. */
 static void link_blocks(struct gateway *gateway, struct flight *block, const char *detail_text)
 {
     CLEANUP_JSON cJSON *detail = NULL;
@@ -134,7 +134,7 @@ static void link_blocks(struct gateway *gateway, struct flight *block, const cha
     }
 }
 
-/* Went back or forked: the cluster is right, whatever this journal believes. */
+/* The journal is an older or forked copy, so its open steps say nothing about the cluster's state. */
 static void close_overtaken(struct gateway *gateway, const struct open_copy *copy)
 {
     journal_append(gateway->options.journal,
@@ -146,7 +146,8 @@ static void close_overtaken(struct gateway *gateway, const struct open_copy *cop
     journal_commit_soon(gateway->options.journal);
 }
 
-/* The object of an apply may be of any kind: the intent says where it is then. */
+/* An apply may write any kind. For a kind outside the built-in table, the intent's detail names the API
+ * resource. */
 static bool find_resource(const struct open_copy *copy, enum kube_resource *ret)
 {
     CLEANUP_JSON cJSON *detail = NULL;
@@ -165,7 +166,8 @@ static void take_over(struct gateway *gateway, const struct open_copy *copy)
     int kind = step_kind_of_text(copy->action);
     enum kube_resource resource;
     if (kind < 0 || !find_resource(copy, &resource)) {
-        /* Written by a newer program: only that one can resolve it. It stays open and is shown. */
+        /* A newer release wrote this step and must resolve it. It stays open and is counted in the
+         * metrics. */
         gateway->metrics.unreadable++;
         return;
     }
@@ -178,7 +180,7 @@ static void take_over(struct gateway *gateway, const struct open_copy *copy)
 
 static void take_over_all(struct gateway *gateway, const struct open_list *list)
 {
-    /* A block names the step that it blocks: blocks come last. */
+    /* A block refers to the step that it blocks, so blocks are recovered last. */
     for (int blocks = 0; blocks <= 1; blocks++)
         for (size_t i = 0; i < list->count; i++)
             if ((step_kind_of_text(list->items[i].action) == STEP_BLOCK) == (blocks == 1))
@@ -207,7 +209,7 @@ void gateway_note_decided(struct gateway *gateway, struct flight *decided)
     gateway->recover_timer = env_timer_start(gateway->options.env, 0, tell_recovered, gateway);
 }
 
-/* One turn after they were taken over: nothing is called back inside gateway_recover(). */
+/* Runs from a timer, so that no callback is called inside gateway_recover(). */
 static void start_reading(void *context)
 {
     struct gateway *gateway = context;

@@ -3,7 +3,7 @@
 
 #include "kube/object.h"
 
-/* --- whose answer --------------------------------------------------------------------------------------- */
+/* --- is the response from the API server? --------------------------------------------------------------- */
 
 /* NULL and "" are the same. */
 static bool same_text(const char *one, const char *other)
@@ -11,7 +11,7 @@ static bool same_text(const char *one, const char *other)
     return strcmp(one ? one : "", other ? other : "") == 0;
 }
 
-/* An answer that leaves it out says nothing against it. */
+/* A value that the response omits is not a mismatch. */
 static bool not_another(const char *wanted, const char *found)
 {
     return !wanted || !found || strcmp(wanted, found) == 0;
@@ -25,7 +25,7 @@ static bool is_success_of(const cJSON *body, const struct response_target *targe
            not_another(target->uid, json_str(details, "uid"));
 }
 
-/* status and resize are answered with the object itself; other subresources have kinds of their own. */
+/* The subresources status and resize return the object itself. Others return kinds of their own. */
 static bool is_kind_of(const cJSON *body, const struct response_target *target)
 {
     const char *kind = json_str(body, "kind");
@@ -52,7 +52,8 @@ bool response_is_foreign(const struct kube_answer *answer, const struct response
 {
     if (answer->outcome != KUBE_OK)
         return false;
-    /* CORRUPT: it came whole and is no JSON. What was cut on its way was begun by the server. */
+    /* ERROR_CORRUPT means a complete body that is not JSON. A body that was truncated in transit counts as
+     * the API server's. */
     if (answer->body_cut)
         return answer->code == ERROR_CORRUPT || answer->stranger;
     return !response_is_target(answer->body, target);
@@ -68,7 +69,7 @@ char *response_foreign_sentence(const struct kube_answer *answer, const struct r
                      answer->http, ref);
 }
 
-/* --- what it says of a step ----------------------------------------------------------------------------- */
+/* --- what the response means for a step ----------------------------------------------------------------- */
 
 static enum response_class classify_refusal(enum step_kind kind, const struct kube_answer *answer)
 {

@@ -6,7 +6,7 @@
 #include "control/step.h"
 
 enum response_class {
-    RESPONSE_APPLIED,  /* 2xx with the object that was written, or with a cut body */
+    RESPONSE_APPLIED,  /* 2xx with the object that was written, or with a truncated body */
     RESPONSE_AGAIN,    /* 401, 429: not executed; the step stays open and is sent again */
     RESPONSE_REJECTED, /* rejected permanently */
     RESPONSE_ECHO,     /* 409, 404, 422 uid: an earlier attempt of this step may have caused it */

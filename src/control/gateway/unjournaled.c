@@ -53,7 +53,7 @@ struct unjournaled *unjournaled_make(const struct unjournaled_options *options)
     PRE(options->env && options->client && options->field_manager);
     struct unjournaled *unjournaled = xcalloc(1, sizeof(*unjournaled));
     unjournaled->options = *options;
-    /* Goes on over restarts, near enough: two runs never share a number unless the clock is set back. */
+    /* Starting from the clock keeps numbers unique across restarts, unless the clock is set back. */
     unjournaled->next_number = env_wall_us(options->env);
     return unjournaled;
 }
@@ -93,7 +93,7 @@ bool unjournaled_has_deciding_field(enum kube_resource resource, const cJSON *st
     return false;
 }
 
-/* Metadata may hold the precondition, and nothing that it would change. */
+/* metadata may hold only the resourceVersion precondition. */
 static bool has_only_status(const cJSON *body)
 {
     const cJSON *member = NULL;
@@ -120,7 +120,8 @@ static bool is_allowed(const struct unjournaled_request *request)
     case UNJOURNALED_LEASE:
         return request->resource == KUBE_LEASE && on_object;
     case UNJOURNALED_DRY_RUN:
-        /* The query is added here. Not for a delete: its body would silence the query. */
+        /* write_path() adds dryRun=All. This kind cannot delete, because the API server ignores the query of
+         * a DELETE that has a body. */
         return true;
     case UNJOURNALED_DRY_DELETE:
         return on_object && request->name &&
@@ -148,8 +149,8 @@ static bool may_leave(void *context)
     return !call->asks_leader || !options->may_write || options->may_write(options->context);
 }
 
-/* Who asked must not take a proxy's page for a lease that is held or a template that was accepted: what the
- * API server did not answer is no answer. */
+/* Reports a 2xx that did not come from the API server as no response. Otherwise a proxy's page could pass for
+ * an acquired Lease or a successful dry run. */
 static void tell(const struct unjournaled_call *call, const struct kube_answer *answer)
 {
     struct response_target target = {
