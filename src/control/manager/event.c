@@ -9,10 +9,10 @@
 
 #include <uthash.h>
 
-/* Distinct events remembered; the oldest gives way. */
+/* EVENTS_MAX distinct Events are remembered. The oldest is evicted first. */
 enum { EVENTS_MAX = 512, UNDER_WAY_MAX = 4, NOTE_MAX = 1000 };
 #define AGAIN_US (10 * US_PER_S)
-/* A count older than this begins a new Event: the server forgets them after an hour. */
+/* A repeat after this long creates a new Event, because the API server deletes Events after an hour. */
 #define FRESH_US (600 * US_PER_S)
 
 struct event {
@@ -31,10 +31,10 @@ struct event {
     int64_t last_wall_us;
     int64_t sent_boot_us; /* of the last write */
     int count;
-    int count_sent; /* 0: the Event is not made yet */
+    int count_sent; /* 0: the Event has not been created yet */
     bool has_fixed_name;
     bool under_way;
-    bool creating; /* what is under way makes it */
+    bool creating; /* the in-flight request is the create */
 };
 
 struct event_recorder {
@@ -84,7 +84,7 @@ void event_recorder_free(struct event_recorder *recorder)
     free(recorder);
 }
 
-/* --- the object ----------------------------------------------------------------------------------------- */
+/* --- request bodies ------------------------------------------------------------------------------------- */
 
 static cJSON *event_body(const struct event_recorder *recorder, const struct event *event)
 {
@@ -137,7 +137,7 @@ static void sent(void *context, const struct kube_answer *answer)
     event->under_way = false;
     recorder->under_way--;
     if (answer->http == 404 && !event->creating)
-        event->count_sent = 0; /* the server forgot it: the next one is made anew */
+        event->count_sent = 0; /* the Event has expired, so create it again */
     wake(recorder, 0);
 }
 
@@ -179,7 +179,7 @@ static void pump(void *context)
     struct event *event = NULL, *next = NULL;
     HASH_ITER (hh, recorder->events, event, next) {
         if (recorder->under_way >= UNDER_WAY_MAX)
-            return; /* an answer wakes us */
+            return; /* the next response restarts the timer */
         if (event->under_way || event->count == event->count_sent)
             continue;
         int64_t due_us = event->count_sent == 0 ? now_us : event->sent_boot_us + AGAIN_US;
@@ -245,7 +245,7 @@ void event_record(struct event_recorder *recorder, const struct event_subject *s
         event->first_wall_us = wall_us;
     event->last_wall_us = wall_us;
     event->count++;
-    /* The timer may be set for when a count is due: what nobody has seen yet does not wait for that. */
+    /* The timer may be set for a later count update. A new Event does not wait for that. */
     if (!recorder->timer || event->count_sent == 0)
         wake(recorder, 0);
 }

@@ -19,7 +19,8 @@ struct event_subject {
     const char *name;
     const char *uid; /* or NULL */
 };
-/* Everything is borrowed. reason is one CamelCase word; note a sentence, cut at 1,000 bytes. */
+/* Everything is borrowed. reason is one CamelCase word. note is a sentence, and is truncated to 1,000
+ * bytes. */
 void event_record(struct event_recorder *recorder, const struct event_subject *subject, bool warning,
                   const char *reason, const char *note);
 /* A Normal Event about one generation of the object. Its name is derived from both, so the API server rejects

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * State shared by manager*.c. */
+ * State shared by the files that implement manager.h. */
 #pragma once
 
 #include "base/time_text.h"

@@ -64,7 +64,7 @@ static void judge_head(struct manager *manager, enum journal_head_verdict head)
         return;
     case JOURNAL_HEAD_UNREADABLE:
         if (journal_health(manager->services.journal) == JOURNAL_DEAD)
-            return; /* it was our own row: the end of this run says so */
+            return; /* our own journal could not be read; the exit message reports that */
         append_note(manager, "the journal head in the lease cannot be read");
         manager_report(manager, REPORT_WARNING, NULL,
                        "the annotation %s of the lease cannot be read; ignored", LEASE_HEAD_ANNOTATION);
@@ -161,7 +161,7 @@ static void lease_lost(void *context, const char *why)
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)
         if (each->ops->lost_lead)
             each->ops->lost_lead(each->context);
-    journal_commit_soon(manager->services.journal); /* no turn may come before the end of this run */
+    journal_commit_soon(manager->services.journal); /* no further reconcile may come to commit it */
     manager_report(manager, REPORT_WARNING, NULL, "lost leadership: %s", why);
     str_replace(&manager->lease_trouble, why);
     manager_check_once(manager);

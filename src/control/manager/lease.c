@@ -10,7 +10,7 @@
 #define LEASE_US (30 * US_PER_S)
 #define RENEW_DEADLINE_US (15 * US_PER_S)
 #define RENEW_EVERY_US (5 * US_PER_S)
-/* The first one is early: it publishes the journal's head, which the taking could not have. */
+/* The first renewal comes early to publish the journal's head, which the acquiring write does not carry. */
 #define FIRST_RENEWAL_US (100 * US_PER_MS)
 /* Under 1 s with jitter. A standby polls because that needs no permission to watch. */
 #define POLL_US (750 * US_PER_MS)
@@ -22,39 +22,40 @@
 
 _Static_assert(RENEW_DEADLINE_US + HORIZON_US <= LEASE_US, "a leader's writes must expire with its Lease");
 
-/*   LOOKING --free, over, or our dead predecessor's--> TAKING --2xx--> HOLDING --renewed every 5 s--+
+/*   LOOKING --free, expired, or our earlier run's----> TAKING --2xx--> HOLDING --renewed every 5 s--+
  *      ^  ^                                               |              |   ^-----------------------+
  *      |  +----------------- anything else ---------------+              |
  *      +---- another holder, 15 s without a renewal, or a handover ------+
- *   LET_GO: on purpose, until lease_resume(). GIVING_BACK: the end. */
+ *
+ * LOOKING polls the Lease. LET_GO: released until lease_resume(). GIVING_BACK: released at shutdown. */
 enum lease_state { LOOKING, TAKING, HOLDING, LET_GO, GIVING_BACK };
 
 struct lease {
     struct lease_options options;
     enum lease_state state;
     char *identity;
-    struct env_timer *timer; /* the next look or renewal */
+    struct env_timer *timer; /* the next GET or renewal */
     struct env_timer *deadline;
     struct kube_call *reading;
     bool writing;
-    int64_t asked_boot_us;   /* when the write under way was handed over */
-    int64_t renewed_boot_us; /* when the newest accepted renewal was handed over */
+    int64_t asked_boot_us;   /* when the in-flight write began */
+    int64_t renewed_boot_us; /* when the newest accepted renewal began */
 
-    /* The Lease as it was read or answered last. */
+    /* The Lease as of the last response. */
     char *version;
     char *uid;
     char *holder;
     int64_t transitions;
     int64_t length_us;
     char *head;
-    enum journal_head_verdict verdict; /* on head, when it was last read */
+    enum journal_head_verdict verdict; /* the result of comparing head with our journal */
     int64_t pending_us;                /* from a valid release annotation, or -1 */
     bool has_vanished;                 /* it was deleted, and another controller may not know yet */
     bool has_waited;
     bool holder_is_full;          /* LEASE_FULL_ANNOTATION names this term */
     bool standby_has_offered;     /* LEASE_OFFER_ANNOTATION names this term */
     bool has_handover_annotation; /* either, of any term */
-    int64_t seen_boot_us;         /* since when it did not change */
+    int64_t seen_boot_us;         /* when its current resourceVersion was first seen */
     int64_t taking_epoch;
 
     env_callback *given_back;
@@ -88,7 +89,7 @@ static void schedule(struct lease *lease, int64_t delay_us, env_callback *what)
     lease->timer = env_timer_start(lease->options.env, delay_us, what, lease);
 }
 
-/* A little later each time, not in step with the others. */
+/* Adds up to 25% of jitter, so that replicas do not poll in step. */
 static int64_t jittered_us(const struct lease *lease, int64_t delay_us)
 {
     uint8_t noise = 0;
@@ -96,7 +97,7 @@ static int64_t jittered_us(const struct lease *lease, int64_t delay_us)
     return delay_us + delay_us * noise / 1024;
 }
 
-/* --- what the Lease says -------------------------------------------------------------------------------- */
+/* --- parsing the Lease ---------------------------------------------------------------------------------- */
 
 static int64_t published_pending_us(const struct lease *lease, const cJSON *object)
 {
@@ -218,7 +219,7 @@ static void hold(struct lease *lease)
     schedule(lease, RENEW_EVERY_US, renew);
 }
 
-/* The epoch is in the journal before anything that carries it. */
+/* The epoch is journaled before any entry that carries it. */
 static void gain(struct lease *lease, enum journal_head_verdict head)
 {
     struct journal *journal = lease->options.journal;
@@ -231,7 +232,8 @@ static void gain(struct lease *lease, enum journal_head_verdict head)
     lease->options.gained(lease->options.context, head);
 }
 
-/* A 409 is somebody else's turn; the network speaks up when the Lease is read. */
+/* Reports a failed write. A 409 only means that another replica wrote first, and the next GET reports network
+ * errors. */
 static void take_refusal(struct lease *lease, const struct kube_answer *answer)
 {
     bool by_proxy = answer->outcome == KUBE_NO_ANSWER && answer->http != 0;
@@ -250,7 +252,7 @@ static void taken(void *context, const struct kube_answer *answer)
     if (leave_after_write(lease, answer))
         return;
     if (lease->state != TAKING) {
-        /* Let go and resumed meanwhile: who holds it now is to be read. */
+        /* lease_let_go() and lease_resume() were called during the write, so read who holds the Lease now. */
         schedule(lease, 0, look);
         return;
     }
@@ -279,7 +281,7 @@ static void renewed(void *context, const struct kube_answer *answer)
             return;
         }
     }
-    /* Somebody changed it, or the server does not answer: look who holds it. */
+    /* Another client changed the Lease, or the API server did not respond. Read who holds it. */
     take_refusal(lease, answer);
     schedule(lease, answer->http == 409 || answer->http == 404 ? 0 : jittered_us(lease, RETRY_US), look);
 }
@@ -310,7 +312,8 @@ static void publish_fullness(const struct lease *lease, cJSON *annotations)
     }
 }
 
-/* spec and annotation as we want them; guarded by what was read when it exists. The caller's. */
+/* The body that acquires or renews the Lease. If the Lease exists, it has the uid and resourceVersion that
+ * were read as preconditions. The caller frees it. */
 static cJSON *lease_body(const struct lease *lease, bool takes)
 {
     char now_text[TIME_TEXT_SIZE];
@@ -473,7 +476,7 @@ static void look(void *context)
         kube_get_in_pool(lease->options.client, HTTP_POOL_LEASE, path, REQUEST_TIMEOUT_US, read_done, lease);
 }
 
-/* --- life ----------------------------------------------------------------------------------------------- */
+/* --- start and stop ------------------------------------------------------------------------------------- */
 
 struct lease *lease_start(const struct lease_options *options)
 {
@@ -556,7 +559,7 @@ static void released(void *context, const struct kube_answer *answer)
     if (answer->outcome == KUBE_OK && cJSON_IsObject(answer->body))
         take_object(lease, answer->body);
     if (lease->state == LOOKING)
-        schedule(lease, 0, look); /* resumed meanwhile */
+        schedule(lease, 0, look); /* lease_resume() was called during the write */
     if (lease->state != GIVING_BACK)
         return;
     env_timer_cancel(lease->options.env, &lease->deadline);
@@ -569,7 +572,8 @@ static void release(struct lease *lease)
     write_lease(lease, body, GIVE_BACK_TIMEOUT_US, released);
 }
 
-/* A renewal or the taking was under way when we were told to leave: now it can be released. */
+/* Releases the Lease if that was requested while a renewal or acquisition was in flight. Returns whether it
+ * was requested. */
 static bool leave_after_write(struct lease *lease, const struct kube_answer *answer)
 {
     if (lease->state != LET_GO && lease->state != GIVING_BACK)

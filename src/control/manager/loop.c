@@ -3,7 +3,7 @@
 
 #include "journal/write/notes.h"
 
-/* Keys a turn: what is left is handled in the next one, after the events that came meanwhile. */
+/* The limit of keys per iteration. The rest wait for the next one, so that I/O is handled in between. */
 enum { TURN_KEYS_MAX = 256 };
 
 struct loop {
@@ -70,7 +70,8 @@ static void run_turn(void *context)
     struct loop *loop = context;
     loop->timer = NULL;
     loop->in_turn = true;
-    /* Only what was due when the turn began: a key that keeps waking itself cannot starve the loop. */
+    /* Take only the keys that are due now, so that a key that enqueues itself cannot starve the event
+     * loop. */
     int64_t now_us = env_boot_us(loop->env);
     char *due[TURN_KEYS_MAX];
     size_t count = 0;

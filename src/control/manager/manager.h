@@ -23,7 +23,7 @@ struct manager_options {
     const char *lease_namespace; /* NULL: no leader election */
     const char *lease_name;
     const char *identity; /* pod or host name */
-    bool once;            /* end when every reconciler is quiet */
+    bool once;            /* exit when no reconciler has work left */
     /* A log line. object: "NeoSet/default/mysql", or NULL. */
     void (*report)(void *context, enum report_level level, const char *object, const char *sentence);
     /* A log line for a finished operation. May be NULL. */
@@ -57,8 +57,8 @@ struct reconciler_ops {
     void (*lost_lead)(void *context);
     /* A term begins, and caches may lack what happened before it. `resume` follows. */
     void (*resync)(void *context);
-    /* An operation on this object needs attention: an earlier run left it open, or one of its steps was
-     * resolved or must be submitted again. Every reconciler hears of every kind. */
+    /* Enqueue this object: an earlier run left its operation open, or one of its steps was resolved or must
+     * be submitted again. Every reconciler is called for every kind. */
     void (*wake)(void *context, const struct kube_ref *object);
     /* Called repeatedly before a leader stops, while steps can still be made. True once it may stop. */
     bool (*wind_down)(void *context);
@@ -66,7 +66,7 @@ struct reconciler_ops {
     bool (*is_ready)(void *context, const char **ret_why);
     /* For --once: no work is left. */
     bool (*is_quiet)(void *context);
-    /* For --once, asked when all are quiet: what did not converge, or NULL. The manager frees it. */
+    /* For --once, called when no work is left: what did not converge, or NULL. The manager frees it. */
     char *(*failure)(void *context);
     /* For --once: what prevents any work (a failing watch), or NULL. The run fails after 2 minutes of it. */
     const char *(*trouble)(void *context);

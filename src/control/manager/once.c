@@ -3,7 +3,7 @@
  * Decides when a run with --once ends. */
 #include "control/manager/internal.h"
 
-/* Every reconciler must stay quiet this long. */
+/* Every reconciler must have had no work for this long. */
 #define ONCE_QUIET_US (500 * US_PER_MS)
 /* How long a watch may fail, or the Lease be held by another process. This exceeds the slowest request (90 s
  * for a page of a list) and the Lease of a dead holder, but not the longest Retry-After. */

@@ -3,7 +3,7 @@
 
 #include <uthash.h>
 
-/* A binary heap over (due, order of adding), and a hash to find a key in it. */
+/* The queue is a binary heap ordered by due time and then by insertion, with a hash table to find a key. */
 struct item {
     char *key;
     int64_t due_us;
