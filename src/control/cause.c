@@ -72,7 +72,7 @@ static bool has_credentials(const char *rest)
     return at < rest + strcspn(rest, " ") && !is_path && !is_digest;
 }
 
-/* Each of the next functions looks at one word, and returns where a secret may start, or NULL. */
+/* Each of the next functions examines one word, and returns where a secret may start, or NULL. */
 
 /* "-pSECRET" or "--token SECRET". A short flag's letter does not say what it takes. */
 static const char *after_flag(const char *word, size_t length)
@@ -114,7 +114,7 @@ static const char *after_label(const char *word, size_t length)
     return NULL;
 }
 
-/* "user:SECRET@tcp(host)". has_credentials() judges URLs. */
+/* "user:SECRET@tcp(host)". URLs are left to has_credentials(). */
 static const char *at_login(const char *word, size_t length)
 {
     const char *colon = memchr(word, ':', length), *at = memrchr(word, '@', length);

@@ -53,7 +53,7 @@ static int64_t newest_write_us(const cJSON *object)
     return newest_us;
 }
 
-/* A generation that the status does not know yet was written after that status. */
+/* If observedGeneration is behind, the edit came after the write of that status. Returns that time, or 0. */
 static int64_t earliest_edit_us(const cJSON *object)
 {
     if (json_int64_or(json_get(object, "status"), "observedGeneration", 0) >= kube_object_generation(object))

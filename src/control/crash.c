@@ -5,8 +5,8 @@
 
 #include <signal.h>
 
-/* Passages of the one edge and kind that NEOSET_CRASH names, and who is told of all. The only mutable globals
- * of the tree, in test builds only: a crash is a property of the process. */
+/* How often the crash point that NEOSET_CRASH names was passed, and the hook of crash_tell(). They are
+ * globals because a crash affects the whole process. Only test builds have them. */
 static unsigned passages;
 static crash_hook *told;
 static void *told_context;

@@ -77,7 +77,8 @@ static int check_pair(const cJSON *holder, const char *what, struct error **err)
     return 0;
 }
 
-/* Every member is known: a misspelt one would be passed over in silence, and what it owns would die. */
+/* Unknown members are refused. The API server ignores a misspelt one, and the garbage collector would then
+ * delete the dependents. */
 int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct error **err)
 {
     static const char *const members[] = {"apiVersion", "kind", "preconditions", "propagationPolicy",

@@ -21,7 +21,7 @@ bool step_is_contained(const cJSON *wanted, const cJSON *object)
         const cJSON *member = NULL;
         cJSON_ArrayForEach (member, wanted) {
             const cJSON *there = json_get(object, member->string);
-            /* In a merge patch null means: absent. */
+            /* In a merge patch, null removes the member. */
             if (cJSON_IsNull(member) ? there && !cJSON_IsNull(there) : !step_is_contained(member, there))
                 return false;
         }
@@ -63,13 +63,13 @@ static bool is_another(const struct step_doubt *doubt, const cJSON *object)
     return !object || !str_equal(uid_of(object), doubt->uid);
 }
 
-/* The version is still the one that we sent: the step may still arrive. Else it never can. */
+/* The step can still be applied only while the object has the resourceVersion of its precondition. */
 static enum step_verdict open_or_absent(const struct step_doubt *doubt, const cJSON *object)
 {
     return str_equal(version_of(object), doubt->version) ? STEP_OPEN : STEP_ABSENT;
 }
 
-/* The same owner controls it, and where pods are concerned it is of the same revision. */
+/* Whether object has the controller that the create named and, for a pod, the same revision. */
 static bool is_of_our_owner(const struct step_doubt *doubt, const cJSON *object)
 {
     if (!doubt->owner || !str_equal(kube_object_controller_uid(object), doubt->owner))
@@ -92,7 +92,7 @@ enum step_verdict step_resolve_create(const struct step_doubt *doubt, const cJSO
     return resolve_create(doubt, object, object && is_of_our_owner(doubt, object));
 }
 
-/* Claims and revisions: an object with equal content is as good as ours, whoever made it. */
+/* For PVCs and ControllerRevisions: an object with equal content is accepted, whoever created it. */
 enum step_verdict step_resolve_create_shared(const struct step_doubt *doubt, const cJSON *object)
 {
     bool as_wanted = false;
@@ -104,8 +104,9 @@ enum step_verdict step_resolve_create_shared(const struct step_doubt *doubt, con
     return resolve_create(doubt, object, as_wanted);
 }
 
-/* A StatefulSet that is made again: one that is there under its name is another's, or the old one on its way
- * out (409, "object is being deleted"). Either way whoever wanted it looks again. */
+/* For a StatefulSet that is recreated, or a Secret. An object of that name without our key is another
+ * client's, or is the old one and still terminating (409, "object is being deleted"). In both cases the step
+ * is overtaken, and the caller reads the object again. */
 enum step_verdict step_resolve_recreate(const struct step_doubt *doubt, const cJSON *object)
 {
     return resolve_create(doubt, object, true);
@@ -125,7 +126,7 @@ static const char *storage_of(const cJSON *claim)
     return json_path_str(claim, "spec", "resources", "requests", "storage", NULL);
 }
 
-/* A claim that asks for as much already, by somebody else's hand, is as wanted. */
+/* The step is overtaken if another client has already expanded the PVC to the same size. */
 enum step_verdict step_resolve_grow(const struct step_doubt *doubt, const cJSON *object)
 {
     enum step_verdict verdict = step_resolve_patch(doubt, object);
@@ -133,7 +134,7 @@ enum step_verdict step_resolve_grow(const struct step_doubt *doubt, const cJSON 
     return verdict == STEP_ABSENT && as_wanted ? STEP_OVERTAKEN : verdict;
 }
 
-/* The last write of a re-creation takes the key of the one before off the set, and leaves none. */
+/* The last write of a StatefulSet's recreation removes the previous step's key and sets none of its own. */
 enum step_verdict step_resolve_managers(const struct step_doubt *doubt, const cJSON *object)
 {
     if (is_another(doubt, object))
@@ -154,8 +155,8 @@ enum step_verdict step_resolve_gate(const struct step_doubt *doubt, const cJSON 
     return open_or_absent(doubt, object);
 }
 
-/* The deciding fields that were sent, because unjournaled writes may have changed the others since. If none
- * decides, all that were sent. */
+/* The fields to compare: the deciding ones that were sent, because unjournaled writes may have changed the
+ * others since. If none decides, all that were sent. */
 static cJSON *compared_status(const struct step_doubt *doubt)
 {
     const cJSON *status = json_get(doubt->sent, "status"), *member = NULL;
@@ -166,8 +167,8 @@ static cJSON *compared_status(const struct step_doubt *doubt)
     return deciding->child || !status ? STEAL(deciding) : json_copy(status);
 }
 
-/* Status carries no key: the value tells. An equal value at the very version that we sent is as good: the
- * patch would change nothing. */
+/* A status carries no step key, so the values are compared. Equal values count as applied even at the
+ * resourceVersion that was sent, because the patch would change nothing. */
 enum step_verdict step_resolve_advance(const struct step_doubt *doubt, const cJSON *object)
 {
     if (is_another(doubt, object))
@@ -246,7 +247,7 @@ enum step_verdict step_resolve_metadata(const struct step_doubt *doubt, const cJ
     return unconfirmed_or(doubt, STEP_ABSENT);
 }
 
-/* The values were sent in the API server's own spelling. */
+/* The quantities were sent in canonical form, so they can be compared as text. */
 static bool has_sent_resources(const struct step_doubt *doubt, const cJSON *object)
 {
     const cJSON *list = NULL, *sent = NULL;
@@ -300,9 +301,10 @@ enum step_verdict step_resolve_delete(const struct step_doubt *doubt, const cJSO
     return open_or_absent(doubt, object);
 }
 
-/* Terminating without the finalizer: the collector has orphaned what it owned and another finalizer holds it,
- * or somebody's plain delete took the finalizer off and what it owned dies with it. The object does not tell:
- * who sent the step looks at what it owned, and nothing is sent again. */
+/* The object can be terminating without the finalizer `orphan` for two reasons. The garbage collector may
+ * have orphaned the dependents while another finalizer remains. Or another client's cascading delete removed
+ * the finalizer, and the dependents are being deleted. The object does not show which, so the step stays
+ * open: the caller checks the dependents, and nothing is sent again. */
 enum step_verdict step_resolve_orphan_delete(const struct step_doubt *doubt, const cJSON *object)
 {
     if (is_another(doubt, object))

@@ -11,10 +11,10 @@
  * field is written only together with others, is never compared, and has a safe meaning when absent. */
 #define NEOSET_ROLLOUT_FIELDS(X)                                                                             \
     X(TEXT, current_revision, "currentRevisionName", false)                                                  \
-    /* All pods were available on the current revision once. Until then there is no canary. */               \
+    /* Whether all pods have ever been available on the current revision. Until then there is no canary. */  \
     X(FLAG, current_was_available, "currentRevisionProven", false)                                           \
     X(TEXT, update_revision, "updateRevisionName", false)                                                    \
-    /* Falls to spec's partition, one batch at a time. */                                                    \
+    /* Decreases to the partition in the spec, one batch at a time. */                                       \
     X(NUMBER, current_partition, "currentPartition", false)                                                  \
     X(NUMBER, collision_count, "collisionCount", false)                                                      \
     /* Pods that have become available on the update revision. */                                            \

@@ -84,7 +84,7 @@ void step_stamp_annotation(cJSON *body, const char *key)
     json_set_str(json_ensure_object(metadata, "annotations"), STEP_ANNOTATION, key);
 }
 
-/* text with member "step" = key when it is a JSON object; NULL when it is not. The caller's. */
+/* text with its member "step" set to key, or NULL if text is not a JSON object. The caller frees it. */
 static char *with_step_member(const char *text, const char *key)
 {
     CLEANUP_JSON cJSON *tree = NULL;
@@ -102,7 +102,7 @@ void step_stamp_in_place(cJSON *body, const char *key)
     if (!state)
         return;
     CLEANUP_FREE char *stamped = with_step_member(state, key);
-    /* The plan wrote the annotation: anything but an object is its bug, not bad input. */
+    /* The planner wrote this annotation, so anything but a JSON object is a bug, not bad input. */
     ENSURE(stamped != NULL);
     json_set_str(annotations, STEP_STATE_ANNOTATION, stamped);
 }

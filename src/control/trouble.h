@@ -30,5 +30,5 @@ void trouble_log_free(struct trouble_log *log);
 /* Only the leader calls this. Records at most TROUBLES_PER_OBJECT different troubles until the object's uid
  * or scope changes. Does nothing while the journal is unhealthy. */
 void trouble_record(struct trouble_log *log, const struct trouble *trouble);
-/* The object has recovered, so its next trouble is a new one. */
+/* Call when the object has recovered, so that its next failure is recorded again. */
 void trouble_forget(struct trouble_log *log, const char *object, const char *namespace, const char *name);
