@@ -318,7 +318,8 @@ static int filter_times(const struct options *options, int64_t now_us, struct au
     r = until ? when_parse(until, now_us, &ret->until_us, err) : 0;
     if (r < 0)
         return error_wrap(err, r, "--until");
-    /* "--since 23:30 --until 00:15", typed the morning after. */
+    /* A time of day in the future means yesterday, as in "--since 23:30 --until 00:15" typed the next
+     * morning. */
     const int64_t day_us = 86400 * US_PER_S;
     if (since && when_is_time_of_day(since) && ret->since_us > now_us) {
         ret->since_us -= day_us;

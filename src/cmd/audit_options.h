@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The command line of neoset-audit: its table, and what the options mean. */
+ * The command line of neoset-audit: its option table, and the filter that the options describe. */
 #pragma once
 
 #include "audit/audit.h"
@@ -31,5 +31,5 @@ int audit_options_filter(const struct options *options, int64_t now_us, struct a
                          struct audit_objects *objects, struct error **err);
 /* The value of --since or --until if it names no zone, else NULL. */
 const char *audit_options_time_without_zone(const struct options *options);
-/* The exit code of a command that ended with result. */
+/* Maps a command's result (0 or -ERROR_*) to its exit code. */
 int audit_exit_of(int result);

@@ -117,7 +117,7 @@ static const struct size_unit {
     {"k", 1000},       {"M", 1000000},    {"G", 1000000000}, {"T", 1000000000000},
 };
 
-/* "4Gi"; false: no size. */
+/* Parses a size such as "4Gi". Returns false if text is not a size. */
 static bool read_size(const char *text, int64_t *ret_bytes)
 {
     int64_t number = 0;
@@ -176,7 +176,7 @@ static bool is_namespace(const char *text)
            text[length - 1] != '-';
 }
 
-/* A variable that is not set must not become all namespaces. */
+/* Rejects an empty name, so that -n "$UNSET" does not mean all namespaces. */
 static int read_namespace(const struct options *options, struct controller_settings *settings,
                           struct error **err)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The command line of neoset-controller: its table, and what it says, checked. */
+ * The command line of neoset-controller: its option table, and the validated settings. */
 #pragma once
 
 #include "base/json.h"
@@ -11,7 +11,7 @@ extern const struct option_program controller_program;
 
 struct controller_settings {
     char *journal_path;
-    bool journal_path_is_default; /* its folder is made when it is missing */
+    bool journal_path_is_default; /* if so, a missing directory is created */
     bool unsafe_file_system;
     int64_t retention_us;
     int64_t retention_bytes;
@@ -22,7 +22,7 @@ struct controller_settings {
     const char *listen;    /* NULL: none */
     int64_t history_port;  /* 0: none */
     bool no_lease;
-    char *lease_namespace; /* NULL: our own */
+    char *lease_namespace; /* NULL: the controller's own namespace */
     char *lease_name;
     int64_t resize_abandoned_us;
     cJSON *release_namespaces; /* arrays of strings */
@@ -31,9 +31,10 @@ struct controller_settings {
     struct log log;
 };
 
-/* Strings borrow from options where they are const. Errors: USAGE. */
+/* The const strings in *ret are borrowed from options. Errors: -ERROR_USAGE. */
 int controller_settings_read(const struct options *options, bool is_root, struct controller_settings *ret,
                              struct error **err);
 void controller_settings_done(struct controller_settings *settings);
-/* "400d,4Gi", "400d", "4Gi", "0": AGE and SIZE, in either order; 0 of each: no limit. */
+/* Parses an age, a size or both in either order: "400d,4Gi", "400d" or "4Gi". A part that is omitted or "0"
+ * yields 0, which means no limit. */
 int controller_read_retention(const char *text, int64_t *ret_us, int64_t *ret_bytes, struct error **err);

@@ -19,7 +19,8 @@ struct history_server {
     int64_t restart_us;
 };
 
-/* The one next to this program has the same version. Otherwise PATH is searched. */
+/* Prefers the neoset-audit next to this executable, which has the same version. Otherwise PATH is
+ * searched. */
 static char *find_program(void)
 {
     CLEANUP_FREE char *own = realpath("/proc/self/exe", NULL);

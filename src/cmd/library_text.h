@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What --version says of the library that the journal depends on. */
+ * The line of --version that describes SQLite, which the journal depends on. */
 #pragma once
 
 /* "SQLite 3.40.1 (affected by the WAL-reset bug: ...)"; static storage. */

@@ -13,13 +13,13 @@
 #include <uthash.h>
 
 enum {
-    INPUT_MAX = 64 << 20, /* bytes of all files together: as base/yaml.h bounds one */
+    INPUT_MAX = 64 << 20, /* bytes in all files together; base/yaml.h has the same limit for one file */
     OBJECTS_MAX = 10000,
     FILES_MAX = 10000,
-    LISTS_MAX = 8, /* lists in lists */
+    LISTS_MAX = 8, /* nesting depth of Lists */
 };
 
-/* One reading of all that is named. */
+/* The state of reading all the paths of -f. */
 struct reading {
     struct manifests *manifests;
     size_t bytes;
@@ -69,7 +69,8 @@ static int check(const struct manifest *manifest, struct error **err)
     return 0;
 }
 
-/* Unquoted, 2024 is a number to YAML. As a namespace it would be taken for none: for another one. */
+/* YAML reads an unquoted 2024 as a number. Such a namespace would count as unset, and the object would go to
+ * a different namespace. */
 static int check_is_text(const struct manifest *manifest, const char *field, struct error **err)
 {
     const cJSON *value = json_path(manifest->object, "metadata", field, NULL);
@@ -129,7 +130,7 @@ static void inherit_kind(cJSON *item, const cJSON *list)
     json_add_str(item, "apiVersion", json_str(list, "apiVersion"));
 }
 
-/* Takes manifest over. */
+/* Takes ownership of manifest. */
 static int add(struct reading *reading, struct manifest manifest, int depth)
 {
     int r = check(&manifest, reading->err);
@@ -245,7 +246,7 @@ static bool is_manifest_name(const char *name)
 
 static int by_bytes(const struct dirent **a, const struct dirent **b)
 {
-    return strcmp((*a)->d_name, (*b)->d_name); /* the same everywhere, whatever the locale */
+    return strcmp((*a)->d_name, (*b)->d_name); /* the order must not depend on the locale */
 }
 
 static int add_folder(struct reading *reading, const char *path)
@@ -334,7 +335,7 @@ int manifests_read_for_filter(const struct options *options, struct manifests *r
     return read_all(options, true, ret, err);
 }
 
-/* --- one name, one object ------------------------------------------------------------------------------- */
+/* --- duplicates ----------------------------------------------------------------------------------------- */
 
 struct named {
     const struct manifest *manifest;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The objects that -f FILE|DIR|- names, as kubectl reads them: YAML or JSON, documents in their order, the
- * files of a folder (*.yaml, *.yml, *.json, of folders in it with -R) by name, a List as its items. Bounded
- * in size and number. Judges no more than that each is an object with a kind and a name; talks to no server.
- */
+ * Reads the objects of -f FILE|DIR|- as kubectl does: YAML or JSON, with documents in order and a List
+ * expanded to its items. A directory's *.yaml, *.yml and *.json files are read in name order; -R includes
+ * subdirectories. The total size and the numbers of files and objects are limited.
+ *
+ * Checks only that each document is an object with an apiVersion, a kind and a name. Never contacts a
+ * cluster. */
 #pragma once
 
 #include "base/json.h"
@@ -20,9 +22,9 @@ struct manifests {
     size_t count;
 };
 
-/* What the repeated option --filename names. Errors: -ERROR_USAGE: it is not given; -ERROR_INVALID
- * (also past a limit) and those of files, with the file, the line and the object. Nothing is returned then.
- */
+/* Reads every --filename. Errors: -ERROR_USAGE if there is none, -ERROR_INVALID for a bad manifest or an
+ * exceeded limit, and file errors. The message names the file, line and object. *ret is set only on
+ * success. */
 int manifests_read(const struct options *options, struct manifests *ret, struct error **err);
 /* The same for a command that prints the objects again. It reads a pipe if there is no --filename, accepts
  * objects without a name, and sets `source` where the text can be printed unchanged. */
@@ -30,9 +32,9 @@ int manifests_read_for_filter(const struct options *options, struct manifests *r
 void manifests_done(struct manifests *manifests);
 #define CLEANUP_MANIFESTS __attribute__((cleanup(manifests_done)))
 
-/* Refuses two objects of one group, kind, namespace and name. To be asked when those that name no namespace
- * have been given one. */
+/* Rejects two objects with the same group, kind, namespace and name. Call it after defaulting the
+ * namespaces. */
 int manifests_check_unique(const struct manifests *manifests, struct error **err);
 
-/* "StatefulSet db (db.yaml, line 12)", with the namespace that it names; the caller's. */
+/* "StatefulSet db (db.yaml, line 12)", with the namespace if the object has one. The caller frees it. */
 char *manifest_text(const struct manifest *manifest);

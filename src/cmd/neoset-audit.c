@@ -37,11 +37,11 @@ static void on_interrupt(int signal_number)
     was_interrupted = 1;
 }
 
-/* Server texts may be in it: what a terminal must not see is escaped. */
+/* Escapes control characters, because the message may quote the API server. */
 static void say(const char *sentence)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(MESSAGE_BYTES_MAX);
-    /* Its beginning says what is wrong, however long what was typed is. */
+    /* A message can quote very long input. Keep its start, which says what is wrong. */
     CLEANUP_FREE char *cut = xstrndup(sentence, MESSAGE_BYTES_MAX / 8);
     escape_plain(&text, cut);
     fprintf(stderr, "%s: %s\n", audit_program.name, buf_text(&text));
@@ -194,14 +194,15 @@ static int run_verify(struct audit *audit, const struct options *options, int *r
     return r;
 }
 
-/* Replaced whole or not at all. */
+/* Replaces the file atomically. */
 static int write_cursor(void *context, const char *text, struct error **err)
 {
     int r = real_write_file(NULL, context, 0600, text, strlen(text), err);
-    return r == -ERROR_NOT_FOUND ? -ERROR_FAILED : r; /* a missing folder is no missing operation */
+    return r == -ERROR_NOT_FOUND ? -ERROR_FAILED : r; /* that exit code is for a missing operation */
 }
 
-/* Before anything is printed: what was delivered and is not written down comes again. */
+/* Runs before anything is printed: if the cursor cannot be saved, the next call prints the same entries
+ * again. */
 static int check_cursor_folder(const char *path, struct error **err)
 {
     CLEANUP_FREE char *folder = xstrdup(path);
@@ -211,12 +212,12 @@ static int check_cursor_folder(const char *path, struct error **err)
     const char *name = slash ? folder : ".";
     if (access(name, W_OK | X_OK) == 0)
         return 0;
-    /* A missing folder is no missing operation. */
+    /* Not -ERROR_NOT_FOUND, whose exit code is for a missing operation or object. */
     (void)error_set_errno(err, errno, "the cursor file %s: cannot write to directory %s", path, name);
     return -ERROR_FAILED;
 }
 
-/* Until the next look; false when the user had enough or nobody reads any more. */
+/* Sleeps until the next poll. Returns false after a stop signal, or if the reader of stdout has closed it. */
 static bool wait_a_moment(void *context)
 {
     (void)context;
@@ -250,7 +251,7 @@ static int run_tail(struct audit *audit, const struct options *options, const st
         return r;
     if (option_flag(options, "follow")) {
         tail.wait = wait_a_moment;
-        /* The only command that ends well when it is interrupted. */
+        /* tail --follow is the only command that exits with 0 when interrupted. */
         struct sigaction interrupt = {.sa_handler = on_interrupt};
         sigaction(SIGINT, &interrupt, NULL);
         sigaction(SIGTERM, &interrupt, NULL);
@@ -341,7 +342,7 @@ static int run(const struct options *options)
                       "add the offset, as in 07:05+01:00",
                       time);
         r = open_journals(options, &audit, &err);
-        /* A missing file is no missing operation. */
+        /* The exit code for "not found" is for a missing operation or object, not a missing file. */
         if (r == -ERROR_NOT_FOUND)
             r = -ERROR_FAILED;
         for (int i = 0; i < option_count(options, "live"); i++)
@@ -364,7 +365,7 @@ int main(int argc, char **argv)
     standard_files_ensure();
     umask(077);
     signal(SIGPIPE, SIG_IGN);
-    signal(SIGXFSZ, SIG_IGN); /* a file size limit is a full disk, not the end */
+    signal(SIGXFSZ, SIG_IGN); /* handle a file size limit like a full disk instead of dying */
     int exit_code = 0;
     CLEANUP_OPTIONS struct options *options = option_main(&audit_program, argc, argv, &exit_code);
     return options ? run(options) : exit_code;

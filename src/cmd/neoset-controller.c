@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * neoset-controller: the long-running program. Options, wiring, the log, exit codes. */
+ * neoset-controller: starts the journal, the client and the reconcilers, and handles logging and shutdown. */
 #include "base/time_text.h"
 #include "cli/open_files.h"
 #include "cmd/controller_options.h"
@@ -18,7 +18,7 @@
 enum { EXIT_USAGE = 64, IDENTITY_MAX = 256 };
 
 #define SLOW_OPEN_US (2 * US_PER_S)
-/* How often what a burst needed (a relist, a thousand rollouts at once) goes back to the system. */
+/* How often memory freed after a burst (a relist, many rollouts at once) is returned to the system. */
 #define GIVE_BACK_US (10 * US_PER_S)
 
 struct program {
@@ -52,7 +52,7 @@ static void report(void *context, enum report_level level, const char *object, c
     log_line(&program->settings.log, env_wall_us(program->env), levels[level], object, sentence);
 }
 
-/* --- the end -------------------------------------------------------------------------------------------- */
+/* --- shutdown ------------------------------------------------------------------------------------------- */
 
 static void report_operation(void *context, const char *object, const cJSON *fields)
 {
@@ -138,9 +138,9 @@ static int answer_get(void *context, const struct listen_request *request, struc
     return 404;
 }
 
-/* --- the parts ------------------------------------------------------------------------------------------ */
+/* --- startup -------------------------------------------------------------------------------------------- */
 
-/* The pod's name in a cluster, else the host's: with the run's nonce it says who holds the Lease. */
+/* The pod name, or else the host name. The Lease's holderIdentity is this plus the run's nonce. */
 static char *own_identity(struct env *env)
 {
     const char *pod = env_variable(env, "POD_NAME");
@@ -172,7 +172,7 @@ static int open_client(struct program *program, struct error **err)
     return 0;
 }
 
-/* Every decision waits for one sync, and whoever watches should know why. */
+/* Every step waits for a sync of the journal, so a slow disk slows the whole controller. */
 static void warn_of_slow_disk(const struct program *program, int64_t took_us)
 {
     if (took_us < SLOW_OPEN_US)
@@ -188,7 +188,8 @@ static void warn_of_slow_disk(const struct program *program, int64_t took_us)
 struct opening {
     struct program *program;
     bool has_waited;
-    int64_t begun_us; /* of the last try: a wait says nothing of the disk */
+    /* start of the last attempt, so that waiting for the lock does not count as a slow disk */
+    int64_t begun_us;
 };
 
 static bool wait_for_holder(void *context, int64_t delay_us)
@@ -215,7 +216,7 @@ static int open_journal(struct program *program, struct error **err)
         if (result < 0)
             return result;
     }
-    /* Said before: on a disk that takes seconds to sync, this takes several of them. */
+    /* Log first: opening takes several syncs, and on a slow disk each takes seconds. */
     CLEANUP_FREE char *sentence = xasprintf("opening the journal %s", settings->journal_path);
     say(program, LOG_INFO, sentence);
     const struct journal_options options = {.path = settings->journal_path,
@@ -289,11 +290,11 @@ static void give_back(void *context)
 
 static int run(struct program *program, struct error **err)
 {
-    /* One that comes during the start is heard when the loop runs: a stop like any other, and no crash. */
+    /* A signal during startup is handled once the event loop runs, so it causes a clean shutdown. */
     env_on_stop_signal(program->env, on_signal, program);
     program->identity = own_identity(program->env);
     int result = open_client(program, err);
-    /* The journal before the port: whom it waits for has both. */
+    /* Open the journal first. That waits for the previous process, which also holds the port. */
     if (result == 0)
         result = open_journal(program, err);
     if (result == 0)

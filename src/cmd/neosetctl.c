@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * neosetctl, also `kubectl neoset`: look at NeoSets and steer their rollouts, with the user's own identity.
- */
+ * neosetctl, also `kubectl neoset`: inspects NeoSets and controls their rollouts with the user's own
+ * credentials. */
 #include "base/time_text.h"
 #include "cli/completion.h"
 #include "cli/escape.h"
@@ -42,15 +42,15 @@ struct program {
     struct ctl_server server;
     struct sheet_look look;
     struct out out;
-    bool has_failed; /* the rollout that was asked about */
+    bool has_failed; /* the rollout that status or why reported on */
     bool meets_fail_on;
 };
 
-/* Server texts may be in it: what a terminal must not see is escaped. */
+/* Escapes control characters, because the message may quote the API server. */
 static void say(const struct program *program, const char *sentence)
 {
     CLEANUP_BUF struct buf text = BUF_INIT(MESSAGE_BYTES_MAX);
-    /* Its beginning says what is wrong, however long what was typed is. */
+    /* A message can quote very long input. Keep its start, which says what is wrong. */
     CLEANUP_FREE char *cut = xstrndup(sentence, MESSAGE_BYTES_MAX / 8);
     escape_plain(&text, cut);
     fprintf(stderr, "%s: %s\n", program->table->name, buf_text(&text));
@@ -63,7 +63,7 @@ static void notice(void *context, const char *sentence)
 
 /* --- reading -------------------------------------------------------------------------------------------- */
 
-/* NAME, or neo/NAME as kubectl has it; NULL: none is given. */
+/* The name in the first argument, which is NAME or neo/NAME as in kubectl. NULL if there is no argument. */
 static const char *set_name(const struct program *program)
 {
     const char *argument = option_argument(program->options, 0), *name = NULL;
@@ -72,7 +72,7 @@ static const char *set_name(const struct program *program)
     return has_kind && resource == KUBE_NEOSET ? name : argument;
 }
 
-/* --timeout; *ret_us stays as it is where there is none. */
+/* Reads --timeout. Leaves *ret_us unchanged if the option has no value. */
 static int read_limit(const struct program *program, int64_t *ret_us, struct error **err)
 {
     const char *text = option_text(program->options, "timeout");
@@ -137,12 +137,12 @@ static int open_journals(struct program *program, struct audit *audit, struct er
                             .notice = notice,
                             .context = program};
     int r = count > 0 ? audit_open(audit, paths, (size_t)count, err) : 0;
-    /* A file that cannot be read is a failure: nobody refused what was asked for. */
+    /* An unreadable journal is a failure, so it must not get the exit code for a refused request. */
     return r == -ERROR_FORBIDDEN || r == -ERROR_INVALID ? -ERROR_FAILED : r;
 }
 
-/* The same for what only tells more with them: the variable stands in somebody's shell for good, and may name
- * a journal that is elsewhere. A file that was named for this command must be there. */
+/* The same for commands to which a journal only adds detail. NEOSET_JOURNAL may be set permanently in a shell
+ * and name a file on another machine, so its file may be missing. A file named by --journal must exist. */
 static int open_optional_journals(struct program *program, struct audit *audit, struct error **err)
 {
     CLEANUP_ERROR struct error *own = NULL;
@@ -200,7 +200,7 @@ static const char *release_name(const struct program *program)
     return has_kind && resource == KUBE_GITLABCORE ? name : NULL;
 }
 
-/* bridge, or status or why of a GitLabCore. */
+/* Runs `bridge`, or `status` or `why` for a GitLabCore. */
 static int run_gitlab(struct program *program, struct error **err)
 {
     const char *command = option_command_name(program->options);
@@ -402,7 +402,7 @@ static bool ask(void *context, const char *question)
     return fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* With --undo a NeoSet's name, else statefulset/NAME. */
+/* The argument is statefulset/NAME, or with --undo the name of a NeoSet. */
 static int name_to_adopt(const struct program *program, const char **ret, struct error **err)
 {
     const char *argument = option_argument(program->options, 0);
@@ -438,7 +438,7 @@ static int run_adopt(struct program *program, struct error **err)
     return r < 0 ? r : ctl_adopt(&adopt, err);
 }
 
-/* Volumes that are half grown: there is no way but on. */
+/* Finishes interrupted resizes without asking, because a resize cannot be undone. */
 static int end_resizes(struct program *program, bool *ret_ended, struct error **err)
 {
     struct half_resizes resizes = {0};
@@ -465,7 +465,7 @@ static int run_continue(struct program *program, struct error **err)
 {
     int64_t count = 0;
     bool ended = false;
-    /* Who wants a list, for a program or by --dry-run, gets one of all. */
+    /* With --dry-run or machine-readable output, resizes are listed instead of finished. */
     bool only_shows = option_flag(program->options, "dry-run") || !ctl_is_text(&program->look);
     int r = only_shows ? 0 : end_resizes(program, &ended, err);
     if (r == 0)
@@ -607,7 +607,7 @@ static int run(const struct option_program *table, const struct options *options
     int r = needs_server ? ctl_server_open(options, &program.server, &err) : 0;
     if (r == 0)
         r = run_command(&program, &err);
-    /* Also of what failed on its way: what was done is told. */
+    /* Flush after an error too, so that the user sees what was done before it. */
     int flushed = out_flush(&program.out, r == 0 ? &err : NULL);
     if (r == 0)
         r = flushed;
@@ -623,7 +623,7 @@ int main(int argc, char **argv)
     standard_files_ensure();
     umask(077);
     signal(SIGPIPE, SIG_IGN);
-    signal(SIGXFSZ, SIG_IGN); /* a file size limit is a full disk, not the end */
+    signal(SIGXFSZ, SIG_IGN); /* handle a file size limit like a full disk instead of dying */
     struct option_program table = neosetctl_program;
     table.complete = ctl_complete;
     /* kubectl runs the program of this name to complete `kubectl neoset ...`. */

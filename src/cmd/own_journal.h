@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * How a program gets at the journal that it writes: the folders, and the wait for whoever still holds it.
- * Never takes a lock away, and never prints. */
+ * Opens the journal that a program writes: creates its directories, and waits for a previous process to
+ * release the lock. Never breaks a lock, and never prints. */
 #pragma once
 
 #include "journal/journal.h"
 
-/* kill(2) returns before the process is gone: one that is inside a sync keeps its lock until the disk has
- * answered. Whoever is started in its place waits so long. */
+/* How long a new process waits for the lock. kill(2) returns before the old process has exited, and a process
+ * that is inside a sync keeps its lock until the sync completes. */
 enum { OWN_JOURNAL_WAIT_S = 5 };
 
-/* Makes the folders that the file at path lies in, for this user alone. An error names the folder, and then
- * what it is for: purpose, e.g. "your journal". */
+/* Creates the parent directories of path with mode 0700. An error names the directory and its purpose, such
+ * as "your journal". */
 int own_journal_make_folders(const char *path, const char *purpose, struct error **err);
 
-/* Lets delay_us pass. False: the program does not want to wait any longer. */
+/* Waits for delay_us. Returns false to stop waiting for the lock. */
 typedef bool own_journal_pause(void *context, int64_t delay_us);
-/* journal_open(), with its errors; tried again for OWN_JOURNAL_WAIT_S while it says -ERROR_LOCKED. */
+/* Calls journal_open() and returns its errors. Retries -ERROR_LOCKED for up to OWN_JOURNAL_WAIT_S. */
 int own_journal_open(struct env *env, const struct journal_options *options, own_journal_pause *pause,
                      void *context, struct journal **ret, struct error **err);

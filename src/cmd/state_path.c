@@ -15,7 +15,7 @@ static const char *value_of(option_variable *variable, const char *name)
 char *state_path_controller(option_variable *variable, bool is_root)
 {
     const char *folders = value_of(variable, "STATE_DIRECTORY");
-    /* systemd gives a list; the first one is ours. */
+    /* systemd sets a colon-separated list; use the first directory. */
     if (folders)
         return xasprintf("%.*s/journal.db", (int)strcspn(folders, ":"), folders);
     if (is_root)
@@ -26,7 +26,7 @@ char *state_path_controller(option_variable *variable, bool is_root)
 char *state_path_user(option_variable *variable, const char *file)
 {
     const char *state = value_of(variable, "XDG_STATE_HOME");
-    /* The rules of XDG: a relative path counts as unset. */
+    /* The XDG specification treats a relative path as unset. */
     if (state && state[0] == '/')
         return xasprintf("%s/neoset/%s", state, file);
     const char *home = value_of(variable, "HOME");

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Where a program keeps its journal when nobody says so. Only names the place: makes nothing, looks at
- * nothing. */
+ * The default paths of the journals. Never touches the file system. */
 #pragma once
 
 #include "cli/option.h"
 
-/* The controller's: $STATE_DIRECTORY/journal.db, or /var/lib/neoset/journal.db as root, else in the user's
- * state folder. variable NULL: the process environment. The caller's; NULL when not even HOME is set. */
+/* The controller's journal: $STATE_DIRECTORY/journal.db, else /var/lib/neoset/journal.db as root, else in the
+ * user's state directory. If variable is NULL, the process environment is used. The caller frees the result,
+ * which is NULL if the path needs HOME and HOME is unset. */
 char *state_path_controller(option_variable *variable, bool is_root);
 /* $XDG_STATE_HOME/neoset/FILE, else ~/.local/state/neoset/FILE. */
 char *state_path_user(option_variable *variable, const char *file);
