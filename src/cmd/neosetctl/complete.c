@@ -5,7 +5,7 @@
 #include "kube/list.h"
 #include "kube/object.h"
 
-/* For everything: the exec plugin, the connection and all pages. The user's shell is blocked meanwhile. */
+/* Covers the exec plugin, the connection and all pages. The user's shell is blocked meanwhile. */
 #define LIMIT_US (2 * US_PER_S)
 
 struct listing {
@@ -31,7 +31,8 @@ static void timed_out(void *context)
     env_stop(listing->env);
 }
 
-/* The shell passes the words as typed, without expanding them. The caller's; NULL for NULL. */
+/* The shell passes the words as typed, without expanding them. The caller frees the result. NULL yields
+ * NULL. */
 static char *expand_home(const char *path)
 {
     static const char *const spellings[] = {"~/", "$HOME/", "${HOME}/"};
@@ -42,7 +43,7 @@ static char *expand_home(const char *path)
     return xstrdup_or_null(path);
 }
 
-/* The metadata of the objects, the caller's; NULL after any failure. */
+/* Lists only the objects' metadata. The caller frees the result. NULL after any failure. */
 static cJSON *list_objects(struct env *env, const struct options *options, enum kube_resource resource)
 {
     CLEANUP_FREE char *kubeconfig = expand_home(option_text(options, "kubeconfig"));

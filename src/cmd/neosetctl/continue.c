@@ -11,7 +11,7 @@
 
 #include <inttypes.h>
 
-/* One namespace, or all. */
+/* The objects of one namespace, or of all. `kept` holds the manifest backups. */
 struct half_done {
     cJSON *neosets;
     cJSON *sets;
@@ -27,7 +27,7 @@ static const cJSON *find(const cJSON *list, const char *namespace, const char *n
     return NULL;
 }
 
-/* The manifest that was handed over to the NeoSet of this name; NULL: there is none. */
+/* The manifest backup of the StatefulSet that the NeoSet of this name adopted, or NULL. */
 static const cJSON *find_handed_over(const struct half_done *all, const char *namespace, const char *name)
 {
     const cJSON *kept = NULL;
@@ -45,7 +45,7 @@ static int read_all(struct ctl_server *server, struct half_done *ret, struct err
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_list(server, KUBE_NEOSET, namespace, NULL, "NeoSets", &ret->neosets, &own);
     if (r == -ERROR_UNSUPPORTED)
-        r = 0; /* a cluster without NeoSets; volumes may grow there */
+        r = 0; /* the NeoSet CRD is not installed, but there may still be resizes */
     if (r < 0 && err)
         *err = STEAL(own);
     if (r == 0)
@@ -55,17 +55,18 @@ static int read_all(struct ctl_server *server, struct half_done *ret, struct err
     return r;
 }
 
-/* --- what is shown of each ------------------------------------------------------------------------------ */
+/* --- unfinished operations ------------------------------------------------------------------------------ */
 
-/* Where it stands, what is done next, and the two ways: each a command and what that does. Strings are its
- * own, but for the first three. */
+/* An unfinished operation: its state (`stands`), the command that resumes it (`on`) and what that does
+ * (`next`), and the command that undoes it (`back`). The first three strings are borrowed, the others
+ * owned. */
 struct half {
     const char *namespace, *name;
     const char *what; /* "the adoption of StatefulSet" */
     char *stands, *next;
     char *on;
-    char *back;      /* NULL: there is no way back */
-    char *back_does; /* or why there is none */
+    char *back;      /* NULL if it cannot be undone */
+    char *back_does; /* what the undo does, or why it is impossible */
 };
 struct halves {
     struct half *items;
@@ -91,7 +92,8 @@ static void add(struct halves *halves, struct half half)
     APPEND(halves->items, halves->count, half);
 }
 
-/* stands, next and back_does are taken over. back_does NULL: there is no way back, as nothing is kept. */
+/* Takes ownership of stands, next and back_does. back_does is NULL if there is no manifest backup to
+ * restore. */
 static void add_adoption(struct halves *halves, const cJSON *object, const char *name, char *stands,
                          char *next, char *back_does)
 {
@@ -114,7 +116,7 @@ static int64_t pods_of(const cJSON *set)
     return json_int64_or(json_get(set, "status"), "replicas", 0);
 }
 
-/* NULL: there is no way back. */
+/* Describes the undo. NULL if there is no manifest backup, and so no undo. */
 static char *back_to_set(const char *name, const cJSON *kept)
 {
     if (!kept)
@@ -143,7 +145,7 @@ static void add_waiting(struct halves *halves, const cJSON *neoset, const cJSON 
         xasprintf("deletes NeoSet %s; the StatefulSet and its pods are not touched", name));
 }
 
-/* It went with its pods, or leaves them behind: somebody else may have deleted it. */
+/* The StatefulSet is terminating. Another client may have deleted it, with or without orphaning its pods. */
 static void add_leaving(struct halves *halves, const cJSON *neoset, const cJSON *set, const cJSON *kept)
 {
     const char *name = kube_object_name(neoset);
@@ -172,7 +174,7 @@ static void add_taken_over(struct halves *halves, const cJSON *neoset, const cJS
         back_to_set(name, kept));
 }
 
-/* A NeoSet that waits for pods, or takes them over. */
+/* Adds each NeoSet that is waiting to adopt pods or adopting them, or whose adoption is being undone. */
 static void add_neosets(struct halves *halves, const struct half_done *all)
 {
     const cJSON *neoset = NULL;
@@ -198,7 +200,8 @@ static void add_neosets(struct halves *halves, const struct half_done *all)
     }
 }
 
-/* A manifest whose NeoSet is not there: the way back was begun, or somebody deleted the NeoSet. */
+/* Adds each manifest backup whose NeoSet is gone: an undo has started, or another client deleted the
+ * NeoSet. */
 static void add_kept(struct halves *halves, const struct half_done *all)
 {
     const cJSON *kept = NULL;
@@ -229,14 +232,15 @@ static void add_kept(struct halves *halves, const struct half_done *all)
     }
 }
 
-/* --- growing volumes ------------------------------------------------------------------------------------ */
+/* --- resizes -------------------------------------------------------------------------------------------- */
 
-/* Where it stands, and what comes next. Strings, the caller's. */
+/* The state of a resize and its next action. The caller frees both strings. */
 struct phase {
     char *stands, *next;
 };
 
-/* The set that was made again has what was to be: else somebody else made it, from a manifest of before. */
+/* Whether the recreated StatefulSet has the new sizes. If not, another client created it from an older
+ * manifest. */
 static bool has_sizes_of(const cJSON *set, const cJSON *kept)
 {
     CLEANUP_JSON cJSON *begun = backup_recreation(kept);
@@ -300,7 +304,7 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
     return (struct phase){xstrdup("the StatefulSet exists and owns its pods"), xstrdup(begins)};
 }
 
-/* There is one way only. */
+/* A resize can only be resumed, never undone. */
 static void add_resizes(struct halves *halves, const struct half_done *all,
                         const struct half_resizes *resizes)
 {
@@ -323,7 +327,7 @@ static void add_resizes(struct halves *halves, const struct half_done *all,
     }
 }
 
-/* --- showing -------------------------------------------------------------------------------------------- */
+/* --- output --------------------------------------------------------------------------------------------- */
 
 static void show_for_people(struct out *out, const struct sheet_look *look, const struct halves *halves)
 {

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `continue`: what was begun and not ended: where it stands, the commands that go on and back, and what each
- * does next. Read from the cluster, so that it does not matter who began it, or where, and from the user's
- * own journal. Writes nothing; what has one way only is ended by resize/continue.h before. */
+ * `continue`: lists unfinished operations, each with its state, the commands that resume or undo it, and what
+ * those do next. It reads the user's own journal and the cluster, so it also finds operations that other
+ * users started. Writes nothing: resize/continue.h finishes the resizes beforehand. */
 #pragma once
 
 #include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
 
-/* *ret_count: how many there are. has_resizes false: of adoptions only, as volumes that were half grown have
- * been ended, and whoever has begun with others since is at it. */
+/* *ret_count is the number of operations listed. Pass has_resizes as false to list only adoptions after
+ * finishing the resizes: any resize found then was started since, and is still running. */
 int ctl_continue(struct ctl_server *server, struct out *out, const struct sheet_look *look, bool has_resizes,
                  int64_t *ret_count, struct error **err);

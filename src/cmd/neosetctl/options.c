@@ -438,7 +438,7 @@ static const struct option_example examples[] = {
     {0},
 };
 
-/* Those that only look have nothing to be refused: what they cannot read is a failure. */
+/* A read-only command is never "refused": if it cannot read something, it fails. */
 #define THAT_MAY_BE_REFUSED                                                                                  \
     (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(RESTART) | OF(SET_IMAGE) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) |  \
      OF(RESIZE_JOB) | OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER) |     \

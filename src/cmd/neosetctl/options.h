@@ -16,7 +16,8 @@ enum {
 
 extern const struct option_program neosetctl_program;
 
-/* The command has something to be refused; one that only looks fails where it cannot. */
+/* Whether the command can exit with NEOSETCTL_EXIT_REFUSED. A read-only command fails instead. */
 bool neosetctl_may_be_refused(const struct options *options);
-/* --request-timeout: "30s", "1m", or seconds as kubectl takes them; 0: as long as it takes (ten minutes). */
+/* Reads --request-timeout: "30s", "1m", or a number of seconds as in kubectl. 0 means the maximum, ten
+ * minutes. */
 int neosetctl_timeout(const struct options *options, int64_t *ret_us, struct error **err);

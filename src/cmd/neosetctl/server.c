@@ -33,7 +33,7 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
         return error_set(err, ERROR_USAGE,
                          "--namespace and --all-namespaces contradict each other: give one of them");
     ret->env = env_real_make();
-    /* To settle is to say "--as applied": there it is a verdict. */
+    /* For `settle`, --as gives the step's outcome, not a user to impersonate. */
     bool as_user = !str_equal(option_command_name(options), "settle");
     struct kube_config_options wanted = {.kubeconfig = option_text(options, "kubeconfig"),
                                          .context = option_text(options, "context"),
@@ -60,7 +60,7 @@ void ctl_server_close(struct ctl_server *server)
     *server = (struct ctl_server){0};
 }
 
-/* --- one question --------------------------------------------------------------------------------------- */
+/* --- one request ---------------------------------------------------------------------------------------- */
 
 struct question {
     struct env *env;
@@ -71,7 +71,7 @@ struct question {
     struct error *err;
 };
 
-/* A 404 that names no object speaks of the collection: the server does not know the resource at all. */
+/* A 404 that names no object means that the API server does not serve the resource at all. */
 static bool is_unknown_resource(const struct kube_answer *answer)
 {
     const char *name = json_path_str(answer->body, "details", "name", NULL);
@@ -89,7 +89,7 @@ static void answered(void *context, const struct kube_answer *answer)
         enum error_code code = answer->code != ERROR_NONE ? answer->code : ERROR_FAILED;
         if (is_unknown_resource(answer))
             code = ERROR_UNSUPPORTED;
-        else if (code == ERROR_REFUSED) /* 429, or a redirect: nobody said no to what was asked */
+        else if (code == ERROR_REFUSED) /* a 429 or a redirect, which does not reject the request itself */
             code = ERROR_UNREACHABLE;
         question->result = error_set(&question->err, code, "%s", sentence);
     }
@@ -118,7 +118,7 @@ int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON
     return 0;
 }
 
-/* --- a resource that the server does not know --- */
+/* --- a resource that is not served --- */
 
 static void discovered(void *context, enum kube_served served, const char *sentence)
 {
@@ -129,8 +129,8 @@ static void discovered(void *context, enum kube_served served, const char *sente
     env_stop(question->env);
 }
 
-/* A 404 of the collection is only a hint: whether the definition is missing, the server says itself. Takes
- * own over; it stays the error where the server says otherwise. */
+/* A 404 for a collection only suggests that the CRD is missing, so API discovery confirms it. Takes ownership
+ * of `own`, which remains the error unless discovery confirms it. */
 static int explain_unknown(struct ctl_server *server, struct error *own, struct error **err)
 {
     struct question question = {.env = server->env};
@@ -148,7 +148,7 @@ static int explain_unknown(struct ctl_server *server, struct error *own, struct 
     return -ERROR_UNSUPPORTED;
 }
 
-/* --- a collection --- */
+/* --- lists --- */
 
 static void listed(void *context, cJSON *items, const struct kube_answer *answer)
 {
@@ -185,9 +185,9 @@ int ctl_list(struct ctl_server *server, enum kube_resource resource, const char 
     return question.result;
 }
 
-/* --- the set -------------------------------------------------------------------------------------------- */
+/* --- NeoSets -------------------------------------------------------------------------------------------- */
 
-/* "a, b and 3 more", or in all namespaces "prod/a, test/b". The caller's. */
+/* "a, b and 3 more", or with namespaces "prod/a, test/b". The caller frees it. */
 static char *names_of(const cJSON *items, bool has_namespaces)
 {
     struct buf text = BUF_INIT((size_t)64 * 1024);
@@ -206,7 +206,8 @@ static char *names_of(const cJSON *items, bool has_namespaces)
     return buf_take(&text);
 }
 
-/* The manifest of a StatefulSet is kept for a NeoSet of this name, and that is gone. */
+/* Whether a manifest backup exists for the missing NeoSet of this name, as after an interrupted `adopt
+ * --undo`. */
 static bool is_on_its_way_back(struct ctl_server *server, const char *name)
 {
     CLEANUP_JSON cJSON *kept = NULL;
@@ -226,7 +227,8 @@ static bool is_gitlabcore(struct ctl_server *server, const char *name)
     return ctl_get(server, path, "GitLabCore", &core, NULL) == 0;
 }
 
-/* Looks around: where a wrong name or namespace was given, the right one is usually near. */
+/* Builds the error. It lists the NeoSets in this or other namespaces, since the name or -n is probably
+ * wrong. */
 static int no_such_set(struct ctl_server *server, const char *name, struct error **err)
 {
     CLEANUP_JSON cJSON *here = NULL;

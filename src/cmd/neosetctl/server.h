@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The API server for a command-line program: one question at a time, waiting for each answer. Reads only;
- * what is written goes through write.h. Errors name the thing and the way out. */
+ * Blocking reads from the API server for a command-line program, one request at a time. Writes go through
+ * write.h. Errors name the object and the remedy. */
 #pragma once
 
 #include "cli/warnings.h"
@@ -18,16 +18,17 @@ struct ctl_server {
     int64_t timeout_us;
 };
 
-/* From --kubeconfig, --context, --as, -n, -A, --request-timeout. Undone by ctl_server_close in any case. */
+/* Connects according to --kubeconfig, --context, --as, -n, -A and --request-timeout. Call ctl_server_close()
+ * even if this fails. */
 int ctl_server_open(const struct options *options, struct ctl_server *ret, struct error **err);
 void ctl_server_close(struct ctl_server *server);
 
-/* The object at path; what names it for people ("NeoSet mysql in namespace default"). -ERROR_NOT_FOUND when
- * the server says that there is none, -ERROR_UNSUPPORTED when it does not know the resource, with the
- * server's sentence. The tree is the caller's. */
+/* Gets the object at path; the caller frees *ret. `what` names it in messages ("NeoSet mysql in namespace
+ * default"). Errors include the API server's message: -ERROR_NOT_FOUND if the object does not exist,
+ * -ERROR_UNSUPPORTED if the resource is not served. */
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err);
-/* All items of a collection, read in chunks, as one array; the caller's. */
+/* Lists a collection page by page and returns all items as one array. The caller frees it. */
 int ctl_list(struct ctl_server *server, enum kube_resource resource, const char *namespace,
              const char *selector, const char *what, cJSON **ret, struct error **err);
-/* The set, or an error that names those that there are. */
+/* Gets a NeoSet. If it does not exist, the error lists the NeoSets that do. */
 int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct error **err);

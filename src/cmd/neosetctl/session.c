@@ -111,15 +111,15 @@ char *ctl_identity(void)
 char *ctl_session_find_journal(void)
 {
     char *path = state_path_user(NULL, "neosetctl.db");
-    /* One that may not be looked at is there: opening it says why it cannot be used. */
+    /* An inaccessible journal counts as existing, so that opening it reports why it cannot be used. */
     if (path && (access(path, F_OK) == 0 || errno != ENOENT))
         return path;
     free(path);
     return NULL;
 }
 
-/* What was typed is not at fault: it is a failure, not a refusal. What the journal says of itself says what
- * is wrong with it; where else a user's own may lie, and that nothing depends on it, it does not know. */
+/* Reports a failure, not a refusal, because the user's input is not at fault. The journal's error gives the
+ * cause. This adds what the journal cannot know: that it can be moved or replaced, and what that loses. */
 int ctl_session_journal_unusable(const struct error *why, struct error **err)
 {
     bool is_refusal =
@@ -160,7 +160,7 @@ static int open_journal(struct ctl_session *session, struct error **err)
         own_journal_open(session->server->env, &options, wait_for_holder, session, &session->journal, &why) <
             0)
         return ctl_session_journal_unusable(why, err);
-    /* No lease: the epoch is our last + 1. */
+    /* neosetctl holds no Lease, so each run takes the next epoch. */
     journal_set_epoch(session->journal, journal_epoch(session->journal) + 1);
     return 0;
 }
@@ -201,7 +201,7 @@ static void user_reviewed(void *context, const struct kube_answer *answer)
         str_replace(&session->user, json_path_str(answer->body, "status", "userInfo", "username", NULL));
 }
 
-/* As `kubectl auth whoami`. If the server does not say, the operation has no actor. */
+/* Sends a SelfSubjectReview, like `kubectl auth whoami`. If that fails, the operation has no actor. */
 static void find_user(struct ctl_session *session, int64_t limit_us)
 {
     CLEANUP_JSON cJSON *body = json_new_object();
@@ -286,7 +286,7 @@ int ctl_session_over(const struct ctl_session *session, struct error **err)
                      why, kube_resource_info(object->resource)->kind, object->name, look);
 }
 
-/* What the permission is called: the verb on "neosets.apps.neo.io". The caller's. */
+/* The RBAC verb and resource, such as "patch neosets.apps.neo.io". The caller frees it. */
 static char *permission(const struct kube_ref *object, const char *method)
 {
     const struct kube_resource_info *info = kube_resource_info(object->resource);
@@ -313,7 +313,7 @@ static int refused(const struct ctl_session *session, const struct kube_ref *obj
                      namespace);
 }
 
-/* What an outcome means for the command. *ret_again: the object moved, look again. */
+/* Maps the step's outcome to a result. Sets *ret_again if the caller must read the object again. */
 static int judge(const struct ctl_session *session, const struct kube_ref *object, const char *method,
                  bool *ret_again, struct error **err)
 {
@@ -353,9 +353,9 @@ int ctl_session_step(struct ctl_session *session, struct step_request *request, 
         *ret_again = true;
         return ctl_session_is_over(session) ? ctl_session_over(session, err) : 0;
     }
-    /* The gateway appends; whoever drives the turn commits. */
+    /* The gateway only appends to the journal; its caller commits. */
     journal_commit(session->journal);
-    /* An earlier command wanted something else and is in doubt: that is made impossible first. */
+    /* A different step of an earlier command is in doubt. First ensure that it can no longer take effect. */
     if (r < 0)
         gateway_settle_unwanted(session->gateway, of->resource, of->namespace, of->name);
     journal_commit(session->journal);
@@ -381,7 +381,7 @@ int ctl_session_settle(struct ctl_session *session, const struct kube_ref *objec
     return 0;
 }
 
-/* --- what stores nothing -------------------------------------------------------------------------------- */
+/* --- dry runs and reviews ------------------------------------------------------------------------------- */
 
 struct question {
     struct env *env;

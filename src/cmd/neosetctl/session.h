@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A command that writes, while it runs: the user's own journal, the gateway over it, a time limit and Ctrl-C.
- * One step at a time, each waited for until it has an outcome; decides nothing about what is written. */
+ * The state of a command that writes: the user's own journal, the gateway that journals each write, a
+ * timeout, and Ctrl-C handling. Runs one step at a time and waits for its outcome. The caller decides what to
+ * write. */
 #pragma once
 
 #include "cmd/neosetctl/server.h"
@@ -14,67 +15,71 @@ struct ctl_session {
     char *user; /* as the API server authenticates us; NULL: unknown */
     struct gateway *gateway;
     struct unjournaled *unjournaled;
-    struct kube_ref object; /* of its operation; borrowed */
+    struct kube_ref object; /* the operation's object; borrowed */
     struct env_timer *timer;
     bool is_recovered;
     bool is_stopped;
     bool is_out_of_time;
     const char *limit_option;
     bool is_interrupted;
-    bool is_woken;  /* something about an open step of the operation changed */
+    bool is_woken;  /* the state of an open step of the operation has changed */
     bool is_closed; /* our step has an outcome */
     bool was_in_doubt;
     enum journal_kind outcome;
     enum error_code refusal;
-    int http; /* of a refusal */
+    int http; /* the status code, if the step was rejected */
     char *summary;
-    cJSON *answer; /* the newest state of what our step wrote, or NULL */
+    cJSON *answer; /* the object as our step wrote it, or NULL */
 };
 
-/* After so long nothing more is begun; the option that says so ("--timeout") is named then. */
+/* A timeout after which no new step starts. The error names `option`, such as "--timeout". */
 struct ctl_limit {
     int64_t us;
     const char *option;
 };
 
-/* object: of the operation that all steps belong to, borrowed while the session lives. Errors: -ERROR_LOCKED
- * and others: the journal cannot be used, nothing was written; -ERROR_TIMED_OUT. Closed by ctl_session_close
- * in any case. */
+/* All steps belong to one operation on `object`, whose strings must outlive the session. Errors:
+ * -ERROR_TIMED_OUT, or -ERROR_LOCKED and others if the journal cannot be used; nothing was written. Call
+ * ctl_session_close() even if this fails. */
 int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                      struct ctl_limit limit, struct error **err);
-/* Where the user's own journal is, when there is one: something was written before, and may be in doubt. The
- * caller's; NULL: there is none. */
+/* The path of the user's own journal, or NULL if there is none yet. If it exists, an earlier write may be in
+ * doubt. The caller frees the path. */
 char *ctl_session_find_journal(void);
-/* The error for a journal of the user's that could not be opened or read because of why: with it nothing can
- * be written, whatever the command. */
+/* Builds the error for a user's journal that cannot be opened or read because of `why`. No command can write
+ * without the journal. */
 int ctl_session_journal_unusable(const struct error *why, struct error **err);
-/* For what stores nothing: without journal and gateway, so that only ctl_session_dry_run works. */
+/* Opens a session without a journal or gateway, which can send only dry runs and reviews. */
 void ctl_session_open_dry(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                           struct ctl_limit limit);
-/* Ends the operation of this kind with outcome; NULL leaves it open, to be gone on with. */
+/* Ends the operation of this kind with `outcome`. NULL leaves the operation open, so that it can be
+ * resumed. */
 void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome,
                        const char *reason);
 
-/* Out of time, or interrupted. */
+/* Whether the session has timed out or was interrupted. */
 bool ctl_session_is_over(const struct ctl_session *session);
-/* -ERROR_TIMED_OUT, with a sentence about what is known. */
+/* Sets the error for a session that is over, saying whether a write may have happened. Returns
+ * -ERROR_TIMED_OUT, or -ERROR_FAILED if the journal cannot be written. */
 int ctl_session_over(const struct ctl_session *session, struct error **err);
-/* Lets the loop run for so long, or until the session is over. */
+/* Runs the event loop for delay_us, or until the session is over. */
 void ctl_session_pause(struct ctl_session *session, int64_t delay_us);
 
-/* Takes request over and waits for its outcome. 0: it was applied, or *ret_again: look at the cluster anew
- * and decide again. Errors: -ERROR_REFUSED, -ERROR_FORBIDDEN, -ERROR_INVALID: the server refused it;
- * -ERROR_UNREACHABLE: it never left; -ERROR_TIMED_OUT. */
+/* Takes ownership of request, sends it and waits for its outcome. Returns 0 if it was applied, or 0 with
+ * *ret_again set if the caller must read the cluster and decide again. Errors: -ERROR_REFUSED,
+ * -ERROR_FORBIDDEN or -ERROR_INVALID if the API server rejected it; -ERROR_UNREACHABLE if it was never sent;
+ * -ERROR_TIMED_OUT. */
 int ctl_session_step(struct ctl_session *session, struct step_request *request, bool *ret_again,
                      struct error **err);
-/* A step on this object that an earlier command left open is made impossible, or its outcome found. */
+/* Resolves any step on this object that an earlier command left open: finds its outcome, or ensures that it
+ * can no longer take effect. */
 int ctl_session_settle(struct ctl_session *session, const struct kube_ref *object, struct error **err);
-/* Something that stores nothing: waits for its answer, which answered is given. */
+/* Sends a dry run or a review, waits for the response and passes it to `answered`. */
 void ctl_session_ask(struct ctl_session *session, const struct unjournaled_request *request,
                      kube_done *answered, void *context);
-/* The same; *ret: the answered object, the caller's. */
+/* The same, but returns the response's object in *ret. The caller frees it. */
 int ctl_session_dry_run(struct ctl_session *session, const struct unjournaled_request *request, cJSON **ret,
                         struct error **err);
 
-/* "user@host": who writes; the caller's. */
+/* "user@host", which identifies the writer in journals. The caller frees it. */
 char *ctl_identity(void);

@@ -6,7 +6,7 @@
 
 #include <ctype.h>
 
-/* What the controller keeps of it in its journal. */
+/* REASON_BYTES_MAX is as much of the reason as the controller stores in its journal. */
 enum { REASON_BYTES_MAX = 150, NONCE_DIGITS = 16, SEQ_DIGITS_MAX = 18 };
 
 int ctl_object_parse(const char *text, enum kube_resource *ret_resource, const char **ret_name,
@@ -119,7 +119,7 @@ int ctl_settle_find(struct audit *journals, const char *namespace, const struct 
     return r;
 }
 
-/* --- the word ------------------------------------------------------------------------------------------- */
+/* --- the annotation ------------------------------------------------------------------------------------- */
 
 char *ctl_settle_text(const struct ctl_settle *settle)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `settle`: a person's word on a step that nobody else can decide (deploy/docs/neosetctl.md), written as the
- * annotation apps.neo.io/settle on the object that the step is about. The controller reads it there and
- * journals it with who and why. Decides nothing about the step itself. */
+ * `settle`: lets a user state the outcome of a step in doubt that the controller cannot determine
+ * (deploy/docs/neosetctl.md). It sets the annotation apps.neo.io/settle on the step's object. The controller
+ * reads the annotation, and journals the outcome with the user's name and reason. */
 #pragma once
 
 #include "audit/audit.h"
@@ -15,17 +15,19 @@ struct ctl_settle {
     const char *reason;
 };
 
-/* "pod/mysql-2": the resource and the name, which points into text. Errors: -ERROR_USAGE, with the kinds that
- * there are. */
+/* Splits "pod/mysql-2" into a resource and a name, which points into text. Errors: -ERROR_USAGE, listing the
+ * supported kinds. */
 int ctl_object_parse(const char *text, enum kube_resource *ret_resource, const char **ret_name,
                      struct error **err);
-/* 0, or -ERROR_USAGE: not a key, no reason, a reason with a line break. */
+/* Returns -ERROR_USAGE for a malformed key, an unknown outcome, or a reason that is missing, too long or not
+ * one line. */
 int ctl_settle_check(const struct ctl_settle *settle, struct error **err);
-/* The journals have an open step of this key, and it was written to this object; none named: whatever it is.
- * Errors: -ERROR_REFUSED, with the command that lists what is in doubt; as the journal's reader. */
+/* Checks that the journals have an open step with this key, and that it wrote to this object. Without
+ * journals, succeeds. Errors: -ERROR_REFUSED, with the command to run next, and those of the journal
+ * reader. */
 int ctl_settle_find(struct audit *journals, const char *namespace, const struct ctl_settle *settle,
                     struct error **err);
-/* The annotation's text; the caller's. */
+/* The annotation's value. The caller frees it. */
 char *ctl_settle_text(const struct ctl_settle *settle);
 /* Errors: as ctl_settle_check and ctl_write. */
 int ctl_settle(struct ctl_server *server, const struct ctl_settle *settle, enum ctl_written *ret,

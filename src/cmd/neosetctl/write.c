@@ -11,7 +11,7 @@
 
 enum { TRIES_MAX = 1000 };
 
-/* One object and what becomes of it. */
+/* An object and the change to make to it. */
 struct target {
     struct ctl_session *session;
     struct kube_ref ref;
@@ -43,7 +43,7 @@ static int make_request(const struct target *target, const cJSON *object, struct
     request->operation_namespace = xstrdup_or_null(ref->namespace);
     request->operation_name = xstrdup(ref->name);
     int r = target->wanted->fill(target->wanted->context, object, request, err);
-    /* Returning fields to their manager is a part of the change before it. */
+    /* Returning fields to their manager belongs to the same operation as the change that took them. */
     const struct journal_open_operation *open =
         journal_open_operation_find(target->session->journal, request->operation_kind,
                                     kube_resource_id(ref->resource), ref->namespace, ref->name);
@@ -56,7 +56,8 @@ static int make_request(const struct target *target, const cJSON *object, struct
     return r;
 }
 
-/* Submits until the step is closed. The object is read anew each time: someone else may have changed it. */
+/* Submits the step until it has an outcome. Gets the object each time, because another client may change
+ * it. */
 static int converge(const struct target *target, enum ctl_written *ret, struct error **err)
 {
     struct ctl_session *session = target->session;

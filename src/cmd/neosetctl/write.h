@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What a person's command writes to a cluster: one guarded step through the gateway, with a journal of the
- * user's own. Waits until the step has an outcome. */
+ * Makes the change that a command asks for as one step with preconditions, recorded in the user's own
+ * journal. Waits until the step has an outcome. */
 #pragma once
 
 #include "cmd/neosetctl/server.h"
@@ -9,24 +9,25 @@
 
 enum ctl_written {
     CTL_WRITTEN,
-    CTL_ALREADY, /* it was so before: nothing was written */
+    CTL_ALREADY, /* the object was already as wanted, so nothing was written */
 };
 
-/* A change of one object, asked again each time that it is read anew: someone else may have changed it. */
+/* A change to one object. The callbacks run again after each read, because another client may change the
+ * object. */
 struct ctl_change {
-    enum kube_resource resource; /* KUBE_NEOSET, unless said otherwise */
-    const char *kind;            /* of the operation in the journal: "settings", "undo" */
-    /* The object is as wanted. */
+    enum kube_resource resource; /* the zero value is KUBE_NEOSET */
+    const char *kind;            /* the kind of the journal operation, such as "settings" or "undo" */
+    /* Whether the object already has the change. */
     bool (*is_done)(void *context, const cJSON *set);
-    /* Fills in body, fingerprint, reason, come_from and go_to of the step. Negative: it is not to be written
-     * any more, with a sentence. */
+    /* Sets the step's body, fingerprint, reason, come_from and go_to. Returns an error if the change must no
+     * longer be made. */
     int (*fill)(void *context, const cJSON *set, struct step_request *request, struct error **err);
     void *context;
 };
 
-/* Writes a change to the object called name. Errors: as ctl_get_set, and those of fill; -ERROR_REFUSED,
- * -ERROR_FORBIDDEN, -ERROR_INVALID: the server refused, nothing was written; -ERROR_LOCKED: another neosetctl
- * holds the journal; -ERROR_TIMED_OUT: nobody knows whether it was done. */
+/* Makes a change to the object called name. Errors: those of ctl_get_set() and fill; -ERROR_REFUSED,
+ * -ERROR_FORBIDDEN or -ERROR_INVALID if the API server rejected it and nothing was written; -ERROR_LOCKED if
+ * another neosetctl holds the journal; -ERROR_TIMED_OUT if the outcome may be unknown. */
 int ctl_write(struct ctl_server *server, const char *name, const struct ctl_change *change,
               enum ctl_written *ret, struct error **err);
 
@@ -36,11 +37,11 @@ struct ctl_session;
 int ctl_write_managers(struct ctl_session *session, const struct kube_ref *ref, const char *kind,
                        const cJSON *tool, struct error **err);
 
-/* Sets spec.updateStrategy.pause of a set. */
+/* Sets a NeoSet's spec.updateStrategy.pause. */
 int ctl_write_pause(struct ctl_server *server, const char *name, bool is_paused, enum ctl_written *ret,
                     struct error **err);
 struct ctl_undo;
-/* Writes the template of undo back. -ERROR_REFUSED also when the template is not the one any more that undo
- * was decided on. */
+/* Restores the pod template that `undo` chose. Also returns -ERROR_REFUSED if the NeoSet's template has
+ * changed since that choice. */
 int ctl_write_undo(struct ctl_server *server, const char *name, const struct ctl_undo *undo,
                    enum ctl_written *ret, struct error **err);
