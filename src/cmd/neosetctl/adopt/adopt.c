@@ -10,10 +10,10 @@
 #include <inttypes.h>
 
 #define POLL_US (200 * US_PER_MS)
-/* A StatefulSet that moves between proof and delete is looked at anew so often. */
+/* The number of attempts when the StatefulSet keeps changing between a read and its delete. */
 enum { CONFLICTS_MAX = 10 };
 
-/* --- before the StatefulSet goes ------------------------------------------------------------------------ */
+/* --- before the StatefulSet is deleted ------------------------------------------------------------------ */
 
 static int refuse_taken(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
@@ -30,7 +30,7 @@ static int refuse_taken(const struct adoption *adoption, const struct sight *sig
                      name, adopts, kube_object_uid(sight->set), name);
 }
 
-/* Everything that can be said from the objects alone. */
+/* The checks that need no request to the API server. */
 static int check(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
@@ -55,7 +55,7 @@ static bool has_current_status(const cJSON *set)
     return json_int64_or(json_get(set, "status"), "observedGeneration", 0) >= kube_object_generation(set);
 }
 
-/* What the pods carry means what the NeoSet says: nothing will be restarted. */
+/* Checks that the pods' revision matches the NeoSet's template, so that adopting them restarts nothing. */
 static int check_revision(const struct adoption *adoption, const struct sight *sight, const cJSON *neoset,
                           struct error **err)
 {
@@ -71,7 +71,7 @@ static int check_revision(const struct adoption *adoption, const struct sight *s
                      object ? "does not match the pod template" : "does not exist");
 }
 
-/* The NeoSet that would be created, as the server takes it. */
+/* Dry-runs the creation of the NeoSet, and checks that the API server would keep all its fields. */
 static int prove_neoset(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     CLEANUP_JSON cJSON *neoset = migration_neoset(sight->set);
@@ -92,14 +92,14 @@ static int prove_neoset(struct adoption *adoption, const struct sight *sight, st
     return check_revision(adoption, sight, answered, err);
 }
 
-/* NULL: quiet. */
+/* Why the StatefulSet's pods cannot be orphaned yet, or NULL if they can. */
 static char *set_not_quiet(const struct adoption *adoption, const struct sight *sight)
 {
     return adoption_not_quiet(adoption, sight->set, sight,
                               json_path_str(sight->set, "status", "updateRevision", NULL));
 }
 
-/* --- its steps ------------------------------------------------------------------------------------------ */
+/* --- steps ---------------------------------------------------------------------------------------------- */
 
 static int create_neoset(struct adoption *adoption, const cJSON *statefulset, struct error **err)
 {
@@ -153,8 +153,9 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, c
     return 0;
 }
 
-/* Proof, kept manifest and delete, without a pause between them. A version that moves meanwhile ends it, and
- * so does an answer that takes long: the next turn drops the manifest before anything else is decided. */
+/* Dry-runs the delete, backs up the manifest and deletes the StatefulSet, with no pause in between. Stops if
+ * the resourceVersion changes, or if a slow response makes the pod list stale. The next pass then starts by
+ * deleting the outdated backup. */
 static int let_go(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     CLEANUP_JSON cJSON *proof = NULL;
@@ -191,7 +192,7 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
                   struct error **err)
 {
     struct kube_ref ref = {KUBE_STATEFULSET, adoption->wanted->server->namespace, adoption->wanted->name};
-    /* A delete of an earlier run that may still arrive: it is made impossible before anything is decided. */
+    /* An earlier run's delete may still be in flight. Resolve it before deciding anything. */
     if (gateway_is_open(adoption->session.gateway, ref.resource, ref.namespace, ref.name))
         return ctl_session_settle(&adoption->session, &ref, err);
     int r = check(adoption, sight, err);
@@ -234,7 +235,7 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
     return let_go(adoption, sight, err);
 }
 
-/* --- while it goes, and afterwards ---------------------------------------------------------------------- */
+/* --- while the StatefulSet terminates, and afterwards --------------------------------------------------- */
 
 static int leaving(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                    struct error **err)
@@ -270,7 +271,7 @@ static int finish(struct adoption *adoption, const struct sight *sight, struct e
     return adoption_send(adoption, request, &again, err);
 }
 
-/* From now on the controller makes what is missing. */
+/* Records on the NeoSet that the StatefulSet is gone. From then on, the controller creates missing pods. */
 static int note_gone(struct adoption *adoption, const struct sight *sight, const char *uid,
                      struct error **err)
 {
@@ -314,7 +315,7 @@ static int nothing_there(const struct adoption *adoption, const struct sight *si
 {
     const char *name = adoption->wanted->name;
     const char *namespace = adoption->wanted->server->namespace;
-    /* Its volumes grow, and nobody has made it again yet. */
+    /* A resize has deleted the StatefulSet and not yet recreated it. */
     if (!sight->neo && backup_find_for_resize(sight->revisions, NULL, name, NULL))
         return error_set(err, ERROR_REFUSED,
                          "StatefulSet %s in namespace %s was deleted (cascade=orphan) by an unfinished "
@@ -339,7 +340,7 @@ static void say_adopted(const struct adoption *adoption)
                  name, name, adoption->wanted->server->namespace);
 }
 
-/* Nothing is left to do: it is the NeoSet's, and says so. */
+/* Whether the adoption is complete: only the NeoSet exists, and it has lost its adoption annotation. */
 static bool is_adopted(const struct sight *sight)
 {
     return !sight->set && sight->neo && sight->kept && !kube_object_is_deleting(sight->neo) &&
@@ -424,8 +425,8 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
     free(phrase);
 }
 
-/* The NeoSet of the adoption; the caller's. Where the StatefulSet is gone and nobody kept it: as it is there.
- */
+/* The NeoSet that the adoption creates, or a copy of the live one if neither the StatefulSet nor its backup
+ * exists. The caller frees it. */
 static cJSON *neoset_of(const struct sight *sight)
 {
     const cJSON *set = sight->set ? sight->set : backup_manifest(sight->kept);
@@ -440,7 +441,7 @@ static cJSON *neoset_of(const struct sight *sight)
     return neoset;
 }
 
-/* As it will be when the adoption is over: for a repository. */
+/* Prints the NeoSet as it will be after the adoption, for the user's repository. */
 static void show_yaml(const struct adoption *adoption, cJSON *object)
 {
     cJSON *metadata = json_get(object, "metadata");
@@ -453,7 +454,7 @@ static void show_yaml(const struct adoption *adoption, cJSON *object)
     (void)out_flush(adoption->wanted->out, NULL);
 }
 
-/* In the middle of it: what is there, what comes next, and the way back, where a manifest is kept. */
+/* Prints the state of an unfinished adoption, how to resume it and, if there is a backup, how to undo it. */
 static void say_begun(const struct adoption *adoption, const struct sight *sight)
 {
     const char *name = adoption->wanted->name;
@@ -477,7 +478,7 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
     struct sight sight;
     CLEANUP_JSON cJSON *proof = NULL;
     int r = sight_read(adoption, &sight, err);
-    /* In the middle of it: the plan was agreed on before. */
+    /* An unfinished adoption passed these checks when it started. */
     bool is_begun = r == 0 && (!sight.set || kube_object_is_deleting(sight.set)) &&
                     (sight.kept || kube_object_annotation(sight.neo, NEOSET_ADOPTS_ANNOTATION));
     if (r == 0 && !is_begun && !sight.set)
@@ -504,7 +505,7 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
     return r;
 }
 
-/* --- the whole ------------------------------------------------------------------------------------------ */
+/* --- the command ---------------------------------------------------------------------------------------- */
 
 static int out_of_time(const struct adoption *adoption, struct error **err)
 {
@@ -513,7 +514,7 @@ static int out_of_time(const struct adoption *adoption, struct error **err)
     const char *what = adoption->waits_for ? adoption->waits_for : "no blocking cause is known";
     if (!adoption->has_written)
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
-    /* Whether there is a way back depends on what others did meanwhile: `continue` looks. */
+    /* Whether an undo is possible depends on what other clients did meanwhile. `continue` checks that. */
     return error_set(err, ERROR_TIMED_OUT,
                      "%s: %s; nothing is lost: `neosetctl adopt %s%s -n %s` resumes, `neosetctl continue -n "
                      "%s` shows the progress and how to undo",
@@ -535,7 +536,7 @@ static int run_turns(struct adoption *adoption, struct error **err)
         if (r < 0) {
             if (err)
                 *err = STEAL(own);
-            /* "Refused" is said of what was not begun. */
+            /* "Refused" promises that nothing was written. */
             return adoption->has_written ? -ERROR_FAILED : r;
         }
         if (end == TURN_DONE)
@@ -545,7 +546,7 @@ static int run_turns(struct adoption *adoption, struct error **err)
     }
 }
 
-/* The plan is made without a journal: it stores nothing. */
+/* The plan needs no journal, because it writes nothing. */
 static int plan(struct adoption *adoption, struct error **err)
 {
     const struct ctl_adopt *wanted = adoption->wanted;
@@ -553,7 +554,7 @@ static int plan(struct adoption *adoption, struct error **err)
     ctl_session_open_dry(&adoption->session, wanted->server, &object,
                          (struct ctl_limit){wanted->limit_us, "--timeout"});
     int r = -ERROR_CONFLICT;
-    /* What moves between being read and the dry run is read again. */
+    /* Retry if the object changes between the read and the dry run. */
     for (int tries = 0; r == -ERROR_CONFLICT && tries < CONFLICTS_MAX; tries++) {
         if (err)
             error_free(STEAL(*err));
@@ -579,7 +580,7 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
                          (struct ctl_limit){wanted->limit_us, "--timeout"}, err);
     if (r == 0)
         r = run_turns(&adoption, err);
-    /* Not done: it stays open in the journal, to be gone on with. */
+    /* An unfinished operation stays open in the journal, so that it can be resumed. */
     ctl_session_close(&adoption.session, "adopt", r == 0 ? "completed" : NULL, NULL);
     free(adoption.waits_for);
     json_delete(adoption.seen);

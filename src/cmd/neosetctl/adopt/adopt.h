@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `adopt`: a running StatefulSet becomes a NeoSet that owns the same pods, and back again, without a restart.
- * All of it is read from the cluster anew before each step, so that a second run goes on where a first one
- * ended, also another person's. The way there: proven by dry runs; the NeoSet is created, paused, so that
- * there is somebody to take the pods over; the StatefulSet's manifest is kept as a ControllerRevision; the
- * StatefulSet is deleted, its pods left behind; neoset-controller adopts them; the NeoSet is let go. */
+ * `adopt`: replaces a running StatefulSet with a NeoSet that owns the same pods, or undoes that, without
+ * restarting a pod. It reads the cluster before each step, so any user can resume an interrupted run.
+ *
+ * 1. Check the conversion with server-side dry runs.
+ * 2. Create the NeoSet, paused, so that it is ready to adopt the pods.
+ * 3. Back up the StatefulSet's manifest in a ControllerRevision.
+ * 4. Delete the StatefulSet, orphaning its pods.
+ * 5. Wait for neoset-controller to adopt the pods, then unpause the NeoSet. */
 #pragma once
 
 #include "cli/sheet.h"
@@ -15,15 +18,16 @@ struct ctl_adopt {
     const char *name; /* of the StatefulSet and of the NeoSet */
     struct out *out;
     const struct sheet_look *look;
-    bool is_dry;      /* the plan, and nothing is written */
-    bool is_yaml;     /* with is_dry: the object that would be created, and nothing else */
-    bool goes_back;   /* from the NeoSet to the StatefulSet */
-    int64_t limit_us; /* after so long it ends, to be gone on with */
-    /* Asks a person; false: no. Not asked on a dry run. */
+    bool is_dry;      /* print the plan and write nothing */
+    bool is_yaml;     /* with is_dry: print only the object that would be created */
+    bool goes_back;   /* --undo: restore the StatefulSet */
+    int64_t limit_us; /* timeout; a rerun resumes */
+    /* Asks the user to confirm. Not called for a dry run. */
     bool (*confirm)(void *context, const char *question);
     void *context;
 };
 
-/* Errors: -ERROR_NOT_FOUND; -ERROR_REFUSED and others before the first write, with every reason;
- * -ERROR_CANCELLED: the person said no; -ERROR_TIMED_OUT: what it waits for, and the command that goes on. */
+/* Errors: -ERROR_NOT_FOUND; before the first write, -ERROR_REFUSED and others with every reason, also if the
+ * user does not confirm; after it, -ERROR_FAILED; -ERROR_TIMED_OUT with what it was waiting for and the
+ * command that resumes. */
 int ctl_adopt(const struct ctl_adopt *adopt, struct error **err);

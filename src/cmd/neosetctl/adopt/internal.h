@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The parts of `adopt`, as they know each other: adopt.c goes there, undo.c back,
- * read.c reads the cluster and makes the steps. Only these include this. */
+ * Shared by the files of `neosetctl adopt`. adopt.c adopts, undo.c restores the StatefulSet, claims.c handles
+ * the PVCs, and read.c reads the cluster and builds the steps. */
 #pragma once
 
 #include "cmd/neosetctl/adopt/adopt.h"
@@ -17,82 +17,81 @@
 struct adoption {
     const struct ctl_adopt *wanted;
     struct ctl_session session;
-    bool is_proven; /* the dry runs of this run were well, and the person agreed */
-    int64_t
-        server_ahead_us; /* its clock against our boot clock, which nobody sets, from an answer; 0: none */
-    int conflicts;       /* orphan deletes that met a newer version */
-    int outdated;        /* pictures of the pods that were too old by the time of the delete */
+    bool is_proven;          /* this run's dry runs passed, and the user confirmed */
+    int64_t server_ahead_us; /* the API server's clock minus our boot clock, which never jumps; 0: unknown */
+    int conflicts;           /* orphan deletes that failed with a conflict */
+    int outdated;            /* pod lists that were stale by the time of the delete */
     bool has_written;
     int protections;       /* times that a PVC lacked its annotations */
     bool skips_protection; /* the user may not annotate the PVCs */
-    bool is_over;          /* the plan found nothing left to be done */
-    char *waits_for;       /* what was said last */
-    cJSON *seen;           /* the pods as they were before the owner went: name to {uid, restarts} */
+    bool is_over;          /* the plan found nothing left to do */
+    char *waits_for;       /* the last wait that was printed */
+    cJSON *seen;           /* the pods before their owner was deleted: name to {uid, restarts} */
 };
 
-/* What is in the cluster now. */
+/* A snapshot of the cluster. */
 struct sight {
     cJSON *set;           /* the StatefulSet, or NULL */
     cJSON *neo;           /* the NeoSet, or NULL */
-    cJSON *pods;          /* an array: all that match the selector */
-    int64_t pods_boot_us; /* when they were asked for */
-    cJSON *revisions;     /* an array: all of the namespace */
-    const cJSON
-        *kept; /* among revisions: the newest manifest of a set of this name that was handed over, or NULL */
+    cJSON *pods;          /* array of the pods that match the selector */
+    int64_t pods_boot_us; /* when the pods were listed */
+    cJSON *revisions;     /* array of all ControllerRevisions in the namespace */
+    const cJSON *kept;    /* in revisions: the newest backup that an adoption of this name made, or NULL */
 };
 int sight_read(const struct adoption *adoption, struct sight *ret, struct error **err);
 void sight_done(struct sight *sight);
-/* By name; NULL. */
+/* The ControllerRevision of this name, or NULL. */
 const cJSON *sight_revision(const struct sight *sight, const char *name);
 
-/* What a turn says: again, or it is over. */
+/* What follows a pass: another pass at once, another after a pause, or the end. */
 enum turn_end { TURN_AGAIN, TURN_WAIT, TURN_DONE };
 
-/* Says a line, at once. */
+/* Prints a line and flushes it. */
 void adoption_say(const struct adoption *adoption, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Notes what is waited for, said once; takes phrase over. */
+/* Records what the command is waiting for, and prints it if it has changed. Takes ownership of phrase. */
 enum turn_end adoption_wait(struct adoption *adoption, char *phrase);
 int64_t adoption_server_us(const struct adoption *adoption);
-/* What owner and its pods are waited for before it may go, all on revision (NULL: any); the caller's. NULL:
- * nothing. */
+/* Why the pods of `owner` are not stable yet, or NULL if they are. They must run `revision`, unless that is
+ * NULL. The caller frees the result. */
 char *adoption_not_quiet(const struct adoption *adoption, const cJSON *owner, const struct sight *sight,
                          const char *revision);
-/* So much time went by since the pods were read that the owner may not go by what they were then. */
+/* Whether the pod list is too old to justify deleting the pods' owner. */
 bool adoption_is_outdated(struct adoption *adoption, const struct sight *sight);
-/* Pods as they are now, to be compared with at the end. */
+/* Saves the pods' uids and restart counts, to compare them at the end. */
 void adoption_remember(struct adoption *adoption, const cJSON *pods);
 
-/* A request of this operation; object NULL: a create. reason is taken over. */
+/* Builds a step of this operation. object is NULL for a create. Takes ownership of reason. */
 struct step_request *adoption_step(const struct adoption *adoption, enum step_kind kind,
                                    enum kube_resource resource, const char *name, const cJSON *object,
                                    const char *fingerprint, char *reason);
-/* Sends it; *ret says whether the cluster is to be looked at anew before anything else. */
+/* Sends the step. Sets *ret_again if the cluster must be read again before any other step. */
 int adoption_send(struct adoption *adoption, struct step_request *request, bool *ret_again,
                   struct error **err);
 
-/* Dry runs. The answers are the caller's; clock: what the server calls now is taken from a create's answer.
- */
+/* Dry-runs a create, and reads the API server's clock from the response. The caller frees *ret. */
 int adoption_try_create(struct adoption *adoption, enum kube_resource resource, const cJSON *object,
                         cJSON **ret, struct error **err);
-/* The orphan delete of object: its answer is object with the finalizer. -ERROR_CONFLICT: it moved. */
+/* Dry-runs the orphan delete of object. *ret is the object with the `orphan` finalizer; the caller frees it.
+ * Returns -ERROR_CONFLICT if the object has changed. */
 int adoption_try_delete(struct adoption *adoption, enum kube_resource resource, const cJSON *object,
                         cJSON **ret, struct error **err);
-/* Owner references of pods to what is gone are taken off: whoever has them dies with the next look of the
- * collector. kind: of the owner; uid NULL: any of this name. *ret_any: one was. */
+/* Removes one pod's ownerReference to a deleted owner, or the garbage collector would delete that pod. The
+ * owner has this kind and uid; with a NULL uid, any owner of the adoption's name matches. Sets *ret_any if
+ * such a pod was found. */
 int adoption_release(struct adoption *adoption, const struct sight *sight, const char *kind, const char *uid,
                      bool *ret_any, struct error **err);
 
-/* The ways. */
+/* The plan and one pass, for the adoption (`there`) and for its undo (`back`). */
 int adoption_plan_there(struct adoption *adoption, struct error **err);
 int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct error **err);
 int adoption_plan_back(struct adoption *adoption, struct error **err);
 int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct error **err);
 
-/* The rows of a plan, for people. */
+/* A row of the printed plan. */
 struct plan_row {
     const char *what;
-    char *how; /* taken over */
+    char *how; /* adoption_show() frees it */
 };
 void adoption_show(const struct adoption *adoption, struct plan_row *rows, size_t count);
 

@@ -8,7 +8,7 @@
 
 /* --- reading -------------------------------------------------------------------------------------------- */
 
-/* *ret NULL: there is none. */
+/* Succeeds without setting *ret if the object does not exist. */
 static int get(const struct adoption *adoption, enum kube_resource resource, cJSON **ret, struct error **err)
 {
     struct ctl_server *server = adoption->wanted->server;
@@ -80,7 +80,7 @@ const cJSON *sight_revision(const struct sight *sight, const char *name)
     return kube_object_find(sight->revisions, name);
 }
 
-/* --- saying --------------------------------------------------------------------------------------------- */
+/* --- output --------------------------------------------------------------------------------------------- */
 
 void adoption_say(const struct adoption *adoption, const char *format, ...)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The way back: the NeoSet goes, its pods left behind, and the StatefulSet that was kept is created again. */
+ * `adopt --undo`: deletes the NeoSet, orphaning its pods, and recreates the StatefulSet from its manifest
+ * backup. */
 #include "cmd/neosetctl/adopt/internal.h"
 
 #include "base/time_text.h"
@@ -9,7 +10,8 @@
 
 #include <inttypes.h>
 
-/* What the pods carried when the StatefulSet had them; its controller would restart any other. */
+/* The pods' revision under the StatefulSet. Its controller would restart a pod with any other revision
+ * label. */
 static const char *old_revision(const struct sight *sight)
 {
     return json_path_str(backup_manifest(sight->kept), "status", "updateRevision", NULL);
@@ -29,10 +31,10 @@ static int nothing_kept(const struct adoption *adoption, const struct sight *sig
                      name, namespace, name);
 }
 
-/* --- the NeoSet goes ------------------------------------------------------------------------------------ */
+/* --- deleting the NeoSet -------------------------------------------------------------------------------- */
 
-/* The StatefulSet still has its pods: the NeoSet goes with what it made. Its revisions must not stay behind,
- * or the StatefulSet's controller would take them for its own. */
+/* The StatefulSet still owns its pods, so delete the NeoSet with its dependents. Its revisions must not be
+ * orphaned, or the StatefulSet controller would adopt them. */
 static int drop_neoset(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
@@ -66,7 +68,8 @@ static int check(const struct adoption *adoption, const struct sight *sight, str
                      text);
 }
 
-/* NULL: quiet. An adoption that was not finished has pods that are nobody's yet. */
+/* Why the NeoSet cannot be deleted yet, or NULL. During an unfinished adoption some pods have no owner yet,
+ * so only terminating pods are waited for. */
 static char *neo_not_quiet(const struct adoption *adoption, const struct sight *sight)
 {
     if (!kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION))
@@ -79,14 +82,15 @@ static char *neo_not_quiet(const struct adoption *adoption, const struct sight *
     return NULL;
 }
 
-/* The text of the annotation that says what has changed since; "" for nothing. The caller's. */
+/* The value of the BACKUP_RETURN annotation: what has changed since the adoption, or "". The caller frees
+ * it. */
 static char *return_text(const struct sight *sight)
 {
     CLEANUP_JSON cJSON *patch = migration_return(sight->neo, backup_manifest(sight->kept));
     return patch ? json_print_sorted(patch) : xstrdup("");
 }
 
-/* The StatefulSet as it is to be created; the caller's. */
+/* The StatefulSet to create. The caller frees it. */
 static cJSON *statefulset_of(const struct sight *sight)
 {
     CLEANUP_JSON cJSON *kept = json_copy(sight->kept);
@@ -175,10 +179,10 @@ static int leaving(struct adoption *adoption, const cJSON *owner, const struct s
     return 0;
 }
 
-/* --- between -------------------------------------------------------------------------------------------- */
+/* --- while neither owner exists ------------------------------------------------------------------------- */
 
-/* The NeoSet's own revisions mean what the StatefulSet's do: its controller would take the newer for the one
- * that all pods must run. */
+/* Deletes the NeoSet's own revisions. They hold the same templates as the StatefulSet's, whose controller
+ * would take the newer one as the update revision. */
 static int drop_left_overs(struct adoption *adoption, const struct sight *sight, bool *ret_any,
                            struct error **err)
 {
@@ -242,7 +246,7 @@ static int create_again(struct adoption *adoption, const struct sight *sight, st
     return adoption_send(adoption, request, &again, err);
 }
 
-/* --- the StatefulSet is there --------------------------------------------------------------------------- */
+/* --- once the StatefulSet exists ------------------------------------------------------------------------ */
 
 static bool has_own_fields(const cJSON *set)
 {
@@ -254,7 +258,7 @@ static bool has_own_fields(const cJSON *set)
     return false;
 }
 
-/* Who set which field is as before, so that the next apply of its owner changes nothing. */
+/* Restores managedFields, so that the user's next apply changes nothing. */
 static int restore_managers(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
@@ -311,7 +315,7 @@ static int there_again(struct adoption *adoption, const struct sight *sight, enu
                        struct error **err)
 {
     if (sight->kept && backup_is_of(sight->kept, sight->set)) {
-        /* It never went. */
+        /* The StatefulSet was never deleted. */
         bool again = false;
         return adoption_send(adoption,
                              adoption_step(adoption, STEP_DELETE, KUBE_REVISION,
