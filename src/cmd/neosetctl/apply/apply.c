@@ -58,7 +58,7 @@ static int read_items(struct apply *apply, struct error **err)
     return r < 0 ? r : manifests_check_unique(&apply->manifests, err);
 }
 
-/* Its Namespace is among the items, and not there yet: nothing in it can be tried. */
+/* Whether this run creates the item's Namespace and has not done so yet. A dry run in it would fail. */
 static bool is_in_new_namespace(const struct apply *apply, const struct apply_item *item)
 {
     for (size_t i = 0; item->namespace && i < apply->count; i++) {
@@ -178,7 +178,7 @@ static struct step_request *make_step(const struct apply *apply, const struct ap
     return apply_step_make(apply->wanted->server->env, &step);
 }
 
-/* What an earlier run began is settled by now, or open and said so; this run says what is wanted. */
+/* Closes an earlier run's apply operation, which this run supersedes, unless a step of it is still open. */
 static void end_old_operation(void *context, const struct journal_open_operation *operation)
 {
     struct gateway *gateway = context;
@@ -230,7 +230,7 @@ static int finish_item(struct apply *apply, const struct apply_item *item, struc
     return r;
 }
 
-/* Until it is as wanted. An object that moved between the trial and the write is tried anew. */
+/* Applies the item. If the object changed between the dry run and the write, repeats both. */
 static int write_item(struct apply *apply, struct apply_item *item, struct error **err)
 {
     enum apply_result first = item->result;
@@ -258,7 +258,7 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
     return r;
 }
 
-/* Converged, it is applied once more: what the running one had not, and the manifest has. */
+/* Resizes the StatefulSet, then applies the rest of its manifest. */
 static int grow_item(struct apply *apply, struct apply_item *item, struct error **err)
 {
     close_session(apply);
@@ -294,7 +294,7 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
     if (r == 0)
         return 0;
     CLEANUP_FREE char *what = manifest_text(item->manifest);
-    /* "Refused" is said of what was not begun. */
+    /* Never "refused", which promises that nothing was written. */
     return error_set(err, r == -ERROR_TIMED_OUT ? ERROR_TIMED_OUT : ERROR_FAILED,
                      "%s: %s; the objects in the table were applied; rerun to continue", what,
                      error_text(own));
@@ -309,7 +309,7 @@ static int write_all(struct apply *apply, bool first, struct error **err)
     return r;
 }
 
-/* --- what came with what others need -------------------------------------------------------------------- */
+/* --- objects that need a new Namespace or CRD ----------------------------------------------------------- */
 
 static int wait_established(struct apply *apply, const struct apply_item *item, struct error **err)
 {
@@ -330,7 +330,7 @@ static int wait_established(struct apply *apply, const struct apply_item *item, 
     }
 }
 
-/* The server knows a new kind a moment after its definition is established. */
+/* API discovery lists a new kind shortly after its CRD is established. */
 static int find_new_kinds(struct apply *apply, struct error **err)
 {
     int64_t until_us = env_boot_us(apply->wanted->server->env) + ESTABLISHED_WAIT_US;
@@ -375,7 +375,7 @@ static int try_the_rest(struct apply *apply, struct error **err)
     return r == -ERROR_REFUSED || r == -ERROR_INVALID ? -ERROR_FAILED : r;
 }
 
-/* --- the whole ------------------------------------------------------------------------------------------ */
+/* --- the command ---------------------------------------------------------------------------------------- */
 
 static int prepare(struct apply *apply, struct error **err)
 {
@@ -405,7 +405,8 @@ static bool note_open_step(void *context, const struct journal_step_record *step
     return false;
 }
 
-/* Looked at without writing: what cannot be read is left to opening it, which says why. */
+/* Opens the journal read-only. An unreadable journal counts as in doubt, so that opening it reports the
+ * cause. */
 static bool something_is_in_doubt(void)
 {
     CLEANUP_FREE char *path = ctl_session_find_journal();
@@ -417,7 +418,7 @@ static bool something_is_in_doubt(void)
            journal_read_open_steps(reader, note_open_step, &is_open, NULL) < 0 || is_open;
 }
 
-/* One whose kind is known: there always is, since an unknown kind has its definition among the items. */
+/* An item whose kind is known. There always is one, because an unknown kind has its CRD among the items. */
 static const struct apply_item *some_item(const struct apply *apply)
 {
     size_t i = 0;
@@ -429,7 +430,7 @@ static const struct apply_item *some_item(const struct apply *apply)
 static int write_everything(struct apply *apply, struct error **err)
 {
     int r = 0;
-    /* What an earlier command left in doubt is settled, also where nothing is to be written any more. */
+    /* Resolve what an earlier command left in doubt, even if there is nothing to write. */
     if (something_is_in_doubt() || has_untried(apply))
         r = open_session(apply, some_item(apply), err);
     if (r == 0)

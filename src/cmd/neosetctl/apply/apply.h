@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `apply`: server-side apply of the manifests of -f, whatever their kinds. All of them are tried by dry runs
- * first, many at a time, so that one that the server refuses keeps all of them from being written, and what
- * would change nothing is not written at all. Then, in their order, namespaces and definitions before the
- * rest, what differs is applied step by step through the user's journal. A StatefulSet that is refused
- * because its volumes grew is converged on the way. Deletes nothing else. */
+ * `apply`: server-side apply of the manifests of -f, of any kind. It first dry-runs all objects concurrently.
+ * If the API server rejects one, none is written, and unchanged objects are skipped. It then applies
+ * Namespaces and CRDs, and the rest in input order, each as a step in the user's journal.
+ *
+ * A StatefulSet with larger volumeClaimTemplates is resized first, which recreates it. Nothing is pruned. */
 #pragma once
 
 #include "cli/sheet.h"
@@ -16,12 +16,12 @@ struct ctl_apply {
     const struct options *options;
     struct out *out;
     const struct sheet_look *look;
-    /* A sentence for people, on stderr. */
+    /* Prints a message on stderr. */
     void (*say)(void *context, const char *sentence);
     void *context;
 };
 
-/* Errors: -ERROR_INVALID: a manifest cannot be used; -ERROR_REFUSED: the server refused some in the dry run,
- * each was told by say; nothing was written in both. -ERROR_FAILED: stopped on the way, what was done is in
- * the table; the same command goes on. -ERROR_TIMED_OUT likewise. */
+/* Errors before any write: -ERROR_INVALID for a bad manifest, and -ERROR_REFUSED if a dry run was rejected;
+ * `say` reports each rejection. Later errors: -ERROR_FAILED and -ERROR_TIMED_OUT. The table then shows what
+ * was applied, and a rerun resumes. */
 int ctl_apply(const struct ctl_apply *wanted, struct error **err);

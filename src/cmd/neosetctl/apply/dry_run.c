@@ -5,16 +5,16 @@
 #include "kube/response.h"
 
 enum {
-    UNDER_WAY_MAX = 48, /* a connection takes about a hundred, and the server has other users */
+    UNDER_WAY_MAX = 48, /* a connection allows about 100 streams, and the API server has other clients */
     LOOKS_MAX = 5,
 };
 
-/* Many trials at a time: of each object what is there, then what an apply would make of it. */
+/* Concurrent dry runs. Each gets the live object, then dry-runs the apply. */
 struct trials {
     struct apply *apply;
-    size_t next; /* the next item to be looked at */
+    size_t next; /* the next item to start */
     size_t under_way;
-    bool is_over; /* nothing new is begun */
+    bool is_over; /* start no more items */
     int result;
     struct error *err;
 };
@@ -29,7 +29,7 @@ struct trial {
 static void begin_more(struct trials *trials);
 static void look(struct trial *trial);
 
-/* Takes trial. */
+/* Frees trial. */
 static void end(struct trial *trial)
 {
     struct trials *trials = trial->trials;
@@ -41,7 +41,8 @@ static void end(struct trial *trial)
         env_stop(trials->apply->wanted->server->env);
 }
 
-/* Not about the object, but about the server or our rights at large: everything ends. Takes trial. */
+/* Stops all dry runs after an error that concerns the API server or the credentials, not this object. Frees
+ * trial. */
 static void give_up(struct trial *trial, const struct kube_answer *answer)
 {
     struct trials *trials = trial->trials;
@@ -54,7 +55,7 @@ static void give_up(struct trial *trial, const struct kube_answer *answer)
     end(trial);
 }
 
-/* --- what a refusal says -------------------------------------------------------------------------------- */
+/* --- rejections ----------------------------------------------------------------------------------------- */
 
 static bool has_cause(const struct kube_answer *answer, const char *reason, const char *field)
 {
@@ -65,8 +66,8 @@ static bool has_cause(const struct kube_answer *answer, const char *reason, cons
     return false;
 }
 
-/* The two generations of the refusal of another volumeClaimTemplate (src/volume/README.md, Converge 2). Which
- * field it is the older one does not tell: converging finds out. */
+/* Recognizes both forms of the error for changed volumeClaimTemplates (src/volume/README.md, Converge 2). The
+ * older form does not name the field, so the resize determines it. */
 static bool says_immutable(const struct apply_item *item, const struct kube_answer *answer)
 {
     return item->resource == KUBE_STATEFULSET && answer->http == 422 &&
@@ -74,8 +75,8 @@ static bool says_immutable(const struct apply_item *item, const struct kube_answ
             has_cause(answer, "FieldValueInvalid", "spec.volumeClaimTemplates"));
 }
 
-/* The server's own words, for the terminal of the user whose manifest it is. They can quote a value, and
- * a pipeline's log must not hold one of a Secret. */
+/* The API server's full message, with a remedy. For a Secret, only a summary: the message can quote a value,
+ * which must not reach a CI log. */
 static char *refusal_text(const struct apply_item *item, const struct kube_answer *answer)
 {
     bool may_quote_secret = step_is_secret(item->resource) && answer->http != 409 && answer->http != 404;
@@ -111,7 +112,7 @@ bool apply_lacks_permission(const struct kube_answer *answer)
            !kube_is_admission_denial(answer->message);
 }
 
-/* --- the two questions ---------------------------------------------------------------------------------- */
+/* --- the get and the dry run ---------------------------------------------------------------------------- */
 
 static void refuse(struct apply_item *item, char *problem)
 {
@@ -120,14 +121,14 @@ static void refuse(struct apply_item *item, char *problem)
     item->result = APPLY_REFUSED;
 }
 
-/* An apply to it answers 200, and is lost with it. */
+/* An apply to a terminating object returns 200, but is lost with the object. */
 static void refuse_leaving(struct apply_item *item)
 {
     refuse(item, xstrdup("the object is being deleted: wait until it is gone, then rerun"));
 }
 
-/* It moved between the look and the trial: their difference is not what the apply would make. A dry run
- * answers with the version that it was about. */
+/* Whether the object changed between the get and the dry run, so that their difference is not the effect of
+ * the apply. A dry run returns the resourceVersion that it ran against. */
 static bool has_moved(const struct trial *trial, const struct kube_answer *answer)
 {
     if (answer->outcome != KUBE_OK || trial->looks >= LOOKS_MAX)
@@ -230,7 +231,7 @@ static void try_apply(struct trial *trial)
     unjournaled_write(apply->session.unjournaled, &request, tried, trial);
 }
 
-/* The API server itself says that there is no such object. */
+/* Whether the 404 comes from the API server itself, and not from a proxy. */
 static bool says_absent(const struct kube_answer *answer)
 {
     return answer->outcome == KUBE_REFUSED && answer->http == 404 && !answer->stranger;
@@ -242,7 +243,7 @@ static bool is_bulky(const cJSON *member)
            str_equal(member->string, "labels");
 }
 
-/* One is kept for each of up to 10,000 objects. */
+/* The metadata without its large fields, because a copy is kept for each of up to 10,000 objects. */
 static cJSON *brief_copy(const cJSON *live)
 {
     cJSON *copy = json_new_object();
@@ -253,7 +254,7 @@ static cJSON *brief_copy(const cJSON *live)
     return copy;
 }
 
-/* NULL: there is none. Takes live. */
+/* Takes ownership of live, which is NULL if the object does not exist. */
 static void take_live(struct trial *trial, cJSON *live)
 {
     json_delete(trial->live);

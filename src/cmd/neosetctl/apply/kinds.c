@@ -3,7 +3,7 @@
 #include "kube/discovery.h"
 #include "kube/object.h"
 
-/* --- asking --------------------------------------------------------------------------------------------- */
+/* --- API discovery -------------------------------------------------------------------------------------- */
 
 void apply_forget_kinds(struct apply *apply)
 {
@@ -11,7 +11,7 @@ void apply_forget_kinds(struct apply *apply)
     apply->groups = json_new_object();
 }
 
-/* What the server has of this apiVersion; NULL: nothing. */
+/* Sets *ret to the APIResourceList of this apiVersion, or to NULL if it is not served. */
 static int find_group(struct apply *apply, const char *version, const cJSON **ret, struct error **err)
 {
     const cJSON *known = json_get(apply->groups, version);
@@ -33,7 +33,7 @@ static int find_group(struct apply *apply, const char *version, const cJSON **re
     return 0;
 }
 
-/* --- definitions among the items ------------------------------------------------------------------------ */
+/* --- CRDs among the items ------------------------------------------------------------------------------- */
 
 static bool defines(const cJSON *definition, const char *version, const char *kind)
 {
@@ -61,7 +61,7 @@ static bool is_defined_here(const struct apply *apply, const char *version, cons
 
 /* --- an item -------------------------------------------------------------------------------------------- */
 
-/* The namespace is written into the object, so that what is sent says where it goes. */
+/* Writes the namespace into the object, so that the request body agrees with its path. */
 static int settle_namespace(const struct apply *apply, struct apply_item *item, struct error **err)
 {
     const struct ctl_apply *wanted = apply->wanted;
@@ -69,7 +69,7 @@ static int settle_namespace(const struct apply *apply, struct apply_item *item, 
     const char *own = kube_object_namespace(item->manifest->object);
     item->name = kube_object_name(item->manifest->object);
     if (!kube_resource_info(item->resource)->namespaced) {
-        json_remove(metadata, "namespace"); /* as kubectl does: it would mean nothing */
+        json_remove(metadata, "namespace"); /* as kubectl does for a cluster-scoped object */
         item->namespace = NULL;
         return 0;
     }

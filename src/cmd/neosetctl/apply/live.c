@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Where many of one kind are in one namespace, what is there of them is read in one list: 300 reads cost the
- * server as much as the 300 dry runs that follow, six lists next to nothing. A namespace that holds many
- * others is not read through for the sake of a few. */
+ * Reads many objects of one kind and namespace with one list. 300 gets cost the API server as much as the 300
+ * dry runs that follow, while six lists cost almost nothing. A list is abandoned if the namespace holds many
+ * more objects than are wanted. */
 #include "cmd/neosetctl/apply/internal.h"
 #include "kube/object.h"
 
 enum {
-    WANTED_MIN = 8,   /* fewer are asked for one by one */
-    PAGE = 500,       /* objects a request */
-    STRANGERS_PER = 3 /* objects of others that are read for each that is wanted; a page in any case */
+    WANTED_MIN = 8,   /* fewer objects are read with one get each */
+    PAGE = 500,       /* objects per request */
+    STRANGERS_PER = 3 /* unrelated objects to read per wanted one; one page is always read */
 };
 
-/* --- who is looked for where ---------------------------------------------------------------------------- */
+/* --- groups --------------------------------------------------------------------------------------------- */
 
 /* Items of one kind and namespace, by name. */
 struct group {
@@ -50,7 +50,7 @@ static struct apply_item *find(const struct group *group, const char *name)
 
 /* --- a list --------------------------------------------------------------------------------------------- */
 
-/* The items of a list do not say what they are. */
+/* The items of a list have no kind or apiVersion. */
 static void name_kind(cJSON *object, enum kube_resource resource)
 {
     const struct kube_resource_info *info = kube_resource_info(resource);
@@ -61,7 +61,7 @@ static void name_kind(cJSON *object, enum kube_resource resource)
         json_add_str(object, "apiVersion", version);
 }
 
-/* Gives each object of the page that is wanted to its item. */
+/* Moves each wanted object of the page to its item. */
 static void take_page(const struct group *group, cJSON *objects)
 {
     for (cJSON *object = objects ? objects->child : NULL, *next = NULL; object; object = next) {
@@ -86,7 +86,7 @@ static int read_page(struct apply *apply, const struct apply_item *any, const ch
     return ctl_get(apply->wanted->server, path, plural, ret, err);
 }
 
-/* Who may not list, and who has too many others there, asks one by one. */
+/* If the list is forbidden or has too many unrelated objects, the remaining items fall back to gets. */
 static int read_list(struct apply *apply, const struct group *group, struct error **err)
 {
     size_t room = MAX((size_t)PAGE, group->count * (1 + STRANGERS_PER));

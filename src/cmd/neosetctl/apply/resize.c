@@ -20,7 +20,8 @@ static struct ctl_converge converge_of(const struct apply *apply, const struct a
                                  .limit_us = apply->limit_us};
 }
 
-/* The manifests that are kept in a namespace, asked for once. Who may not read them has begun nothing. */
+/* The manifest backups in a namespace, listed once. A user who may not list them cannot have started a
+ * resize, so that counts as none. */
 static int find_kept(struct apply *apply, const char *namespace, const cJSON **ret, struct error **err)
 {
     *ret = json_get(apply->kept, namespace);
@@ -42,8 +43,8 @@ static int find_kept(struct apply *apply, const char *namespace, const cJSON **r
     return 0;
 }
 
-/* Its manifest is kept in the cluster because a re-creation was begun: whoever made it anew from the user's
- * manifest alone would lose what the running one had beside it (replicas, a restart). */
+/* Whether an unfinished resize has left a manifest backup. Creating the StatefulSet from the user's manifest
+ * alone would lose what only the live object had, such as its replicas or a restart annotation. */
 static int is_half_made(struct apply *apply, const struct apply_item *item, bool *ret, struct error **err)
 {
     const cJSON *revisions = NULL;
@@ -52,7 +53,7 @@ static int is_half_made(struct apply *apply, const struct apply_item *item, bool
     return r;
 }
 
-/* Converging says what it does: on stderr, because what stdout shows is the table. */
+/* A resize prints its progress on stderr, because stdout holds the table. */
 static int check(const struct apply *apply, struct apply_item *item)
 {
     struct out progress;
@@ -78,7 +79,7 @@ int apply_check_growth(struct apply *apply, struct error **err)
             r = is_half_made(apply, item, &is_half, err);
         if (r < 0)
             return r;
-        /* In the middle of it: it was proven when it was begun, and is gone on with in any case. */
+        /* An unfinished resize passed its checks when it started, and must be resumed in any case. */
         if (is_half)
             item->result = APPLY_GROWS;
         else if (item->result == APPLY_GROWS)
