@@ -6,11 +6,11 @@
 #include "cmd/neosetctl/resize/converge.h"
 #include "kube/object.h"
 
-/* The StatefulSets of -f, each with its namespace. */
+/* The StatefulSets of -f, with their namespaces defaulted. */
 struct sets {
     struct manifests manifests;
     struct ctl_converge common;
-    cJSON **items; /* among the manifests */
+    cJSON **items; /* borrowed from the manifests */
     size_t count;
 };
 
@@ -90,7 +90,7 @@ static int converge_all(const struct ctl_resize *run, bool recovers, struct erro
     struct sets sets;
     int r = read_sets(run, &sets, err);
     sets.common.recovers = recovers;
-    /* One that is refused keeps all of them from being begun. */
+    /* Check all first, so that no resize starts if one would be refused. */
     for (size_t i = 0; r == 0 && sets.count > 1 && i < sets.count; i++) {
         struct ctl_converge one = converge_of(&sets, i);
         r = ctl_converge_check(&one, err);

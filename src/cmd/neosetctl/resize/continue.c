@@ -26,7 +26,7 @@ void half_resizes_done(struct half_resizes *resizes)
 
 /* --- finding -------------------------------------------------------------------------------------------- */
 
-/* Made when it is not there; NULL: there are too many. */
+/* Finds or adds the entry. Returns NULL if there are too many. */
 static struct half_resized *need(struct half_resizes *resizes, const char *namespace, const char *name)
 {
     for (size_t i = 0; i < resizes->count; i++)
@@ -72,7 +72,7 @@ static int find_journaled(struct half_resizes *resizes, const struct ctl_server 
         return 0;
     int r = journal_reader_open(path, &reader, &own);
     if (r == -ERROR_NOT_FOUND)
-        return 0; /* nothing was ever written with it */
+        return 0; /* the journal was never written to */
     struct journal_operation_filter filter = {.kind = CONVERGE_OPERATION,
                                               .object = kube_resource_info(KUBE_STATEFULSET)->kind,
                                               .namespace = server->all_namespaces ? NULL : server->namespace,
@@ -89,7 +89,7 @@ int half_resizes_find(struct ctl_server *server, struct half_resizes *ret, struc
     return r == 0 ? find_journaled(ret, server, err) : r;
 }
 
-/* --- ending --------------------------------------------------------------------------------------------- */
+/* --- finishing ------------------------------------------------------------------------------------------ */
 
 char *half_resized_text(const struct half_resized *one)
 {
@@ -123,7 +123,7 @@ static int end_one(const struct half_resized *one, const struct half_resizes_end
                         err);
 }
 
-/* Says how many were not begun. */
+/* Adds the number of resizes that were not started to the error. */
 static void count_rest(size_t rest, struct error **err)
 {
     CLEANUP_ERROR struct error *first = STEAL(*err);

@@ -7,7 +7,7 @@
 #include "volume/converge/drive.h"
 #include "volume/decide/decide.h"
 
-/* How often a wait that goes on is said again. */
+/* How often a continuing wait is printed again. */
 #define SAY_AGAIN_US (15 * US_PER_S)
 
 struct run {
@@ -16,16 +16,16 @@ struct run {
     struct drive *drive;
     int64_t began_us;
     bool plans_only;
-    bool needs_gateway; /* the drive waits for one */
+    bool needs_gateway; /* the drive is waiting for a gateway, to make its first write */
     bool is_ended;
-    enum error_code code; /* of the end */
+    enum error_code code; /* the result, once ended */
     char *sentence;
-    char *waits_for; /* what was said last */
+    char *waits_for; /* the last wait that was printed */
     int64_t waits_since_us, said_us;
-    bool was_ill; /* the journal, when it was asked last */
+    bool was_ill; /* the journal was unwritable at the last check */
 };
 
-/* --- saying --------------------------------------------------------------------------------------------- */
+/* --- output --------------------------------------------------------------------------------------------- */
 
 static void say(const struct run *run, const char *format, ...) __attribute__((format(printf, 2, 3)));
 static void say(const struct run *run, const char *format, ...)
@@ -37,7 +37,7 @@ static void say(const struct run *run, const char *format, ...)
     out_say(run->wanted->out, line);
 }
 
-/* Each wait once, and again when it takes long, with how long. */
+/* Prints a wait when it starts, and periodically with its duration. */
 static void say_wait(struct run *run, const char *phrase)
 {
     int64_t now_us = env_boot_us(run->wanted->server->env);
@@ -54,8 +54,7 @@ static void say_wait(struct run *run, const char *phrase)
     }
 }
 
-/* Why the journal takes nothing: without it nothing is sent, whatever else is waited for. NULL: it is well.
- */
+/* Why the journal cannot be written, or NULL. That blocks every write, so it outranks any other wait. */
 static const char *journal_trouble(const struct run *run)
 {
     const struct journal *journal = run->session.journal;
@@ -91,8 +90,8 @@ static int out_of_time(const struct run *run, struct error **err)
                      wanted->namespace);
 }
 
-/* A full disk is waited for, a dead journal is not: it takes nothing any more. Where it was deleted, and
- * nothing is kept in the cluster yet, only the command that began it knows what was wanted. */
+/* A full disk is waited for, but a failed journal never recovers. If the journal was deleted before the
+ * manifest was backed up, only the original command knows the requested sizes. */
 static int journal_died(const struct run *run, struct error **err)
 {
     return error_set(err, ERROR_FAILED,
@@ -102,7 +101,7 @@ static int journal_died(const struct run *run, struct error **err)
                      run->wanted->namespace);
 }
 
-/* --- what the drive says -------------------------------------------------------------------------------- */
+/* --- callbacks of the drive ----------------------------------------------------------------------------- */
 
 static bool looks(void *context, const char *phrase)
 {
@@ -133,10 +132,10 @@ static void has_ended(void *context, enum error_code code, const char *sentence)
     env_stop(run->wanted->server->env);
 }
 
-/* --- turns ---------------------------------------------------------------------------------------------- */
+/* --- the event loop ------------------------------------------------------------------------------------- */
 
-/* Another set's growth that this user began beside it and did not end. What is half done in other namespaces
- * is of no concern to this command: `neosetctl continue -A` lists it. */
+/* Mentions this user's unfinished resize of another StatefulSet in the same namespace. `neosetctl continue
+ * -A` lists those in other namespaces. */
 static void note_other(void *context, const struct journal_open_operation *operation)
 {
     const struct run *run = context;
@@ -150,7 +149,7 @@ static void note_other(void *context, const struct journal_open_operation *opera
             operation->name, operation->namespace, operation->namespace);
 }
 
-/* The journal is made before the first write, and not for a refusal. */
+/* The journal is created just before the first write, so a refused resize creates none. */
 static int open_session(struct run *run, struct error **err)
 {
     const struct ctl_converge *wanted = run->wanted;
@@ -173,7 +172,7 @@ static int give_gateway(struct run *run, struct error **err)
     return r;
 }
 
-/* "Refused" is said of what was not begun. */
+/* "Refused" promises that nothing was written. */
 static int ended(const struct run *run, struct error **err)
 {
     if (run->code == ERROR_NONE)
@@ -204,7 +203,7 @@ static int run_until_ended(struct run *run, struct error **err)
     return r < 0 ? r : ended(run, err);
 }
 
-/* --- the whole ------------------------------------------------------------------------------------------ */
+/* --- the command ---------------------------------------------------------------------------------------- */
 
 static struct drive *start_drive(struct run *run)
 {
@@ -235,7 +234,7 @@ static struct drive *start_drive(struct run *run)
                                 .context = run});
 }
 
-/* Where there is a journal, what an earlier run left in doubt is taken up before anything is looked at. */
+/* If a journal exists, it is opened first, to resolve what an earlier run left in doubt. */
 static int run_drive(struct run *run, const struct ctl_converge *wanted, bool plans_only, struct error **err)
 {
     struct kube_ref object = {KUBE_STATEFULSET, wanted->namespace, wanted->name};
@@ -254,14 +253,14 @@ static int run_drive(struct run *run, const struct ctl_converge *wanted, bool pl
 static void finish(struct run *run, bool is_done)
 {
     drive_free(run->drive);
-    /* Not done: it stays open in the journal, to be gone on with. */
+    /* An unfinished operation stays open in the journal, so that it can be resumed. */
     ctl_session_close(&run->session, CONVERGE_OPERATION, is_done ? "completed" : NULL, NULL);
     free(run->sentence);
     free(run->waits_for);
 }
 
-/* A name that was mistyped has nothing to converge either: refused, as apply refuses it. Who may not read the
- * namespace is believed; what was begun is over with its namespace. */
+/* A mistyped namespace would look like nothing to resize, so refuse it as apply does. Skipped if the user may
+ * not get the Namespace, and for a resize in progress, which ends with its namespace. */
 static int check_namespace(const struct run *run, struct error **err)
 {
     const char *name = run->wanted->namespace;

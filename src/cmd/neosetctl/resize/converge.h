@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `resize plan`, `resize converge` and what goes on with an interrupted one: drives the procedure of
- * volume/converge/converge.h with the user's own identity and journal. Says each step and each wait; decides
- * nothing.
- */
+ * Runs the state machine of volume/converge/converge.h with the user's credentials and journal, to plan, run
+ * or resume a resize. Prints each step and each wait. Makes no decisions itself. */
 #pragma once
 
 #include "cli/sheet.h"
@@ -15,25 +13,23 @@ struct ctl_converge {
     const struct sheet_look *look;
     const char *namespace;
     const char *name;
-    const cJSON *desired; /* the manifest, with its namespace; NULL: what was begun is finished */
-    /* Without a manifest: what an earlier run of this user wanted, as its journal has it; or NULL. */
+    const cJSON *desired; /* the manifest, with its namespace; NULL to finish an interrupted resize */
+    /* Without a manifest: the sizes that an earlier run requested, from the user's journal, or NULL. */
     const char *sizes;
     const char *come_from;
-    const char
-        *field_manager; /* of the ordinary apply; NULL: whoever applied the live set, else "neosetctl" */
+    const char *field_manager; /* of the user's own apply; NULL: the live StatefulSet's, else "neosetctl" */
     bool is_forced;
     bool hides_values; /* errors quote no value of the manifest */
     bool allows_unready;
     bool waits_for_file_system;
-    bool recovers;    /* back from a growth that failed */
-    int64_t limit_us; /* after so long it ends, to be gone on with */
+    bool recovers;    /* lower the sizes after a failed expansion */
+    int64_t limit_us; /* timeout; a rerun resumes */
 };
 
-/* Errors: -ERROR_REFUSED, -ERROR_INVALID, -ERROR_FORBIDDEN: refused before the first write, with every
- * reason; -ERROR_FAILED: stopped, with what to do; -ERROR_TIMED_OUT: what it waits for, and the command that
- * goes on. */
+/* Errors: -ERROR_REFUSED, -ERROR_INVALID or -ERROR_FORBIDDEN before the first write, with every reason;
+ * -ERROR_FAILED with a remedy; -ERROR_TIMED_OUT with what it was waiting for and the command that resumes. */
 int ctl_converge(const struct ctl_converge *wanted, struct error **err);
-/* Whether it would be refused; says nothing, writes nothing. */
+/* Returns an error if the resize would be refused. Prints no plan and writes nothing. */
 int ctl_converge_check(const struct ctl_converge *wanted, struct error **err);
-/* What converging would do, as a table (claim, class, from, to) or as JSON; writes nothing. */
+/* Prints what the resize would do, as a table (claim, class, from, to) or as JSON. Writes nothing. */
 int ctl_converge_plan(const struct ctl_converge *wanted, struct error **err);

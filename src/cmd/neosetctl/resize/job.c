@@ -13,7 +13,7 @@ static bool is_set(const cJSON *object)
     return str_equal(json_str(object, "kind"), "StatefulSet") && version && str_starts_with(version, "apps/");
 }
 
-/* What is of another type is not left out without a word. */
+/* Also true if spec or volumeClaimTemplates has the wrong type, so that it is reported instead of skipped. */
 static bool has_templates(const cJSON *set)
 {
     const cJSON *spec = json_get(set, "spec");
@@ -23,8 +23,8 @@ static bool has_templates(const cJSON *set)
     return !is_unsaid || (spec && !cJSON_IsObject(spec) && !cJSON_IsNull(spec));
 }
 
-/* The StatefulSets among manifests that have claim templates, as the script is told of them. What else -f
- * brings is passed over: it is mostly the whole of an application. */
+/* Appends each StatefulSet that has volumeClaimTemplates, in the script's input format. Other kinds are
+ * ignored, because -f usually holds a whole application. */
 static int declare(const struct ctl_resize *run, const struct manifests *manifests, cJSON *ret_array,
                    struct error **err)
 {
@@ -81,8 +81,8 @@ int ctl_resize_script(const struct ctl_resize *run, struct error **err)
 
 /* --- the Job -------------------------------------------------------------------------------------------- */
 
-/* A Job is in one namespace, and so is all that it may touch: the one that the sets name, or -n for those
- * that name none. Never the kubeconfig's: the same files are to give the same Job everywhere. */
+/* A Job and its Role cover one namespace: that of the StatefulSets, or -n for those that have none. The
+ * kubeconfig is never used, so that the same files give the same Job everywhere. */
 static int find_namespace(const struct ctl_resize *run, const struct manifests *manifests, const char **ret,
                           struct error **err)
 {

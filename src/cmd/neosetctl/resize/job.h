@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The commands of `neosetctl resize` that print what others run: the script, what it is told, the Job. They
- * talk to no server. */
+ * The commands of `neosetctl resize` that print the resize script, its input and its Job. They never contact
+ * a cluster. */
 #pragma once
 
 #include "cmd/neosetctl/resize/resize.h"
