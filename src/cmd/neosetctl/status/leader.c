@@ -7,7 +7,7 @@
 #include "journal/verify.h"
 #include "kube/object.h"
 
-/* Where deploy/controller.yaml puts it, for those who may not list Leases everywhere. */
+/* The namespace in deploy/controller.yaml. Used if the user may not list Leases in all namespaces. */
 static const char usual_namespace[] = "neoset-system";
 
 #define START_US (30 * US_PER_S)
@@ -27,7 +27,7 @@ static int64_t length_us(const cJSON *lease)
     return MIN(MAX(seconds, 1), (int64_t)LENGTH_MAX_S) * US_PER_S;
 }
 
-/* The caller's, or NULL. */
+/* The journal id in the Lease's annotation, or NULL. The caller frees it. */
 static char *journal_of(const cJSON *lease)
 {
     struct journal_head head;
@@ -92,7 +92,7 @@ void ctl_leader_make(const cJSON *leases, const char *scope, int64_t now_us, str
     const char *namespace = kube_object_namespace(lease);
     const char *lease_name = kube_object_name(lease);
     bool is_held = holder && *holder;
-    /* Behind the name of the pod or host stands the run's nonce. */
+    /* holderIdentity is the pod or host name, "_" and the run's nonce. */
     const char *end = is_held ? strrchr(holder, '_') : NULL;
     size_t length = MIN(end ? (size_t)(end - holder) : strlen(is_held ? holder : ""), (size_t)NAME_MAX_BYTES);
     CLEANUP_FREE char *name = xstrndup(is_held ? holder : "", length);

@@ -13,7 +13,7 @@
 
 enum { FINDING_BYTES_MAX = 64 * 1024, WRAP_MIN = 20, FIELD_INDENT = 13 };
 
-/* --- parts of texts --- */
+/* --- text helpers --- */
 
 bool ctl_is_text(const struct sheet_look *look)
 {
@@ -117,8 +117,8 @@ void ctl_add_head(struct buf *text, const struct sheet_look *look, const struct 
     buf_add_char(text, '\n');
 }
 
-/* On a terminal that is too narrow for it, a command goes on behind a backslash, and its remark on a line of
- * its own: what people copy stays one command. */
+/* On a narrow terminal, the command continues after a backslash and its remark gets its own line, so that it
+ * can still be pasted as one command. */
 void ctl_add_next(struct buf *text, const struct sheet_look *look, const char *next)
 {
     const char *remark = strstr(next, "   (");
@@ -312,8 +312,8 @@ static void add_changed_path(void *context, const struct kube_difference *differ
              difference->path + (str_starts_with(difference->path, pod_spec) ? strlen(pod_spec) : 0));
 }
 
-/* What is known of it; NULL: nothing. A status without the names says nothing of the others, and one that has
- * them nothing of what was before it began to list them. */
+/* The IS column of a revision, or NULL if unknown. A status without provenRevisionNames says nothing about
+ * older revisions, and the list omits those from before the controller began to keep it. */
 static const char *standing_of(const struct set_view *set, const char *revision)
 {
     if (str_equal(revision, set->current_revision))
@@ -328,7 +328,7 @@ static const char *standing_of(const struct set_view *set, const char *revision)
 void ctl_report_history(struct out *out, const struct sheet_look *look, const struct set_view *set,
                         const struct revision_views *revisions, const cJSON *objects, int64_t now_us)
 {
-    /* The name is the name, also where the number stands first. */
+    /* -o name prints the first column, so skip the revision number. */
     bool is_names = look->format == SHEET_NAME;
     size_t first = is_names ? REVISION_NAME : 0;
     struct sheet *sheet = sheet_begin(out, look, revision_columns + first, REVISION_COLUMNS - first);

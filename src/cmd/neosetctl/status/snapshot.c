@@ -37,7 +37,8 @@ char *ctl_picture_recreates(const struct set_view *set, const cJSON *revisions)
     return why;
 }
 
-/* A NeoSet that goes while the manifest of a StatefulSet is kept for it is on its way back to that. */
+/* Whether an adoption left a manifest backup for this NeoSet. If the NeoSet is terminating, that means an
+ * undo. */
 static bool is_kept(const cJSON *revisions, const char *name)
 {
     const cJSON *revision = NULL;
@@ -48,7 +49,7 @@ static bool is_kept(const cJSON *revisions, const char *name)
     return false;
 }
 
-/* What is worth a look at the revisions, where they may be read. */
+/* Adds detail from the ControllerRevisions during a rollout or deletion, if the user may list them. */
 static void look_at_revisions(struct ctl_server *server, struct ctl_picture *picture)
 {
     struct set_view *set = &picture->set;
@@ -61,7 +62,7 @@ static void look_at_revisions(struct ctl_server *server, struct ctl_picture *pic
         set->recreates = picture->recreates = ctl_picture_recreates(set, revisions);
 }
 
-/* They do not match the NeoSet's selector. */
+/* Hook pods need a list of their own, because they do not match the NeoSet's selector. */
 static int add_hook_pods(struct ctl_server *server, const char *what, struct ctl_picture *picture,
                          struct error **err)
 {

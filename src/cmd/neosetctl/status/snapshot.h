@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A set with its pods, as read from the server at one moment. Reads only. */
+ * A snapshot of a NeoSet and its pods, read from the API server. Writes nothing. */
 #pragma once
 
 #include "cmd/neosetctl/server.h"
@@ -10,17 +10,18 @@
 struct ctl_picture {
     cJSON *object;
     cJSON *pod_objects;
-    struct set_view set; /* borrows from object, as pods from pod_objects */
+    struct set_view set; /* borrows from object; pods borrows from pod_objects */
     struct pod_views pods;
     struct ctl_leader leader;
     char *recreates;
-    int64_t at_us; /* wall */
+    int64_t at_us; /* wall clock */
 };
 
-/* Errors as ctl_get_set and ctl_list. Undone by ctl_picture_done in any case. */
+/* Errors: those of ctl_get_set() and ctl_list(). Call ctl_picture_done() even if this fails. */
 int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_picture *ret,
                      struct error **err);
-/* "spec.containers[mysql].env changes": the first field in which the templates of stable and target, found
- * among revisions (an array), differ so that pods are re-created; the caller's. NULL: none, or not known. */
+/* The first difference between the current and update revisions that recreates pods, such as
+ * "spec.containers[mysql].env changes". revisions is an array. NULL if there is none or it is unknown. The
+ * caller frees the result. */
 char *ctl_picture_recreates(const struct set_view *set, const cJSON *revisions);
 void ctl_picture_done(struct ctl_picture *picture);

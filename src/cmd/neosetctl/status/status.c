@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * One set as a picture of its pods, highest ordinal first, as a rollout goes: a line a pod, or of a large set
- * a bar with a sign a pod. Stage and fence are drawn where they are. */
+ * `status`: shows a NeoSet's pods from the highest ordinal down, in rollout order. Each pod gets a line or,
+ * in a large NeoSet, one character of a bar. partition and currentPartition are marked between the pods. */
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cmd/neosetctl/status/report.h"
@@ -11,12 +11,12 @@
 #include <stdio.h>
 
 enum {
-    LINES_MAX = 20,  /* pods of a set that gets a line a pod */
-    TROUBLE_MAX = 8, /* pods that are told of below a bar */
+    LINES_MAX = 20,  /* with more pods, a bar is drawn */
+    TROUBLE_MAX = 8, /* pods that are listed below a bar */
     BAR_GROUP = 10,
     BAR_ROW = 50,
     BAR_ROW_NARROW = 20,
-    BAR_WIDTH = 72, /* what a row of BAR_ROW needs with its marks */
+    BAR_WIDTH = 72, /* columns for a row of BAR_ROW pods with its marks */
     BAR_PODS_MAX = 10000,
 };
 
@@ -144,10 +144,10 @@ static void pod_cells(const struct set_view *set, const struct pod_view *pod, st
 
 /* --- marks --- */
 
-/* What is drawn below the pod with this index; NULL: nothing. The caller's. */
+/* The partition mark to draw below the pod with this index, or NULL. The caller frees it. */
 static char *mark_below(const struct set_view *set, int64_t index, bool is_short)
 {
-    if (order_uses_roles(&set->spec)) /* the partitions count pods, wherever those are */
+    if (order_uses_roles(&set->spec)) /* the partitions are then counts of pods, not ordinals */
         return NULL;
     bool is_fence = set->partition > 0 && index == set->partition;
     bool is_stage = set->is_rolling && set->current_partition > 0 && index == set->current_partition;
@@ -180,7 +180,7 @@ static void add_rule(struct sheet *sheet, const struct set_view *set, int64_t in
     sheet_rule(sheet, line, TONE_WARN);
 }
 
-/* --- a line a pod --- */
+/* --- one line per pod --- */
 
 static void add_pods(struct out *out, const struct sheet_look *look, const struct set_view *set,
                      const struct pod_views *pods)
@@ -197,7 +197,7 @@ static void add_pods(struct out *out, const struct sheet_look *look, const struc
         pod_cells(set, &pods->items[i], cells);
         if (!sheet_row(sheet, cells))
             break;
-        /* Once, where two pods claim one ordinal. */
+        /* If two pods have the same ordinal, draw the mark only once. */
         bool is_last = i + 1 == pods->count || pods->items[i + 1].ordinal != pods->items[i].ordinal;
         if (has_marks && is_last && index < set->desired)
             add_rule(sheet, set, index);
@@ -205,13 +205,13 @@ static void add_pods(struct out *out, const struct sheet_look *look, const struc
     sheet_end(sheet);
 }
 
-/* --- a sign a pod --- */
+/* --- one character per pod --- */
 
 struct bar {
-    uint8_t *states; /* of each index */
+    uint8_t *states; /* an enum pod_state for each index */
     int64_t count;
     int label;   /* digits of the highest ordinal */
-    int64_t row; /* pods a row */
+    int64_t row; /* pods per row */
 };
 
 static void bar_make(const struct sheet_look *look, const struct set_view *set, const struct pod_views *pods,
@@ -235,7 +235,7 @@ static size_t bar_column(const struct bar *bar, int64_t place)
     return (size_t)(2 + bar->label + 2 + place + place / BAR_GROUP);
 }
 
-/* The mark of index, under its sign, to whichever side there is room. */
+/* Draws the mark for index under its character, with the label on whichever side has room. */
 static void add_bar_mark(struct buf *text, const struct sheet_look *look, const struct set_view *set,
                          const struct bar *bar, int64_t index, int64_t place)
 {
@@ -271,7 +271,7 @@ static void add_bar_row(struct buf *text, const struct sheet_look *look, const s
         add_bar_mark(text, look, set, bar, highest - place, place);
 }
 
-/* "  # done 48   . its turn comes 52" */
+/* Adds each state's character, name and number of pods. */
 static void add_legend(struct buf *text, const struct sheet_look *look, const struct set_view *set,
                        const struct bar *bar)
 {
@@ -301,7 +301,7 @@ static bool is_worth_telling(const struct pod_view *pod)
     return pod->state != POD_DONE && pod->state != POD_WAITING && pod->state != POD_HELD;
 }
 
-/* The pods that are in the way, those that will not come by themselves first. */
+/* Lists the pods that hold up the rollout, failing ones first. */
 static void add_troubles(struct out *out, const struct sheet_look *look, const struct set_view *set,
                          const struct pod_views *pods)
 {
@@ -331,7 +331,7 @@ static void add_troubles(struct out *out, const struct sheet_look *look, const s
         sheet_end(sheet);
 }
 
-/* Of a mark beyond the highest pod. */
+/* Draws a mark that lies above the highest ordinal. */
 static void add_mark_above(struct buf *text, const struct set_view *set, int64_t index)
 {
     CLEANUP_FREE char *mark = mark_below(set, index, true);
@@ -390,7 +390,7 @@ static char *current_partition_text(const struct set_view *set)
                      set->spec.start + set->current_partition);
 }
 
-/* " (5m00s ago)" or " (25m left)" behind the time. */
+/* Adds a time, followed by " (5m00s ago)" or " (25m left)". */
 static void add_moment(struct buf *text, const char *word, int64_t at_us, int64_t now_us)
 {
     char at[TIME_TEXT_SIZE];
@@ -467,7 +467,7 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     add_waited_for(text, look, set, pods, now_us);
 }
 
-/* --- the whole --- */
+/* --- the report --- */
 
 /* {"set": {...}, "next": ..., "pods": [...], "waits_for": ...}; YAML takes the same text. */
 static void status_document(struct out *out, const struct sheet_look *look, const struct set_view *set,

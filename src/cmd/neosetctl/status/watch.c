@@ -8,7 +8,7 @@
 #include "cmd/neosetctl/status/snapshot.h"
 
 #define LOOK_AGAIN_US (1 * US_PER_S)
-/* A controller that is at work sees a change within a second; one that takes over may need longer. */
+/* An active controller observes a change within a second. One that is taking over may need longer. */
 #define UNATTENDED_US (10 * US_PER_S)
 
 enum { FRAME_BYTES_MAX = 16 * 1024 * 1024 };
@@ -18,11 +18,11 @@ struct follower {
     ctl_frame_reader *read_frame;
     bool is_stopped;
     bool is_due;
-    char *line;          /* the last one that was appended */
-    size_t rows;         /* of the frame on the terminal, above the cursor */
-    bool is_within;      /* the cursor stands in the frame's only line: there is none below */
-    int64_t attended_us; /* when a controller was last seen to be at work, or the watch began */
-    bool is_told;        /* that none is */
+    char *line;          /* the last line that was printed */
+    size_t rows;         /* terminal rows of the frame, above the cursor */
+    bool is_within;      /* the terminal has one row, so the cursor is still inside the frame */
+    int64_t attended_us; /* when a controller was last seen active, or the watch began */
+    bool is_told;        /* the warning that no controller is active was printed */
 };
 
 static void stop(void *context)
@@ -62,16 +62,16 @@ bool ctl_is_settled(const struct ctl_picture *picture)
         if (state != POD_DONE && state != POD_HELD)
             return false;
     }
-    /* A rollout of no pods does not complete, and nobody waits for it. */
+    /* A rollout with zero replicas never completes, so do not wait for it. */
     if (set->desired == 0 && picture->pods.count == 0)
         return true;
-    /* All pods may be done a moment before the controller says that the rollout is. */
+    /* All pods can be updated shortly before the status reports the rollout as complete. */
     return !set->is_rolling || set->partition > 0;
 }
 
 /* --- on a terminal --- */
 
-/* Without the colours. */
+/* Color escape sequences do not count. */
 static size_t width_of_line(const char *line, size_t length)
 {
     CLEANUP_BUF struct buf plain = BUF_INIT(FRAME_BYTES_MAX);
@@ -98,8 +98,8 @@ size_t ctl_rows_of(const char *text, size_t columns)
     return rows;
 }
 
-/* The beginning of a line that is longer than the whole terminal. It has no colours: show_frame puts the line
- * of a log first where not all fits. */
+/* Draws the start of a line that does not fit on the whole screen. It has no color codes, because
+ * show_frame() puts the plain log line first when the report does not fit. */
 static void draw_beginning(struct follower *follower, const char *line, size_t columns, size_t height)
 {
     size_t room = MAX(height - 1, 1);
@@ -110,8 +110,8 @@ static void draw_beginning(struct follower *follower, const char *line, size_t c
     buf_addf(&follower->what->out->text, "%.*s\x1b[K%s", length, line, follower->is_within ? "" : "\n");
 }
 
-/* Draws text over the last frame. What a terminal has no room for is left out: its upper lines would scroll
- * away and could not be redrawn. */
+/* Draws text over the last frame. Lines that do not fit are omitted, because the top of the frame would
+ * scroll away and could not be redrawn. */
 static void draw(struct follower *follower, const char *text)
 {
     struct buf *out = &follower->what->out->text;
@@ -127,7 +127,7 @@ static void draw(struct follower *follower, const char *text)
         size_t length = strcspn(text, "\n");
         CLEANUP_FREE char *line = xstrndup(text, length);
         size_t rows = MAX(ctl_rows_of(line, columns), 1);
-        /* The cursor takes the line below the last. */
+        /* The cursor needs one more row. */
         bool fits = height == 0 || follower->rows + rows + 1 <= height;
         if (!fits && follower->rows == 0)
             draw_beginning(follower, line, columns, height);
@@ -140,9 +140,9 @@ static void draw(struct follower *follower, const char *text)
     buf_add_text(out, "\x1b[J");
 }
 
-/* --- each look --- */
+/* --- polling --- */
 
-/* What was written since the look before. */
+/* Reads the journal entries that were added since the last poll. */
 static int refresh(const struct ctl_follow *what, int64_t now_us, struct error **err)
 {
     int r = 0;
@@ -158,7 +158,7 @@ static int refresh(const struct ctl_follow *what, int64_t now_us, struct error *
 static int report(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
                   struct error **err)
 {
-    /* The report is made apart from what was written already. */
+    /* Render into a separate buffer, not into the pending output. */
     struct out apart;
     out_init(&apart, -1);
     struct out *before = NULL;
@@ -176,7 +176,7 @@ static int report(const struct ctl_follow *what, const struct ctl_picture *pictu
     return r;
 }
 
-/* Who watches need not be told to watch. */
+/* Removes the suggestion to run `status -w`, which is already running. */
 static void drop_own_command(const struct set_view *set, char *text)
 {
     CLEANUP_FREE char *own = xasprintf("\nNext: neosetctl status %s -n %s -w\n", set->name, set->namespace);
@@ -184,7 +184,7 @@ static void drop_own_command(const struct set_view *set, char *text)
         text[strlen(text) - strlen(own)] = '\0';
 }
 
-/* The line of a log; the caller's. */
+/* The one-line status for a log. The caller frees *ret. */
 static int line_of(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
                    struct error **err)
 {
@@ -196,7 +196,8 @@ static int line_of(const struct ctl_follow *what, const struct ctl_picture *pict
     return r;
 }
 
-/* On a terminal too low for the report, the log line comes first, so that the cause is always visible. */
+/* If the report is taller than the terminal, the log line comes first, so that the cause is always
+ * visible. */
 static int show_frame(struct follower *follower, const struct ctl_frame *frame, struct error **err)
 {
     const struct ctl_follow *what = follower->what;
@@ -214,7 +215,7 @@ static int show_frame(struct follower *follower, const struct ctl_frame *frame, 
     return out_flush(what->out, err);
 }
 
-/* The cursor goes below the picture. */
+/* Moves the cursor below the frame. */
 static void leave_frame(struct follower *follower)
 {
     if (follower->is_within)
@@ -223,14 +224,14 @@ static void leave_frame(struct follower *follower)
     follower->rows = 0;
 }
 
-/* The line stands below the picture: the next one is drawn beneath it. */
+/* Prints a message below the frame. The next frame is drawn below the message. */
 static void say_below(struct follower *follower, const char *sentence)
 {
     leave_frame(follower);
     follower->what->say(follower->what->context, sentence);
 }
 
-/* The server is away, or does not let us look: that is told once, and tried again. */
+/* Reports a failed read, such as from an unreachable API server, once while it is being retried. */
 static void show_problem(struct follower *follower, const struct error *problem)
 {
     CLEANUP_FREE char *sentence = xasprintf("%s; trying again", error_text(problem));
@@ -240,7 +241,7 @@ static void show_problem(struct follower *follower, const struct error *problem)
     say_below(follower, sentence);
 }
 
-/* Who is not at work, and where to look; the caller's. NULL: a controller is, as far as that can be seen. */
+/* Sets *ret to a warning with a command to run if no controller seems active. The caller frees it. */
 static int unattended_text(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
                            struct error **err)
 {
@@ -259,7 +260,8 @@ static int unattended_text(const struct ctl_follow *what, const struct ctl_pictu
     return r;
 }
 
-/* Nothing will come of waiting when nobody is at work: that is told once, after a while, and watched on. */
+/* Without an active controller the rollout cannot progress. Warns once after UNATTENDED_US, and keeps
+ * watching. */
 static void tell_unattended(struct follower *follower, const char *text)
 {
     int64_t now_us = env_boot_us(follower->what->server->env);
@@ -272,7 +274,7 @@ static void tell_unattended(struct follower *follower, const char *text)
     }
 }
 
-/* A rollout that failed may come up after all, and nobody should wait for that. */
+/* A failed rollout may still recover, but the watch does not wait for that. */
 static enum ctl_end end_of(const struct ctl_picture *picture)
 {
     if (set_view_has_failed(&picture->set))
@@ -352,7 +354,7 @@ int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, en
     }
     leave_frame(&follower);
     free(follower.line);
-    /* Also when whoever read it went away: a script must not take that for the end of the rollout. */
+    /* Also if the reader closed stdout: a script must not mistake that for the end of the rollout. */
     if (r == 0 && *ret == CTL_NOT_OVER)
         return error_set(err, ERROR_CANCELLED, "stopped watching; the rollout is not affected");
     return r;

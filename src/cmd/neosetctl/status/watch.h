@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `status -w`: the same picture again and again until the rollout is over. On a terminal it is redrawn in
- * place; elsewhere each change is a line with its time, so that a log of it can be read. Reads only. */
+ * `status -w`: repeats the status report until the rollout ends. A terminal is redrawn in place. Other output
+ * gets one timestamped line per change, which suits a log. Writes nothing to the cluster. */
 #pragma once
 
 #include "audit/audit.h"
@@ -11,17 +11,17 @@ struct ctl_follow {
     struct ctl_server *server;
     enum kube_resource resource;
     const char *name;
-    int64_t limit_us; /* for so long at most; 0: until it is over */
+    int64_t limit_us; /* timeout; 0: none */
     struct out *out;
     struct sheet_look *look;                          /* its width follows the terminal's */
     struct audit *journal;                            /* NULL: none */
-    void (*say)(void *context, const char *sentence); /* of the server, or the controller */
+    void (*say)(void *context, const char *sentence); /* warns about the API server or controller */
     void *context;
 };
 
 enum ctl_end {
-    CTL_NOT_OVER, /* it was not seen to the end */
-    CTL_SETTLED,  /* nothing is waited for any more (what a partition holds back is not waited for) */
+    CTL_NOT_OVER, /* the watch stopped before the rollout ended */
+    CTL_SETTLED,  /* nothing is left to wait for; pods below the partition do not count */
     CTL_FAILED,   /* the rollout failed */
 };
 
@@ -36,14 +36,15 @@ struct ctl_frame {
 typedef int ctl_frame_reader(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err);
 ctl_frame_reader ctl_set_frame;
 
-/* 0: it is over, as *ret says. Errors: as ctl_get_set for the first look; -ERROR_NOT_FOUND later: the set is
- * gone; -ERROR_TIMED_OUT: the limit; -ERROR_CANCELLED: a signal ended it, or nobody reads any more. What
- * fails in between is told, and tried again; so is, once, that no controller is at work. */
+/* Returns 0 when the rollout has ended, as *ret says. Errors: those of ctl_get_set() on the first read;
+ * -ERROR_NOT_FOUND if the object is deleted later; -ERROR_TIMED_OUT after limit_us; -ERROR_CANCELLED after a
+ * stop signal or a closed stdout. Transient errors are reported and retried. An inactive controller is
+ * reported once. */
 int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, enum ctl_end *ret,
                struct error **err);
 
-/* Is there nothing to wait for any more? */
+/* Whether nothing is left to wait for. */
 struct ctl_picture;
 bool ctl_is_settled(const struct ctl_picture *picture);
-/* Terminal lines that text takes at this width; colours take none. */
+/* The number of terminal rows that text takes at this width. Color codes take no space. */
 size_t ctl_rows_of(const char *text, size_t columns);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Why a set stands where it stands: the one cause that weighs most, what else is known, from the cluster and
- * from the controller's journal. */
+ * `why`: explains what a NeoSet is waiting for. Prints the main cause, then the other findings from the
+ * cluster and the controller's journal. */
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cmd/neosetctl/status/report.h"
@@ -98,7 +98,7 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
     }
 }
 
-/* Those that are in the way one by one, those that only stand in line together. */
+/* Pods that are only queued or below the partition are counted together. Other pods are listed one by one. */
 static bool stands_in_line(const struct pod_view *pod)
 {
     return pod->state == POD_WAITING || pod->state == POD_HELD;
@@ -156,7 +156,7 @@ struct note {
     char *reason;
 };
 
-/* What one journal says of the set's open operations. */
+/* The state of a search through one journal. */
 struct journal_search {
     struct audit *audit;
     const struct audit_journal *journal;
@@ -167,8 +167,8 @@ struct journal_search {
     size_t count;
     struct note refusals[REFUSALS_SHOWN_MAX];
     size_t refusal_count;
-    const struct note *refusal; /* whose intent is being read */
-    int64_t doubt_step;         /* whose last unknown outcome is looked for */
+    const struct note *refusal; /* the rejection whose intent is being read */
+    int64_t doubt_step;         /* the step whose last unknown outcome is wanted */
     char *doubt_reason;
 };
 
@@ -208,7 +208,7 @@ static bool note_wait(void *context, const struct journal_wait_record *wait)
     duration_format(audit_wait_spent_us(search->audit, search->journal, wait), spent);
     duration_format(MAX(wait->budget_us, 0), budget);
     bool has_limit = wait->budget_us > 0;
-    /* Of one that is gone only what it wrote down is known. */
+    /* If no controller is writing this journal, the time spent is known only up to its newest entry. */
     const char *as_of = search->journal->meta->lives ? "" : " as of the newest entry";
     findings_add(search->findings, "journal", "waits for %s of %s/%s: %s%s%s spent%s%s%s%s",
                  wait->begin.action, wait->begin.object, wait->begin.name, spent, has_limit ? " of " : "",
@@ -226,7 +226,7 @@ static bool note_unknown(void *context, const struct journal_entry *entry)
     return false;
 }
 
-/* A step whose fate nobody knows: what the last answer was, and what will become of it. */
+/* Reports a step in doubt, with the last response that it got. */
 static void tell_doubt(struct journal_search *search, const struct journal_step_record *step, const char *age)
 {
     struct journal_entry_filter filter = {.operation = step->intent.operation,
@@ -234,7 +234,7 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
                                           .newest_first = true};
     search->doubt_step = step->intent.seq;
     search->doubt_reason = NULL;
-    /* The sentence is worth having without the reason too. */
+    /* Ignore errors: the finding is useful without the reason. */
     (void)journal_read_entries(search->journal->reader, &filter, note_unknown, search, NULL);
     const char *reason = search->doubt_reason ? search->doubt_reason : "no response was received";
     findings_add(search->findings, "journal",
@@ -288,7 +288,7 @@ static bool tell_refusal(void *context, const struct journal_entry *intent)
     return true;
 }
 
-/* The newest refusals of one operation, newest first. */
+/* Reports the latest rejected writes of one operation, newest first. */
 static int find_refusals(struct journal_search *search, int64_t operation, struct error **err)
 {
     struct journal_reader *reader = search->journal->reader;
@@ -325,11 +325,11 @@ static int search_journal(struct journal_search *search, struct error **err)
     return r < 0 ? r : journal_read_open_steps(reader, note_step, search, err);
 }
 
-/* What is told of the controller that holds a journal's lock, while the Lease says that none is at work. */
+/* The state of a controller that holds a journal's lock while the Lease says that none is active. */
 enum holder {
-    HOLDER_LOST,  /* the Lease is this very run's: it has stopped renewing it, and does nothing */
-    HOLDER_WAITS, /* the Lease is of an earlier run on this journal, and this one has not led yet */
-    HOLDER_LEADS, /* it has led without the Lease: --no-lease, or with another one */
+    HOLDER_LOST,  /* this run held the Lease, has stopped renewing it, and is idle */
+    HOLDER_WAITS, /* an earlier run on this journal held the Lease, and this run has not led yet */
+    HOLDER_LEADS, /* it leads without this Lease: with --no-lease, or with another Lease */
 };
 
 static bool note_one(void *context, const struct journal_entry *entry)
@@ -339,8 +339,8 @@ static bool note_one(void *context, const struct journal_entry *entry)
     return false;
 }
 
-/* Whoever leads writes this entry first, with a Lease and without one. What cannot be read, or was removed by
- * retention, is not held against it. */
+/* A run writes an epoch entry when it becomes leader, with or without a Lease. If the entry is unreadable or
+ * may have been pruned, assume that the run has led. */
 static bool has_led(const struct journal_search *search, const struct journal_run_record *run)
 {
     struct journal_entry_filter filter = {
@@ -418,7 +418,7 @@ int ctl_find_controller(struct audit *audit, const struct set_view *set, struct 
     return r;
 }
 
-/* What it says of waits was so then. */
+/* Warns that the journal's waits are only as current as its newest entry. */
 static void tell_dead(const struct audit *audit, const struct journal_meta *meta, struct findings *findings)
 {
     char at[TIME_TEXT_SIZE];
@@ -472,14 +472,14 @@ static char *cause_in_set(const struct set_view *set, const struct journals_view
     return NULL;
 }
 
-/* Without a full stop: it stands inside a sentence. */
+/* Removes a final period, so that the text can be embedded in a sentence. */
 static char *without_stop(const char *sentence)
 {
     size_t length = strlen(sentence);
     return xstrndup(sentence, length - (length > 0 && sentence[length - 1] == '.'));
 }
 
-/* What stays as it is until a person does something. */
+/* A cause that persists until the user acts, or NULL. */
 static char *cause_that_stays(const struct set_view *set, const struct pod_views *pods)
 {
     const struct pod_view *pod = pod_views_waited_for(set, pods);
@@ -501,7 +501,7 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     if (pod)
         return xasprintf("%s is not available yet: %s", pod->name,
                          *pod->waits_for ? pod->waits_for : "it is being updated");
-    /* Before the first of the others is touched (its image is fetched, say) nothing is done yet. */
+    /* Pods above the partition are still to be updated, for example while their image is being pulled. */
     if (held > 0 && set->updated + held < set->desired && *set->message && !set->is_paused)
         return without_stop(set->message);
     if (held > 0 && !set->is_on_delete)
@@ -511,7 +511,7 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     return is_under_way && *set->message ? without_stop(set->message) : NULL;
 }
 
-/* One sentence; the caller's. */
+/* The main cause, as one sentence. The caller frees it. */
 static char *cause_of(const struct set_view *set, const struct pod_views *pods,
                       const struct findings *findings)
 {
@@ -520,7 +520,7 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
         cause = xstrdup(findings->doubt);
     if (!cause)
         cause = cause_that_stays(set, pods);
-    /* Last, because a copy of a journal looks the same. */
+    /* Checked late, because a copy of a journal also looks like one whose controller has stopped. */
     bool waits = set->is_rolling || pod_views_waited_for(set, pods);
     if (!cause && findings->journals.dead && waits && held_back(set, pods) == 0)
         cause = set_view_away(set, &findings->journals);
@@ -532,7 +532,7 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
                      set->is_paused ? " (but it is paused: no update would be started)" : "");
 }
 
-/* --- the whole --- */
+/* --- the report --- */
 
 enum { WHY_SOURCE, WHY_TEXT, WHY_COLUMNS };
 static const struct sheet_column why_columns[WHY_COLUMNS] = {
