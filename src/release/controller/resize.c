@@ -133,6 +133,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     if (code != ERROR_NONE && code != ERROR_CANCELLED)
         resize->failure =
             xasprintf("%s. Fix the cause, or restore the previous size in spec.chart.values.", sentence);
+    /* The next pass may begin a hop before its apply reports this. */
+    release->is_apply_failing = release->is_apply_failing || resize->failure;
     const char *outcome = code == ERROR_NONE ? "completed" : "cancelled";
     if (!is_interrupted)
         end_operation(release->services, resize->namespace, resize->name,

@@ -78,6 +78,8 @@ static bool check_progress(struct pass *pass, const struct object_set *plan)
         reason = "RollingOutWorkloads";
     }
     const cJSON *volumes = json_get(pass->conditions, VOLUMES_CONVERGED);
+    if (!volumes) /* the PVCs could not be listed */
+        volumes = kube_object_condition(pass->core, VOLUMES_CONVERGED);
     if (progress == DONE && str_equal(json_str(volumes, "status"), "False")) {
         bool has_failed = release_condition_is_failure(volumes);
         pass_condition(pass, PROGRESSING, !has_failed, has_failed ? "Stalled" : "ExpandingVolumes", "%s",

@@ -279,12 +279,18 @@ static void reject_candidate(struct pass *pass, const char *why)
     pass->chart = NULL;
 }
 
-/* The pass goes on with the running chart. Values that were written for the new one must not reach it. */
+/* Values that were written for the new chart must not reach the running one. */
+static bool holds_values_back(const struct pass *pass)
+{
+    return !pass->target.is_unattended && !has_applied_values(pass);
+}
+
+/* The pass goes on with the running chart. */
 static void postpone_hop(struct pass *pass)
 {
     pass->is_hop = false;
     pass->chart = NULL;
-    if (!pass->target.is_unattended && !has_applied_values(pass))
+    if (holds_values_back(pass))
         pass_limit(pass, SCOPE_REPAIR);
 }
 
@@ -306,26 +312,6 @@ bool task_render(struct pass *pass)
         pass_condition(pass, UPGRADEABLE, false, next->reason, "%s", next->message);
         postpone_hop(pass);
     }
-    return true;
-}
-
-/* --- an apply that is failing --- */
-
-/* A stage ends only when all its objects are applied, so the hop would stop with components on two versions.
- */
-bool task_check_last_apply(struct pass *pass)
-{
-    if (!pass->is_hop || has_begun_hop(pass) || !pass->release->is_apply_failing)
-        return true;
-    const char *running = pass->target.running.text;
-    CLEANUP_FREE char *values =
-        pass->target.is_unattended
-            ? NULL
-            : xasprintf(" To fix it in spec.chart.values, select version %s first.", running);
-    pass_condition(pass, UPGRADEABLE, false, "ApplyFailing",
-                   "The upgrade to %s starts once chart %s is fully applied. Fix what Available reports.%s",
-                   pass->target.next.text, running, values ? values : "");
-    postpone_hop(pass);
     return true;
 }
 
@@ -367,7 +353,7 @@ bool task_check_takeover(struct pass *pass)
     return progress != PENDING;
 }
 
-/* --- the dry run before an unattended upgrade --- */
+/* --- the dry run before an upgrade --- */
 
 static enum progress try_object(struct pass *pass, const struct release_object *object)
 {
@@ -396,27 +382,80 @@ static enum progress try_chart(struct pass *pass)
     return DONE;
 }
 
-bool task_preflight(struct pass *pass)
+/* The same, from memory while the result is recent. */
+static enum progress try_candidate(struct pass *pass)
 {
     struct preflight *preflight = &pass->release->preflight;
-    if (!pass->is_hop || !pass->target.is_unattended || has_begun_hop(pass))
-        return true;
     if (!str_equal(preflight->render_key, pass->chart->render_key) ||
         pass->started_us >= preflight->expires_us) {
         enum progress progress = try_chart(pass);
-        if (progress == PENDING)
-            return false;
-        if (progress == WAITING) {
-            pass_condition(pass, PROGRESSING, true, "CheckingCandidate", "%s", pass->why);
-            pass_limit(pass, SCOPE_REPAIR);
-            return true;
-        }
+        if (progress == PENDING || progress == WAITING)
+            return progress;
         str_replace(&preflight->render_key, pass->chart->render_key);
         str_replace(&preflight->refusal, progress == FAILED ? pass->why : NULL);
         preflight->expires_us = pass->started_us + PREFLIGHT_VALID_US;
     }
-    if (preflight->refusal)
-        reject_candidate(pass, preflight->refusal);
+    return preflight->refusal ? pass_because(pass, FAILED, "%s", preflight->refusal) : DONE;
+}
+
+bool task_preflight(struct pass *pass)
+{
+    if (!pass->is_hop || !pass->target.is_unattended || has_begun_hop(pass))
+        return true;
+    enum progress progress = try_candidate(pass);
+    if (progress == WAITING) {
+        pass_condition(pass, PROGRESSING, true, "CheckingCandidate", "%s", pass->why);
+        pass_limit(pass, SCOPE_REPAIR);
+    }
+    if (progress == FAILED)
+        reject_candidate(pass, pass->why);
+    return progress != PENDING;
+}
+
+/* --- an apply that is failing --- */
+
+/* DONE when nothing shows that the hop would fail too. A dry run cannot tell that for a resize. */
+static enum progress check_by_dry_run(struct pass *pass)
+{
+    if (str_equal(json_str(kube_object_condition(pass->core, VOLUMES_CONVERGED), "status"), "False"))
+        return pass_because(pass, FAILED, "Select version %s until the PVCs have their size.",
+                            pass->target.running.text);
+    return try_candidate(pass);
+}
+
+/* A stage ends only when all its objects are applied, so the hop would stop with components on two versions.
+ * A resize holds its StatefulSet's apply for as long as the storage driver retries. */
+bool task_check_last_apply(struct pass *pass)
+{
+    bool is_resizing = str_equal(resize_state(pass->release), "Resizing");
+    if (!pass->is_hop || has_begun_hop(pass) || !(pass->release->is_apply_failing || is_resizing))
+        return true;
+    const char *running = pass->target.running.text, *next = pass->target.next.text;
+    CLEANUP_FREE char *values =
+        pass->target.is_unattended
+            ? xstrdup("")
+            : xasprintf(" To fix it in spec.chart.values, select version %s first.", running);
+    if (is_resizing) {
+        pass_condition(
+            pass, UPGRADEABLE, false, UPGRADE_AWAITS_RESIZE,
+            "The upgrade to %s starts once the resize has ended. VolumesConverged reports any error "
+            "of the storage driver.%s",
+            next, values);
+    } else if (pass->release->plan || !holds_values_back(pass)) {
+        pass_condition(
+            pass, UPGRADEABLE, false, "ApplyFailing",
+            "The upgrade to %s starts once chart %s is fully applied. Fix what Available reports.%s", next,
+            running, values);
+    } else {
+        /* A new process cannot render what runs, so no repair will show that the cause is gone. */
+        enum progress progress = check_by_dry_run(pass);
+        if (progress == PENDING || progress == DONE)
+            return progress == DONE;
+        pass_condition(pass, UPGRADEABLE, false, "ApplyFailing",
+                       "The upgrade to %s waits, because chart %s was not fully applied. %s", next, running,
+                       pass->why);
+    }
+    postpone_hop(pass);
     return true;
 }
 

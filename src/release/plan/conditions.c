@@ -95,6 +95,8 @@ bool release_status_shows_failing_apply(const cJSON *core)
 {
     const cJSON *available = kube_object_condition(core, AVAILABLE);
     return has(available, "reason", "RepairFailed") ||
+           (has(kube_object_condition(core, PROGRESSING), "reason", "ApplyPending") &&
+            has(kube_object_condition(core, VOLUMES_CONVERGED), "status", "False")) ||
            (has(available, "reason", "ApplyFailed") &&
             has(kube_object_condition(core, PROGRESSING), "message", json_str(available, "message")));
 }
@@ -141,6 +143,8 @@ static struct summary summarize(const cJSON *conditions, const cJSON *core, bool
             return (struct summary){"Stalled", condition};
     if (has(progressing, "reason", "BatchedMigrationsUnchecked"))
         return (struct summary){NULL, progressing};
+    if (has(upgradeable, "reason", UPGRADE_AWAITS_RESIZE))
+        return (struct summary){"Reconciling", upgradeable};
     /* An unattended type promises no particular version. */
     const char *type = json_path_str(core, "spec", "version", "type", NULL);
     if ((!type || str_equal(type, "Static")) && has(upgradeable, "status", "False") &&

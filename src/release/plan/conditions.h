@@ -9,6 +9,7 @@
 #define AVAILABLE "Available"
 #define PROGRESSING "Progressing"
 #define UPGRADEABLE "Upgradeable"
+#define UPGRADE_AWAITS_RESIZE "ResizeInProgress" /* a reason of that */
 #define VERSIONS_LISTED "UpgradeVersionsListed"
 #define REFERENCES_RESOLVED "ReferencesResolved"
 #define PODS_LACK_OBJECTS "SecretOrConfigMapMissing" /* a reason of that */
@@ -28,7 +29,7 @@ void release_condition_add(cJSON *found, const char *type, bool is_true, const c
 cJSON *release_conditions_merge(const cJSON *core, const cJSON *found, int64_t wall_us);
 /* The condition makes the phase Failed. */
 bool release_condition_is_failure(const cJSON *condition);
-/* The last apply or repair of the chart's objects failed. */
+/* The last apply or repair of the chart's objects failed, or waits for a resize. */
 bool release_status_shows_failing_apply(const cJSON *core);
 const char *release_phase(const cJSON *conditions, bool is_upgrading);
 /* Appends Ready, Reconciling and Stalled to merged conditions. At most one of them is True. */

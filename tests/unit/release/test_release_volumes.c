@@ -107,6 +107,19 @@ SCENARIO(an_early_failure_needs_no_command_either)
     assert_string_equal(field(CLAIM, "status.capacity.storage"), "3Gi");
 }
 
+SCENARIO(a_failed_list_of_pvcs_does_not_end_an_expansion)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "node-pending");
+    set_size("1Gi", "2Gi");
+    fault(lab.scene, "500,verb=list,resource=persistentvolumeclaims,times=0");
+    run_for(120);
+    assert_reason("VolumesConverged", "Resizing");
+    assert_reason("Progressing", "ExpandingVolumes");
+    assert_string_equal(status_of("conditions.Ready.status"), "False");
+}
+
 /* --- PVCs that the chart renders --- */
 
 static void install_with_claim(const char *version)
@@ -167,14 +180,19 @@ SCENARIO(a_rendered_pvc_reports_a_failed_expansion_too)
 
 /* --- upgrades while an apply is failing --- */
 
-static void assert_no_hop_for(int seconds)
+static void assert_hop_waits(int seconds, const char *reason)
 {
     for (int i = 0; i < seconds; i++) {
         run_for(1);
         assert_string_equal(status_of("upgrade"), "");
     }
-    assert_reason("Upgradeable", "ApplyFailing");
+    assert_reason("Upgradeable", reason);
     assert_contains(field(GITALY, "spec.template"), "app:v18.8.4");
+}
+
+static void assert_no_hop_for(int seconds)
+{
+    assert_hop_waits(seconds, "ApplyFailing");
 }
 
 SCENARIO(no_hop_starts_while_an_apply_is_failing)
@@ -205,6 +223,30 @@ SCENARIO(nor_while_a_failed_resize_is_retried)
     assert_no_hop_for(200);
 }
 
+SCENARIO(nor_while_the_storage_driver_keeps_failing)
+{
+    run_volumes();
+    install("9.8.4");
+    set_resizer(CLAIM, "never");
+    chart_replace("9.8.4", "storage: 1Gi", "storage: 9Gi");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    await_status("conditions.Progressing.reason", "ApplyPending");
+    run_for(5);
+    request("PATCH", CLAIM "/status", KUBE_MERGE,
+            "status: {allocatedResources: {storage: 9Gi}, conditions: [{type: ControllerResizeError, status: "
+            "'True', message: pool is full}]}");
+    run_for(120);
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
+    set_version("9.9.1");
+    assert_hop_waits(200, "ResizeInProgress");
+    assert_string_equal(status_of("conditions.Reconciling.status"), "True");
+    assert_contains(message_of("VolumesConverged"), "pool is full");
+    restart_controller();
+    assert_hop_waits(200, "ResizeInProgress");
+    request("PATCH", CLAIM "/status", KUBE_MERGE, "status: {capacity: {storage: 9Gi}, conditions: null}");
+    await_status("version", "9.9.1");
+}
+
 SCENARIO(values_for_the_new_chart_wait_with_the_hop)
 {
     install("9.8.4");
@@ -219,6 +261,37 @@ SCENARIO(values_for_the_new_chart_wait_with_the_hop)
     await_status("version", "9.9.1");
 }
 
+/* The new process cannot render what runs, so it cannot repeat the apply that failed. */
+SCENARIO(after_a_restart_such_a_hop_waits_for_a_dry_run)
+{
+    install("9.8.4");
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    delete_object(V1 "/services/gitlab-webservice");
+    await_status("phase", "Failed");
+    edit(CORE, "spec: {version: {version: 9.9.1}, chart: {values: {new: true}}}");
+    assert_no_hop_for(60);
+    restart_controller();
+    assert_no_hop_for(60);
+    kubesim_fault_clear(lab.sim);
+    run_for(660);
+    assert_string_equal(status_of("version"), "9.9.1");
+}
+
+SCENARIO(but_a_dry_run_does_not_clear_a_failed_resize)
+{
+    run_volumes();
+    install("9.8.4");
+    set_resizer(CLAIM, "max=5Gi");
+    chart_replace("9.8.4", "storage: 1Gi", "storage: 9Gi");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    await_status("phase", "Failed");
+    edit(CORE, "spec: {version: {version: 9.9.1}, chart: {values: {new: true}}}");
+    assert_no_hop_for(60);
+    restart_controller();
+    assert_no_hop_for(120);
+    assert_contains(message_of("Upgradeable"), "Select version 9.8.4");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -226,12 +299,16 @@ int main(int argc, char **argv)
         release_test(a_late_failure_stalls_the_release_until_the_size_is_lowered),
         release_test(the_previous_size_can_be_restored_after_a_late_failure),
         release_test(an_early_failure_needs_no_command_either),
+        release_test(a_failed_list_of_pvcs_does_not_end_an_expansion),
         release_test(larger_pvcs_are_left_alone_also_by_an_upgrade),
         release_test(the_values_cannot_shrink_a_rendered_pvc),
         release_test(a_rendered_pvc_reports_a_failed_expansion_too),
         release_test(no_hop_starts_while_an_apply_is_failing),
         release_test(nor_while_a_failed_resize_is_retried),
+        release_test(nor_while_the_storage_driver_keeps_failing),
         release_test(values_for_the_new_chart_wait_with_the_hop),
+        release_test(after_a_restart_such_a_hop_waits_for_a_dry_run),
+        release_test(but_a_dry_run_does_not_clear_a_failed_resize),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
