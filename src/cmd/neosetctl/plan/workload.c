@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reads a NeoSet or StatefulSet with its pods, dry-runs the manifest, and has neoset/client/forecast.h say
- * what follows. */
+ * Reads a NeoSet or StatefulSet with its pods and dry-runs the manifest. neoset/client/forecast.h then
+ * predicts the effects. */
 #include "cmd/neosetctl/plan/internal.h"
 #include "cmd/neosetctl/resize/converge.h"
 #include "kube/diff.h"
@@ -218,7 +218,8 @@ static void add_operation(cJSON *patch, const char *path, const cJSON *value)
 static cJSON *patch_body(struct workload *workload)
 {
     cJSON *spec = json_get(workload->object, "spec");
-    /* A StatefulSet's are immutable, and add_statefulset_volumes() checks them. */
+    /* A StatefulSet's volumeClaimTemplates are immutable, so add_statefulset_volumes() checks them
+     * instead. */
     const cJSON *templates = json_path(workload->live, "spec", "volumeClaimTemplates", NULL);
     if (is_statefulset(workload))
         json_remove(spec, "volumeClaimTemplates");
