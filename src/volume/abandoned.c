@@ -12,20 +12,21 @@
 #define CHECK_US (5 * US_PER_S)
 #define READ_US (10 * US_PER_S)
 
-/* What is under the set's name, as far as it matters who looks after it. */
+/* The state of the StatefulSet that a backup holds. PRESENT: the original exists, or one is terminating.
+ * AWAY: there is none. MADE_AGAIN: it exists with a new uid. */
 enum presence { PRESENT, AWAY, MADE_AGAIN };
 
 struct kept_manifest {
     struct abandoned *abandoned;
     char *namespace, *revision; /* the ControllerRevision */
-    char *name, *uid;           /* the set that it keeps */
+    char *name, *uid;           /* the StatefulSet in the backup */
     enum presence presence;
-    int64_t since_boot_us; /* since when it is so */
+    int64_t since_boot_us; /* when `presence` last changed */
     struct env_timer *timer;
     struct kube_call *call;
-    struct drive *drive; /* it is being made again */
-    bool is_gone;        /* to be forgotten when it is not being made again */
-    uint32_t mark;       /* of the newest list that showed it, or that was there before it was seen */
+    struct drive *drive; /* not NULL while the resize is being resumed */
+    bool is_gone;        /* the backup is gone; free this once `drive` has ended */
+    uint32_t mark;       /* the number of the latest list when the backup was last seen */
     struct kept_manifest *prev, *next;
 };
 
@@ -100,7 +101,7 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
     backup->name = xstrdup(kube_object_name(manifest));
     backup->uid = xstrdup(kube_object_label(revision, BACKUP_LABEL));
     DL_APPEND(abandoned->backup, backup);
-    /* Most are dropped by then: who keeps one is at work on it. */
+    /* Most backups are deleted before this check, because their resize is still running. */
     check_after(backup, CHECK_US);
 }
 
@@ -156,8 +157,8 @@ static bool is_in_the_way(enum error_code code)
     return code == ERROR_CANCELLED || code == ERROR_UNREACHABLE || code == ERROR_TIMED_OUT;
 }
 
-/* What failed is tried again when it has been abandoned as long once more; at once, where nobody could be
- * asked or we led no longer. */
+/* A failed resize is retried once it has been abandoned for after_us again. If the API server was unreachable
+ * or leadership was lost, it is retried at the next check. */
 static void ended(void *context, enum error_code code, const char *sentence)
 {
     struct kept_manifest *backup = context;
@@ -212,7 +213,7 @@ static void begin(struct kept_manifest *backup)
         .context = backup});
 }
 
-/* The set alone tells whether anything is to be done. */
+/* The StatefulSet's state alone decides whether the resize must be resumed. */
 static void set_read(void *context, const struct kube_answer *answer)
 {
     struct kept_manifest *backup = context;

@@ -5,7 +5,7 @@
 #include "kube/manifest.h"
 #include "kube/object.h"
 
-/* All annotations of an object have room for 256 KiB. */
+/* An object's annotations may total 256 KiB. */
 enum { UID_BYTES = 8, PODS_BYTES_MAX = 128 * 1024, RETURN_BYTES_MAX = 96 * 1024 };
 
 char *backup_name(const cJSON *statefulset)
@@ -120,7 +120,8 @@ static void take_metadata(cJSON *metadata, const cJSON *maps)
                 json_set_item(json_ensure_object(metadata, map->string), member->string, json_copy(member));
 }
 
-/* Whole members: a list in a merge patch is whole, and replicas is a number. */
+/* Replaces each top-level spec field as a whole. That suffices: a merge patch replaces lists whole, and
+ * replicas is a number. */
 static void take_changes(cJSON *statefulset, const char *text)
 {
     CLEANUP_JSON cJSON *patch = NULL;
@@ -168,7 +169,7 @@ cJSON *backup_recreation(const cJSON *backup)
     return statefulset;
 }
 
-/* The server keeps all else of a StatefulSet's spec as it is. */
+/* The mutable fields of a StatefulSet's spec. The API server rejects changes to all others. */
 static const char *const may_change[] = {"minReadySeconds",
                                          "ordinals",
                                          "persistentVolumeClaimRetentionPolicy",

@@ -7,7 +7,8 @@
 
 #define STUCK_AFTER_US (120 * US_PER_S)
 #define NOBODY_AFTER_US (30 * US_PER_S)
-/* It tries again at least every five minutes, and each try that fails moves the Event's time. */
+/* Older Events are outdated: the resizer retries at least every five minutes, and each failure updates its
+ * Event's timestamp. */
 #define SAID_LONG_AGO_US (600 * US_PER_S)
 
 enum { SAID_BYTES_MAX = 256 };
@@ -61,8 +62,8 @@ static bool read_size(const cJSON *node, struct quantity *ret)
     return node && quantity_read(node, ret, &text, NULL) == 0;
 }
 
-/* What the storage controller answered counts only for the size that is asked for now: of an earlier one it
- * stays behind (measured: "Infeasible" of 10Gi 8 ms after 3Gi was asked for instead). */
+/* Call only if allocatedResources equals the request. The status of an earlier request lingers: "Infeasible"
+ * for 10Gi was still there 8 ms after the request was lowered to 3Gi. */
 static enum growth answered(const cJSON *claim, int64_t since_us)
 {
     const char *state = json_path_str(claim, "status", "allocatedResourceStatuses", "storage", NULL);
@@ -114,7 +115,7 @@ static char *first_line(const char *text)
     size_t length = strcspn(text, "\r\n");
     if (length > SAID_BYTES_MAX)
         length = SAID_BYTES_MAX;
-    while (length > 0 && ((unsigned char)text[length] & 0xC0) == 0x80) /* never half a character */
+    while (length > 0 && ((unsigned char)text[length] & 0xC0) == 0x80) /* do not split a UTF-8 sequence */
         length--;
     return xstrndup(text, length);
 }

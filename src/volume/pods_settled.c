@@ -7,12 +7,13 @@
 
 #include <inttypes.h>
 
-/* The collector kills pods of which it has not heard yet when their owner goes: measured, up to seconds. */
+/* The minimum age of a pod. The garbage collector deletes, instead of orphaning, a pod that it has not seen
+ * when the owner is deleted. It was measured to lag by up to a few seconds. */
 #define YOUNGEST_US (5 * US_PER_S)
 #define FRESH_US (2 * US_PER_S)
 enum { OUTDATED_MAX = 3 };
 
-/* Counted from the set's first. A name without an ordinal is above every partition. */
+/* The pod's ordinal minus spec.ordinals.start. A name without an ordinal is above every partition. */
 static int64_t index_of(const struct pods_settled_input *wish, const cJSON *pod)
 {
     const char *dash = strrchr(kube_object_name(pod), '-');
@@ -28,7 +29,7 @@ static bool runs_another(const struct pods_settled_input *wish, const cJSON *pod
            !str_equal(kube_object_label(pod, KUBE_REVISION_LABEL), wish->revision);
 }
 
-/* A phrase, or NULL. */
+/* Why this pod is not settled, or NULL. */
 static char *pod_phrase(const struct pods_settled_input *wish, const cJSON *pod)
 {
     const char *name = kube_object_name(pod);

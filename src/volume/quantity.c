@@ -10,8 +10,8 @@ typedef unsigned __int128 nano;
 
 enum {
     NANO_DIGITS = 9,
-    EXPONENT_MAX = 1 << 30, /* beyond any text: larger ones mean as much */
-    SHOWN_MAX = 64,         /* characters of a wrong text in a message */
+    EXPONENT_MAX = 1 << 30, /* exceeds the length of any text, so larger exponents give the same result */
+    SHOWN_MAX = 64,         /* characters of an invalid text that a message quotes */
     PRINT_MAX = 64,
 };
 
@@ -30,7 +30,7 @@ static const struct suffix suffixes[] = {
     {"Ei", QUANTITY_BINARY, 60},
 };
 
-/* A text taken apart: [sign] whole [. fraction] suffix. */
+/* A parsed text: [sign] whole [. fraction] suffix. */
 struct parts {
     bool negative;
     const char *whole; /* without leading zeros, may be empty */
@@ -41,7 +41,7 @@ struct parts {
     int64_t exponent;
 };
 
-/* --- taking apart --------------------------------------------------------------------------------------- */
+/* --- parsing -------------------------------------------------------------------------------------------- */
 
 static size_t digits_at(const char *text, size_t length)
 {
@@ -51,7 +51,7 @@ static size_t digits_at(const char *text, size_t length)
     return count;
 }
 
-/* "e3", "E-06": the server reads the number into 64 bits; what does not fit there is no exponent. */
+/* Parses "e3" or "E-06". As in the API server, an exponent that does not fit in 64 bits is invalid. */
 static bool read_exponent(const char *text, size_t length, int64_t *ret)
 {
     if (length == 0 || (text[0] != 'e' && text[0] != 'E'))
@@ -113,8 +113,8 @@ static char digit_of(const struct parts *parts, size_t index)
 
 /* --- the value ------------------------------------------------------------------------------------------ */
 
-/* All digits as one number, times 10^(exponent - digits of the fraction), in nano-units: digits beyond a
- * nano-unit only round. False: it does not fit. */
+/* Computes all digits as one number, times 10^(exponent - digits of the fraction), in nano-units. Digits
+ * finer than a nano-unit only round up. Returns false on overflow. */
 static bool decimal_nano(const struct parts *parts, nano *ret)
 {
     size_t count = parts->whole_length + parts->fraction_length;
@@ -137,8 +137,8 @@ static bool decimal_nano(const struct parts *parts, nano *ret)
     return !rest || !__builtin_add_overflow(value, (nano)1, ret);
 }
 
-/* The whole part fits 63 bits, or the value is capped anyway. The fraction is multiplied digit by digit from
- * its end, as on paper: what stays behind the point only rounds. */
+/* The whole part fits in 63 bits, or else the value is capped. The fraction is scaled by long multiplication
+ * from its last digit, and any remainder only rounds up. */
 static nano binary_nano(const struct parts *parts)
 {
     nano whole = 0;
@@ -191,7 +191,7 @@ int quantity_parse(const char *text, size_t length, struct quantity *ret, struct
     return 0;
 }
 
-/* The text within the blanks; *ret_length is its length. */
+/* Skips leading spaces. *ret_length excludes trailing ones. */
 static const char *without_blanks(const char *text, size_t *ret_length)
 {
     const char *begin = text + strspn(text, " ");
@@ -229,7 +229,7 @@ int quantity_compare(const struct quantity *a, const struct quantity *b)
     return (a->nano < b->nano) != a->negative ? -1 : 1;
 }
 
-/* Decimal digits into the end of text; where they begin. */
+/* Writes the decimal digits at the end of text, and returns a pointer to the first. */
 static char *print_digits(nano value, char text[static PRINT_MAX])
 {
     char *at = text + PRINT_MAX - 1;
@@ -249,14 +249,14 @@ char *quantity_exact_text(const struct quantity *quantity)
     nano rest = quantity->nano % NANO_PER_UNIT;
     if (rest == 0)
         return xasprintf("%s%s", sign, whole);
-    /* One more digit in front keeps the zeros behind the point. */
+    /* Adding a leading 1, then skipping it, preserves the zeros after the point. */
     char *fraction = print_digits(NANO_PER_UNIT + rest, fraction_text) + 1;
     for (size_t length = strlen(fraction); fraction[length - 1] == '0'; length--)
         fraction[length - 1] = '\0';
     return xasprintf("%s%s.%s", sign, whole, fraction);
 }
 
-/* --- the server's spelling ------------------------------------------------------------------------------ */
+/* --- the API server's canonical form -------------------------------------------------------------------- */
 
 static const char *suffix_text(enum quantity_format format, int exponent)
 {
@@ -266,8 +266,8 @@ static const char *suffix_text(enum quantity_format format, int exponent)
     return NULL;
 }
 
-/* apimachinery keeps a text that its fast way finds to be in order, and only then: few digits, a power that
- * has a suffix, no zeros that a larger suffix would swallow. */
+/* apimachinery keeps the original text only if its fast path finds it canonical: few digits, an exponent that
+ * has a suffix, and no factor that a larger suffix would absorb. */
 static bool is_echoed_as_it_is(const struct parts *parts)
 {
     enum { FAST_DIGITS_DECIMAL = 18, FAST_DIGITS_BINARY = 14, EIGHT = 8 };
@@ -289,7 +289,7 @@ static bool is_echoed_as_it_is(const struct parts *parts)
            digit_of(parts, count - 3) != '0';
 }
 
-/* The largest power of 1000 that leaves an integer. */
+/* Uses the largest power of 1000 that leaves an integer. */
 static char *echo_decimal(const struct quantity *quantity)
 {
     char text[PRINT_MAX];
