@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * From the delete on: the set goes, is made again from what was kept in the cluster, and takes its pods over.
- * Nothing of it needs what an earlier run remembered. */
+ * Chooses the stages after the StatefulSet's delete: the wait until it is gone, its recreation from the
+ * manifest backup, and the adoption of its pods. None of them needs state from an earlier run. */
 #include "volume/converge/internal.h"
 
 #include "base/injected_bug.h"
@@ -12,7 +12,7 @@
 #define ADOPTION_POLL_US (250 * US_PER_MS)
 enum { NOTED_TEXT_MAX = 512 };
 
-/* --- it never went -------------------------------------------------------------------------------------- */
+/* --- the delete was not applied ------------------------------------------------------------------------- */
 
 static struct step_request *forestall_step(const struct converge *converge)
 {
@@ -23,10 +23,10 @@ static struct step_request *forestall_step(const struct converge *converge)
     return request;
 }
 
-/* --- on its way out ------------------------------------------------------------------------------------- */
+/* --- terminating ---------------------------------------------------------------------------------------- */
 
-/* Somebody scales the set that is going, or asks for a restart of it: the server says 200, and the set that
- * is made again must know. */
+/* The API server accepts a scale or a restart of a terminating StatefulSet, so the recreated one must have
+ * those changes too. */
 static bool is_changed_meanwhile(const cJSON *backup, const cJSON *set)
 {
     const char *noted = kube_object_annotation(backup, BACKUP_RETURN);
@@ -67,7 +67,7 @@ void choose_terminating(struct converge *converge)
     converge_wait(converge, LEAVING_POLL_US, backup_terminating_text("StatefulSet", set));
 }
 
-/* Its members by name, for a person; replicas with their number. The caller's. */
+/* A message that names the changed fields, with the value of numeric ones. The caller frees it. */
 static char *noted_phrase(const struct converge *converge, const char *text)
 {
     CLEANUP_JSON cJSON *patch = NULL;
@@ -97,14 +97,14 @@ static struct step_request *note_step(const struct converge *converge)
     return request;
 }
 
-/* --- gone ----------------------------------------------------------------------------------------------- */
+/* --- deleted -------------------------------------------------------------------------------------------- */
 
 static const char *kept_uid(const struct converge *converge)
 {
     return kube_object_label(converge->backup, BACKUP_LABEL);
 }
 
-/* A pod that names a set that is gone is let go first. */
+/* First removes any pod's ownerReference to the deleted StatefulSet. */
 static bool choose_release(struct converge *converge)
 {
     converge->object = verify_find_dead_owner(converge->snapshot->pods, "StatefulSet", converge->name,
@@ -156,7 +156,7 @@ void choose_deleted(struct converge *converge)
         converge_go(converge, CONVERGE_RECREATE);
 }
 
-/* An owner that is gone would have the set collected, and its pods with it. */
+/* With a reference to a deleted owner, the garbage collector would delete the StatefulSet and its pods. */
 static void drop_gone_owners(cJSON *body, const cJSON *gone_owners)
 {
     cJSON *owners = json_path(body, "metadata", "ownerReferences", NULL);
@@ -179,7 +179,8 @@ static struct step_request *make_step(struct converge *converge)
     const char *missing = NULL;
     cJSON *body = recreate_body(converge->backup, converge->snapshot->revisions, &missing);
     if (!body) {
-        /* Better a set that would update a pod that is lost below the partition than none. */
+        /* Recreate it anyway. A pod below the partition may then get the update revision if it is replaced,
+         * which is better than having no StatefulSet. */
         body = backup_recreation(converge->backup);
         converge_note(converge,
                       "revision %s is gone: pods below the partition will get the update revision if they "
@@ -196,7 +197,7 @@ static struct step_request *make_step(struct converge *converge)
     return request;
 }
 
-/* --- there again ---------------------------------------------------------------------------------------- */
+/* --- recreated ------------------------------------------------------------------------------------------ */
 
 static struct step_request *drop_step(const struct converge *converge)
 {
@@ -238,7 +239,7 @@ static bool is_seen(const cJSON *set)
            json_path_str(set, "status", "updateRevision", NULL);
 }
 
-/* A pod of before that is alive, and not the new set's; NULL: none. */
+/* A pod from before the delete that still exists and that the new StatefulSet has not adopted, or NULL. */
 static const cJSON *find_stray(const struct converge *converge)
 {
     const cJSON *pod = NULL;
@@ -254,7 +255,7 @@ static const cJSON *find_stray(const struct converge *converge)
     return NULL;
 }
 
-/* What the new set's controller has not done yet; the caller's. NULL: nothing. */
+/* What the StatefulSet controller has yet to do for the new StatefulSet, or NULL. The caller frees it. */
 static char *not_adopted(const struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set;
@@ -274,7 +275,7 @@ static char *not_adopted(const struct converge *converge)
     return NULL;
 }
 
-/* A claim that a pod made while the old template was there. */
+/* A PVC that was created from the old template during the resize and may still be expanded, or NULL. */
 static const struct volume_item *find_lagging(const struct converge *converge)
 {
     const struct volume_items *lagging = &converge->decision.lagging;
@@ -309,7 +310,8 @@ static void tell_pods(struct converge *converge)
     converge_note(converge, "%s", same);
 }
 
-/* What was begun is; is it what this run wants, too? File systems are waited for by looking. */
+/* Whether finishing the interrupted resize also satisfies this run. Waiting for file systems needs another
+ * read. */
 static bool is_all_that_is_wanted(struct converge *converge)
 {
     if (converge->options.waits_for_file_system || (!converge->has_manifest && converge->wanted_sizes))
@@ -317,8 +319,8 @@ static bool is_all_that_is_wanted(struct converge *converge)
     return !converge->has_manifest || converge_decide(converge, converge->desired)->outcome == VOLUME_NOTHING;
 }
 
-/* Of the claims that still lag, the first that may not grow, and why; what became of others since does not
- * matter. NULL: there is none. The caller's. */
+/* Names the first PVC that is still too small and could not be expanded, with the reason, or returns NULL. An
+ * earlier rejection of a PVC that is no longer too small is ignored. The caller frees the text. */
 static char *lagging_text(const struct converge *converge)
 {
     const struct volume_items *lagging = &converge->decision.lagging;
@@ -337,8 +339,8 @@ static char *lagging_text(const struct converge *converge)
                      json_str(converge->refused_claims, first));
 }
 
-/* What is kept stays: it says to whoever comes next that this is not done. Whoever makes abandoned sets again
- * has nobody to say so to, and is done when the set is there. */
+/* Fails and keeps the backup, which tells the next run that the resize is unfinished. Recovery of an
+ * abandoned resize has no user to tell, so it only adds a note and finishes once the StatefulSet exists. */
 static bool is_refused_lagging(struct converge *converge)
 {
     CLEANUP_FREE char *text = lagging_text(converge);
@@ -354,8 +356,8 @@ static bool is_refused_lagging(struct converge *converge)
     return true;
 }
 
-/* What only what is kept knows, and what the create could not bring: the newest template of a canary, and
- * whose the fields are. True: there is something of it to do. */
+/* Restores from the backup what the create could not include: the newest pod template of a partitioned
+ * rollout, and managedFields. Returns true if it chose a stage or a wait. */
 static bool choose_restoring(struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set;
@@ -374,7 +376,7 @@ static bool choose_restoring(struct converge *converge)
     return true;
 }
 
-/* The set has the declared sizes: whoever made it, it is completed and seen to. */
+/* The StatefulSet has the new sizes. Finishes and verifies it, whichever client created it. */
 static void choose_completing(struct converge *converge)
 {
     const cJSON *backup = converge->backup;
@@ -401,7 +403,7 @@ static void choose_completing(struct converge *converge)
     converge_go(converge, CONVERGE_DELETE_BACKUP);
 }
 
-/* Somebody made it again with the old sizes: all begins anew, with what was wanted. */
+/* Another client recreated the StatefulSet with the old sizes, so start over with the requested ones. */
 static void start_over(struct converge *converge)
 {
     if (converge->options.never_deletes) {
@@ -437,11 +439,11 @@ void choose_after(struct converge *converge)
                 converge->name, converge->namespace));
         return;
     }
-    /* A command made this set, be it from a manifest that was kept before this one (its create was long on
-     * its way): whatever sizes it has, nothing that is kept may go before the set is whole. */
+    /* A resize created this StatefulSet, possibly from an older backup if its create was delayed. Whatever
+     * its sizes, finish restoring it before any backup is deleted. */
     if (kube_object_annotation(converge->snapshot->set, STEP_ANNOTATION) && choose_restoring(converge))
         return;
-    /* What was begun is ended first; what is wanted besides comes when nothing is kept any more. */
+    /* Finish the interrupted resize first. Any further change starts once its backup is deleted. */
     CLEANUP_JSON cJSON *begun = backup_recreation(converge->backup);
     recreate_raise_sizes(begun, converge->snapshot->set);
     const struct volume_decision *decision = converge_decide(converge, begun);

@@ -9,7 +9,8 @@
 #include "volume/decide/recover.h"
 #include "volume/verify.h"
 
-/* An unready pod is waited for so long before it is overlooked: growing may be what heals it. */
+/* With allows_unready, how long an unready pod is still waited for: the expansion may be what makes it
+ * Ready. */
 #define HEAL_US (180 * US_PER_S)
 
 static enum error_code code_of_outcome(enum volume_outcome outcome)
@@ -32,8 +33,8 @@ static char *done_text(const struct converge *converge)
                      converge->grown > 0 ? claims : "", converge->was_made ? ", recreated" : "", colon, told);
 }
 
-/* Of a step that forestalled a delete. Where a manifest is kept of a set of this name, for whomever, who
- * keeps it does that. */
+/* Whether the StatefulSet still has the annotation of a step that blocked a delete. If any backup of this
+ * name exists, the resize or adoption that owns it removes the annotation. */
 static bool is_marked(const struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
@@ -78,7 +79,7 @@ void choose_done(struct converge *converge)
         wait_for_size(converge, claim, count, growth);
 }
 
-/* Our wall clock may be off, or be set meanwhile. */
+/* Avoids our wall clock, which may be wrong or may jump. */
 int64_t converge_server_us(const struct converge *converge)
 {
     return converge->server_ahead_us ? converge->snapshot->boot_us + converge->server_ahead_us
@@ -181,7 +182,8 @@ static void refuse(struct converge *converge)
                  volume_decision_text(&converge->decision));
 }
 
-/* What is wanted of the set as it is now; false: nothing. */
+/* Without a manifest, builds `desired` from the live StatefulSet and wanted_sizes. Returns false if there is
+ * nothing to request. */
 static bool take_desired(struct converge *converge)
 {
     if (converge->has_manifest)
@@ -195,7 +197,7 @@ static bool take_desired(struct converge *converge)
     return converge->desired != NULL;
 }
 
-/* false: there is no way back, and it has ended. */
+/* Plans a recovery to smaller sizes. If that is impossible, ends the run and returns false. */
 static bool lead_back(struct converge *converge)
 {
     char *refusal = NULL;
@@ -288,8 +290,8 @@ static struct step_request *keep_step(struct converge *converge)
     return request;
 }
 
-/* Guarded with what the proof that was kept says: a scale in between, made again from an older manifest,
- * would kill pods. */
+/* The preconditions are the uid and resourceVersion in the backup. Otherwise a concurrent scale-up would be
+ * lost, and the recreated StatefulSet would delete its new pods. */
 static struct step_request *delete_step(const struct converge *converge)
 {
     struct step_request *request =

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The claims of a set: what each may become is asked with dry runs, then they are grown, then watched. */
+ * The PVCs of a resize: dry-runs each expansion, patches the PVCs, and waits for their progress. */
 #include "volume/converge/internal.h"
 
 #include "base/injected_bug.h"
 #include "volume/converge/claim_dry_run.h"
 
-/* The first answer of a class's storage controller is awaited for so long (README.md, Converge 4). */
+/* How long to wait for the storage controller to respond to the first PVC of a StorageClass (README.md,
+ * Converge 4). */
 #define FIRST_ANSWER_US (30 * US_PER_S)
 
 static const struct volume_item *claim_now(const struct converge *converge)
@@ -29,7 +30,7 @@ size_t next_to_check(const struct converge *converge)
     return i;
 }
 
-/* "1 byte more" than from, exactly; the caller's. */
+/* The PVC's current request plus one byte, as an exact decimal. The caller frees it. */
 static char *one_byte_more(const struct volume_item *claim)
 {
     struct quantity more = claim->from_size;
@@ -102,8 +103,8 @@ static void note_raised(struct converge *converge, const char *claim, const char
     json_set_str(converge->raised, claim, uid ? uid : "");
 }
 
-/* It was asked for its size by this run, and asks for another one again: whoever does that would be answered
- * for ever, and would answer. */
+/* Whether this run patched the PVC and another client then changed its request. Patching it again would start
+ * an endless fight. */
 static bool is_contested(const struct converge *converge, const struct volume_item *claim)
 {
     const char *raised = json_str(converge->raised, claim->name);
@@ -149,7 +150,8 @@ void caught_up(struct converge *converge)
     note_raised(converge, kube_object_name(converge->object), kube_object_uid(converge->object));
 }
 
-/* One after the other; of each class the first alone, until its storage controller has answered. */
+/* PVCs are patched one at a time. After the first of a StorageClass, wait until its storage controller
+ * responds. */
 void claim_expanded(struct converge *converge)
 {
     const struct volume_item *claim = claim_now(converge);
@@ -164,7 +166,7 @@ void claim_expanded(struct converge *converge)
     }
 }
 
-/* Each probe can pass and the sum not: a quota. */
+/* Each dry run can pass although the PVCs together exceed a ResourceQuota. */
 void claim_rejected(struct converge *converge, const struct converge_outcome *outcome)
 {
     const char *words = outcome->summary ? outcome->summary : "";
@@ -197,8 +199,8 @@ struct step_request *expand_step(const struct converge *converge)
     return request;
 }
 
-/* It has what it asks for, or will have it when a pod uses it: without a volume it gets one of the right
- * size, and the file system of one that no pod uses grows when one does. */
+/* Whether there is nothing to wait for. The PVC has its size, or gets it when a pod uses it: an unbound PVC
+ * is provisioned with the requested size, and an unused volume's file system grows when it is mounted. */
 static bool is_as_large_as_it_gets(const cJSON *set, const cJSON *claim, enum growth growth)
 {
     bool is_bound = str_equal(json_path_str(claim, "status", "phase", NULL), "Bound");
@@ -248,7 +250,7 @@ char *infeasible_text(const struct converge *converge, const cJSON *claim)
 char *expansion_state_text(struct converge *converge, const cJSON *claim, enum growth growth,
                            int64_t since_us)
 {
-    /* What goes well takes a second or two: Events are read of what does not. */
+    /* A healthy expansion takes a second or two, so Events are read only for a slow one. */
     if (since_us >= ASKS_AFTER_US)
         str_replace(&converge->asks_about, kube_object_name(claim));
     CLEANUP_FREE char *said = growth_said(claim, converge->snapshot->events, converge_server_us(converge));
@@ -262,8 +264,9 @@ static const char *class_of(const cJSON *claim)
     return class ? class : "";
 }
 
-/* What an earlier run asked for, and nobody has answered: it is the first of its class still, or each run
- * that is broken off would take the next one for that, until all were asked for and none had grown. */
+/* A PVC that an earlier run patched, and whose storage controller has not responded, is still the first of
+ * its StorageClass. Otherwise each interrupted run would patch one more PVC, until all were patched and none
+ * had expanded. */
 static void take_first_of_before(struct converge *converge)
 {
     const cJSON *claim = NULL;

@@ -7,14 +7,14 @@
 #include "journal/history.h"
 #include "volume/converge/goal.h"
 
-/* A server that cannot say now is asked again after so long. */
+/* The delay before retrying when the API server is temporarily unavailable. */
 #define LATER_US (1 * US_PER_S)
 
-/* --- the table ------------------------------------------------------------------------------------------ */
+/* --- stages --------------------------------------------------------------------------------------------- */
 
 #define TO(name) (UINT32_C(1) << CONVERGE_##name)
 
-/* Where a stage may lead. Every stage may look again and end. */
+/* The allowed successors of each stage. READ and END may follow any stage. */
 static const struct {
     const char *text;
     uint32_t successors;
@@ -53,7 +53,7 @@ void converge_go(struct converge *converge, enum converge_stage stage)
     converge->stage = stage;
 }
 
-/* --- life ----------------------------------------------------------------------------------------------- */
+/* --- lifecycle ------------------------------------------------------------------------------------------ */
 
 struct converge *converge_make(const struct converge_options *options)
 {
@@ -111,7 +111,7 @@ const char *converge_asks_about(const struct converge *converge)
     return converge->asks_about;
 }
 
-/* --- saying --------------------------------------------------------------------------------------------- */
+/* --- waits and messages --------------------------------------------------------------------------------- */
 
 static void say(struct converge *converge, char *phrase)
 {
@@ -147,7 +147,7 @@ void converge_note(struct converge *converge, const char *format, ...)
     va_start(args, format);
     CLEANUP_FREE char *line = xvasprintf(format, args);
     va_end(args);
-    /* What is decided anew, or for a second round, is said once. */
+    /* A note is added only once, even if its decision is repeated. */
     if (converge->told && strstr(converge->told, line))
         return;
     char *all = converge->told ? xasprintf("%s; %s", converge->told, line) : xstrdup(line);
@@ -155,7 +155,7 @@ void converge_note(struct converge *converge, const char *format, ...)
     converge->told = all;
 }
 
-/* --- looking -------------------------------------------------------------------------------------------- */
+/* --- snapshots ------------------------------------------------------------------------------------------ */
 
 static void decide(struct converge *converge, const cJSON *declared)
 {
@@ -178,14 +178,15 @@ const struct volume_decision *converge_decide(struct converge *converge, const c
     return &converge->decision;
 }
 
-/* The delete was not taken, or not sent: nothing is decided beside what is kept. It may also be under way, by
- * whoever kept it: then the set would be gone, and nothing left to make it from. Moved from the version that
- * the delete names, the set cannot be deleted by it any more. */
+/* The StatefulSet still exists beside its backup: the delete was rejected, never sent, or is still in flight
+ * from the run that made the backup. If it arrived after the backup was deleted, the StatefulSet could not be
+ * recreated. So first patch the StatefulSet, which makes that delete fail its resourceVersion precondition.
+ * Then delete the backup, before deciding anything else. */
 static void choose_never_went(struct converge *converge)
 {
     const char *uid = kube_object_uid(converge->backup);
     bool is_forestalled = (uid && str_equal(converge->blocked_uid, uid)) || PLANT("kept-is-dropped-at-once");
-    converge->is_complete = false; /* the mark that this leaves on the set is to be taken off, too */
+    converge->is_complete = false; /* the patch leaves a step annotation, which must be removed too */
     converge->object = is_forestalled ? converge->backup : converge->snapshot->set;
     converge_go(converge, is_forestalled ? CONVERGE_DELETE_BACKUP : CONVERGE_BLOCK_DELETE);
 }
@@ -195,7 +196,7 @@ void converge_choose(struct converge *converge)
     const struct converge_snapshot *snapshot = converge->snapshot;
     const cJSON *backup = backup_find_for_resize(snapshot->revisions, NULL, converge->name, snapshot->set);
     if (backup && backup_is_of(backup, snapshot->set) && converge->options.plans_only)
-        backup = NULL; /* a plan drops nothing */
+        backup = NULL; /* a plan deletes nothing */
     converge->backup = backup;
     if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
         choose_terminating(converge);
@@ -417,7 +418,7 @@ void converge_take_outcome(struct converge *converge, const struct converge_outc
     }
 }
 
-/* --- questions ------------------------------------------------------------------------------------------ */
+/* --- dry runs ------------------------------------------------------------------------------------------- */
 
 void converge_ask(struct converge *converge, struct unjournaled_request *ret, const char *method,
                   const char *name, const char *content_type, cJSON *body)
@@ -434,9 +435,9 @@ void converge_ask(struct converge *converge, struct unjournaled_request *ret, co
                                         .body = converge->body};
 }
 
-/* --- answers -------------------------------------------------------------------------------------------- */
+/* --- responses ------------------------------------------------------------------------------------------ */
 
-/* The same question again after a while, but not for ever. */
+/* Retries the dry run after a delay, up to LATER_MAX times. */
 void converge_ask_later(struct converge *converge, const struct kube_answer *answer)
 {
     if (++converge->later < LATER_MAX)
@@ -456,7 +457,7 @@ void converge_take_response(struct converge *converge, const struct kube_answer 
         take_check(converge, answer, boot_us);
 }
 
-/* --- turns ---------------------------------------------------------------------------------------------- */
+/* --- actions -------------------------------------------------------------------------------------------- */
 
 void converge_next(struct converge *converge, struct converge_action *ret)
 {

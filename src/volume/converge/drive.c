@@ -3,12 +3,12 @@
 
 #include "base/time_text.h"
 
-/* What the gateway does not take now, and what it makes impossible, is asked about again after so long. */
+/* How long to wait before reading again when the gateway refuses a step, or is blocking an earlier one. */
 #define AGAIN_US (250 * US_PER_MS)
 
 static void take_turn(struct drive *drive);
 
-/* The last that is done with the drive: its owner may free it in there. */
+/* The drive must not be used after this, because the callback may free it. */
 static void end(struct drive *drive, enum error_code code, const char *sentence)
 {
     drive->options.ended(drive->options.context, code, sentence);
@@ -33,8 +33,8 @@ static void look_after(struct drive *drive, int64_t delay_us)
     drive->timer = env_timer_start(env, delay_us, look_now, drive);
 }
 
-/* A step on the set itself may still arrive - a delete, above all: what is decided beside it is wrong when it
- * does. */
+/* Whether a step on the StatefulSet, above all a delete, may still take effect. That would invalidate any
+ * decision made now. */
 static bool is_in_doubt(const struct drive *drive)
 {
     const struct converge_options *wanted = &drive->options.converge;
@@ -50,8 +50,8 @@ static void settle(struct drive *drive)
     journal_commit(drive->options.journal);
 }
 
-/* What an earlier run wanted of this very set: one that was made anew since, or that is in another cluster,
- * has another uid. */
+/* The sizes that an earlier run requested, if it was for this uid. A StatefulSet that was recreated since, or
+ * is in another cluster, has a different uid. */
 static const char *sizes_of(const struct drive *drive)
 {
     const char *uid = kube_object_uid(drive->snapshot.set);
@@ -99,7 +99,7 @@ static void answered(void *context, const struct kube_answer *answer)
 static void forget_step(struct drive *drive)
 {
     drive->waits_for_step = false;
-    env_timer_cancel(drive->options.env, &drive->timer); /* the wake of this very step */
+    env_timer_cancel(drive->options.env, &drive->timer); /* a pending drive_wake() for this step */
     free(STEAL(drive->step_name));
     free(STEAL(drive->step_reason));
 }
@@ -114,7 +114,7 @@ static void take_outcome(struct drive *drive, const struct converge_outcome *out
     take_turn(drive);
 }
 
-/* One that was given up for another meanwhile is heard, too: it is not the one that is waited for. */
+/* The gateway also reports the outcomes of earlier steps that this drive no longer waits for. */
 static bool is_awaited(const struct drive *drive, const struct kube_ref *target)
 {
     return drive->waits_for_step && target->resource == drive->step_resource &&
@@ -131,7 +131,7 @@ static void step_ended(void *context, const struct step_outcome *outcome)
                                                        .boot_us = env_boot_us(drive->options.env)});
 }
 
-/* In doubt, and nobody knows whether it is still wanted: the cluster tells. */
+/* The step is in doubt. Read the cluster again to see whether it is still needed. */
 static void woken(void *context)
 {
     struct drive *drive = context;
@@ -141,8 +141,8 @@ static void woken(void *context)
     take_turn(drive);
 }
 
-/* The gateway goes on with the step after it woke us, and must find it as it was: what the turn brings - the
- * end, at which steps that nobody wants are given up - waits for the loop. */
+/* Defers the work to the event loop. The gateway still uses the step after this callback, and the next action
+ * could end the resize, which closes unwanted steps. */
 void drive_wake(struct drive *drive)
 {
     if (drive->waits_for_step && !drive->timer)
@@ -167,8 +167,8 @@ static void take_step(struct drive *drive, struct step_request *request)
     journal_commit(options->journal);
     if (r == 0)
         return;
-    /* What an earlier run wanted is in doubt - of this object, or of an operation that went elsewhere: it is
-     * made impossible first. */
+    /* An earlier run's step is in doubt, on this object or in an operation with another goal. Block it
+     * first. */
     settle(drive);
     forget_step(drive);
     converge_read_again(drive->converge);

@@ -3,15 +3,15 @@
 
 #include "volume/backup.h"
 
-/* A server that has a bad moment is asked again so often before it ends; not before the first look, when
- * nothing was begun. */
+/* The number of attempts of a read that fails transiently. The first snapshot is not retried, because nothing
+ * has started yet. */
 enum { READS_MAX = 5 };
 
 static const struct {
     enum kube_resource resource;
-    /* Who may not read them, or has none, goes on without: the server's own admission is asked. */
+    /* Skipped if forbidden or not served. The API server's admission still checks each write. */
     bool is_optional;
-    bool is_survey; /* hardly changes while a run lasts; what of it counts, the server checks at each write */
+    bool is_survey; /* read once: it rarely changes during a run, and the API server checks each write */
 } parts[SNAPSHOT_PARTS] = {
     [SNAPSHOT_SETS] = {.resource = KUBE_STATEFULSET, .is_survey = true},
     [SNAPSHOT_SET] = {.resource = KUBE_STATEFULSET},
@@ -47,7 +47,7 @@ static bool is_leaving(const cJSON *set)
     return kube_object_is_deleting(set) && kube_object_has_finalizer(set, "orphan");
 }
 
-/* On its way out with its finalizer nothing but the set and what is kept of it counts. */
+/* While the StatefulSet terminates with the `orphan` finalizer, only it and its backup matter. */
 static bool is_wanted(const struct drive *drive, enum snapshot_part part)
 {
     const cJSON *set = drive->trees[SNAPSHOT_SET];
@@ -55,7 +55,7 @@ static bool is_wanted(const struct drive *drive, enum snapshot_part part)
     case SNAPSHOT_SETS:
         return !drive->is_surveyed;
     case SNAPSHOT_SET:
-        return !set; /* it was among them */
+        return !set; /* unless the list of StatefulSets had it */
     case SNAPSHOT_REVISIONS:
         return true;
     case SNAPSHOT_PODS:
@@ -116,7 +116,7 @@ static bool is_transient(const struct kube_answer *answer)
            answer->http == 429;
 }
 
-/* A 404 of a collection: the server does not know the resource. */
+/* Forbidden, or a 404 for the collection, which means that the resource is not served. */
 static bool is_absent(const struct kube_answer *answer)
 {
     return answer->http == 403 || answer->http == 404;
@@ -164,12 +164,12 @@ static void set_read(void *context, const struct kube_answer *answer)
     read_next(drive);
 }
 
-/* The items of a list do not say their kind. */
+/* Copies the StatefulSet from the list, whose items have no kind or apiVersion. */
 static void take_set(struct drive *drive)
 {
     const cJSON *item = kube_object_find(drive->trees[SNAPSHOT_SETS], drive->options.converge.name);
     if (!item)
-        return; /* that there is none the server says of the name itself */
+        return; /* a get by name confirms that it does not exist */
     cJSON *set = json_copy(item);
     json_set_str(set, "apiVersion", "apps/v1");
     json_set_str(set, "kind", kube_resource_info(KUBE_STATEFULSET)->kind);
@@ -190,7 +190,7 @@ static void listed(void *context, cJSON *items, const struct kube_answer *answer
         failed(drive, answer);
 }
 
-/* They only tell: who cannot have them goes on without. */
+/* Events only add detail to messages, so a failed read is ignored. */
 static void events_read(void *context, const struct kube_answer *answer)
 {
     struct drive *drive = context;
@@ -201,7 +201,7 @@ static void events_read(void *context, const struct kube_answer *answer)
     read_next(drive);
 }
 
-/* One page: of one claim there are no more that count. */
+/* One page is enough for the Events of one PVC. */
 static void ask_events(struct drive *drive)
 {
     const struct drive_options *options = &drive->options;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The dry runs of everything that converge is going to write to the set, before it writes anything: the
- * ordinary apply, the set made again, the delete; and whether somebody else's sizes would be taken over. */
+ * Dry-runs each write to the StatefulSet before the first real one: the user's apply, the create and the
+ * delete. Also checks whether another field manager owns the sizes. */
 #include "volume/converge/internal.h"
 
 #include "base/injected_bug.h"
 #include "control/preconditions.h"
 
-/* Who set which field of the set, besides what its controller reports of it; the caller's. */
+/* The managedFields entries, except those of the status subresource. The caller frees them. */
 static cJSON *managers_of(const cJSON *metadata)
 {
     cJSON *managers = json_new_array();
@@ -18,7 +18,7 @@ static cJSON *managers_of(const cJSON *metadata)
     return managers;
 }
 
-/* The caller's. */
+/* The metadata without what a status update changes. The caller frees it. */
 static cJSON *lasting_metadata(const cJSON *set)
 {
     const cJSON *metadata = json_get(set, "metadata");
@@ -28,8 +28,8 @@ static cJSON *lasting_metadata(const cJSON *set)
     return lasting;
 }
 
-/* The proof's answer is the set of the look: nothing but its status differs. A dry run has the version of
- * what is there, and one that would change the spec another generation. */
+/* Whether the dry run's response differs from the snapshot's StatefulSet only in status. A dry run returns
+ * the stored resourceVersion, and a new generation if it would change the spec. */
 static bool is_seen_set(const struct converge *converge, const cJSON *answered)
 {
     CLEANUP_JSON cJSON *seen = lasting_metadata(converge->snapshot->set);
@@ -43,10 +43,12 @@ static bool has_other_version(const struct converge *converge, const cJSON *answ
     return version && !str_equal(version, kube_object_version(converge->snapshot->set));
 }
 
-/* The set as it will be: as it is, with the declared sizes. Anything else that the manifest changes is for
- * the next apply: a set made again with another template would take it for the revision that its pods had,
- * and give it to those below its partition. answered: of the proof, or NULL. Where its version is another, it
- * is the set of the look with a newer status, and what the delete is guarded with. */
+/* Builds the StatefulSet to recreate: the live one with the declared sizes. The manifest's other changes wait
+ * for the user's next apply. A StatefulSet created with a new pod template would take it as the current
+ * revision, and give it to pods below the partition.
+ *
+ * answered is the dry run's response, or NULL. If its resourceVersion is newer, only the status has changed,
+ * and that version becomes the delete's precondition. */
 static void take_manifest(struct converge *converge, const cJSON *answered)
 {
     const cJSON *live = converge->snapshot->set;
@@ -65,7 +67,7 @@ static void take_manifest(struct converge *converge, const cJSON *answered)
     str_replace(&converge->check_version, kube_object_version(newest));
 }
 
-/* Without a manifest the live set is what will be made again: nobody is to own a field for that. */
+/* Without a manifest, the live StatefulSet is recreated as it is, so there is no apply to dry-run. */
 void begin_checks(struct converge *converge, bool is_last)
 {
     converge->is_last_check = is_last;
@@ -78,7 +80,7 @@ void begin_checks(struct converge *converge, bool is_last)
     }
 }
 
-/* body is taken over. */
+/* Takes ownership of body. */
 static void ask_apply(struct converge *converge, cJSON *body, struct unjournaled_request *ret)
 {
     converge_ask(converge, ret, "PATCH", converge->name, KUBE_APPLY, body);
@@ -162,23 +164,25 @@ static void fail_check(struct converge *converge, enum check_verdict verdict,
                            fields, hint, words, permission));
 }
 
-/* A set that was scaled since its pods were looked at has pods that are too young for the delete; one that
- * was labelled would be made again without. Its status may move all the time. A version that moved under a
- * dry run that changes something is one that cannot be told: it is looked at anew. */
+/* Whether the StatefulSet changed since the snapshot in more than its status, which changes all the time.
+ * After a scale-up its new pods would be too young for the delete, and a new label would be lost in the
+ * recreation. If the dry run itself changes something and the resourceVersion moved, the two cannot be told
+ * apart, so that counts as a change. */
 static bool has_moved(const struct converge *converge, const cJSON *answered)
 {
     return has_other_version(converge, answered) && !is_seen_set(converge, answered);
 }
 
-/* Sizes that another manager applied are declared under this one's name only when that was asked for. The
- * proof of the apply has the live sizes in it, on which all agree. */
+/* Whether to check who manages the sizes. They are taken from another field manager only with
+ * --force-conflicts. The dry-run apply cannot show that conflict, because it has the live sizes, on which all
+ * managers agree. */
 static bool asks_for_owners(const struct converge *converge)
 {
     return converge->has_manifest && converge->field_manager && !converge->options.is_forced;
 }
 
-/* Before that nothing is: a server that cannot say is asked for all of it again. Where nothing has to grow,
- * the pods are next: they are judged by a look that is younger than all these questions. */
+/* All dry runs have passed; a transient error before this point repeats them all. If no PVC needs expansion,
+ * the pods are checked next, and that needs a snapshot newer than the dry runs. */
 static void fully_proven(struct converge *converge)
 {
     converge->later = 0;
@@ -189,7 +193,7 @@ static void fully_proven(struct converge *converge)
         converge_wait(converge, 0, NULL);
 }
 
-/* The first proof asks for more than the one right before the delete. */
+/* The first round of dry runs has more checks than the one just before the delete. */
 static void go_on_proving(struct converge *converge)
 {
     if (has_permissions_to_check(converge))
@@ -200,8 +204,8 @@ static void go_on_proving(struct converge *converge)
         fully_proven(converge);
 }
 
-/* How often the server could not say counts until all is proven: the questions before that one are asked, and
- * answered, each time anew. */
+/* Does not reset `later`. Each retry repeats the earlier dry runs, which pass again, so transient errors are
+ * counted until all have passed. */
 static void proven(struct converge *converge, const struct kube_answer *answer, int64_t boot_us)
 {
     switch (converge->stage) {
@@ -231,8 +235,7 @@ static void proven(struct converge *converge, const struct kube_answer *answer, 
     }
 }
 
-/* The server looks for conflicts before it looks at what is immutable: any other refusal was to be expected.
- */
+/* The API server checks field manager conflicts before immutability, so any other rejection is expected. */
 static enum check_verdict judge_sizes(const struct kube_answer *answer)
 {
     enum check_verdict verdict = check_apply(answer);

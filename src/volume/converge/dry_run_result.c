@@ -16,7 +16,7 @@ const char *check_text(enum check_verdict verdict)
     return texts[verdict];
 }
 
-/* 1.36 and older refuse the spec as a whole, 1.37 each field. */
+/* Kubernetes 1.36 and older reject the spec as a whole; 1.37 names each field. */
 static bool is_immutable(const struct kube_cause *cause)
 {
     static const char *const fields[] = {"spec.selector", "spec.serviceName", "spec.podManagementPolicy",
@@ -44,7 +44,7 @@ static bool is_manager_conflict(const struct kube_cause *cause)
     return str_equal(cause->reason, "FieldManagerConflict");
 }
 
-/* What the three have in common. */
+/* Common to all three dry runs. */
 static enum check_verdict judge_refusal(const struct kube_answer *answer)
 {
     switch (answer->http) {
@@ -78,8 +78,8 @@ enum check_verdict check_apply(const struct kube_answer *answer)
     return judge(answer);
 }
 
-/* A quota for as many sets as there are lets none be added for the trial; the set itself frees its place by
- * going first (measured: the re-creation passes). Only its sentence tells it from other refusals. */
+/* A full quota on the number of StatefulSets rejects the dry-run create. The real create passes (measured),
+ * because the delete frees a slot first. Only the message distinguishes this from other 403s. */
 static bool is_count_quota(const struct kube_answer *answer)
 {
     return answer->outcome == KUBE_REFUSED && answer->http == 403 &&

@@ -5,11 +5,12 @@
 
 enum { GOAL_MAX = 1 << 16 };
 
-/* A comma stands in older journals, and parts the sizes for programs that know no words: one of them would
- * take the words behind it for a size without a name, and the whole for nothing to be done. */
+/* Older journals separate the flags with commas. They are now written with semicolons, because a release that
+ * knows no flags splits the sizes at commas. It would read a flag as a size without a name, and then find
+ * nothing to do. */
 #define WORD_ENDS " (,;)"
 
-/* Named as the options and the command that ask for them. */
+/* Each word is the name of the option or subcommand that sets the flag. */
 static const struct {
     const char *word;
     size_t flag;

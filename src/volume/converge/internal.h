@@ -100,7 +100,7 @@ void converge_note(struct converge *converge, const char *format, ...) __attribu
 void converge_ask_later(struct converge *converge, const struct kube_answer *answer);
 const struct volume_decision *converge_decide(struct converge *converge, const cJSON *declared);
 void converge_choose(struct converge *converge);
-/* After a 403, "; you need the permission ..." for the current stage. Otherwise "". */
+/* After a 403, "; check your RBAC permissions with ..." for the current stage. Otherwise "". */
 char *converge_permission_hint(const struct converge *converge, int http);
 /* object is NULL for a create. Takes ownership of reason. */
 struct step_request *converge_step(const struct converge *converge, enum step_kind kind,

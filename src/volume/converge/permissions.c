@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Whether one may write what converge writes besides the set and its claims, asked before it writes anything:
- * a set that was deleted while its manifest may not be dropped, or a pod not be let go, stays half done. A
- * dry run of that very write is asked for, not a review: it knows of roles for some names only, of quotas and
- * of admission. What is to be changed or dropped is not there yet: "not found" is said to those alone who
- * may. */
+ * Checks, before the first write, the permissions that later stages need. A resize would be stuck half done
+ * if it deleted the StatefulSet and then could not release a pod or delete the backup.
+ *
+ * Each check is a dry run of the write itself, not an access review, so it covers resourceNames, quotas and
+ * admission. The object to patch or delete may not exist yet, but only an authorized user gets a 404. */
 #include "volume/converge/internal.h"
 
 #include "control/preconditions.h"
@@ -20,7 +20,7 @@ static const struct {
     {"PATCH", KUBE_REVISION, "patch controllerrevisions.apps"},
     {"DELETE", KUBE_REVISION, "delete controllerrevisions.apps"},
     {"PATCH", KUBE_POD, "patch pods"},
-    /* The ordinary apply is a patch of the set, too. */
+    /* Needed only without a manifest, since the dry-run apply is also a patch of the StatefulSet. */
     {"PATCH", KUBE_STATEFULSET, "patch statefulsets.apps"},
 };
 
@@ -45,7 +45,7 @@ static cJSON *body_of(const struct converge *converge)
     return json_new_object();
 }
 
-/* A role may be for some names only: the first pod's is one of those that may have to be let go. */
+/* A Role may list resourceNames, so use real names. The first pod is one that may have to be released. */
 static char *name_of(const struct converge *converge, enum kube_resource resource)
 {
     if (resource == KUBE_STATEFULSET)
@@ -69,14 +69,14 @@ void build_permission_check(struct converge *converge, struct unjournaled_reques
         ret->kind = UNJOURNALED_DRY_DELETE;
 }
 
-/* Who may not is told so before a webhook is asked. */
+/* Authorization runs before admission, so a webhook's denial shows that RBAC allows the request. */
 static bool is_by_webhook(const struct kube_answer *answer)
 {
     return answer->http == 403 && str_starts_with(answer->message, "admission webhook ");
 }
 
-/* Who may not is told so before anything else is looked at. That a pod is there, and a webhook of its own
- * knows no dry runs or has something against it, says nothing of the right. */
+/* Authorization runs before all other checks. If the pod exists, a webhook may reject the patch or not
+ * support dry runs, but the permission is then granted. */
 static bool is_about_the_pod(const struct kube_answer *answer)
 {
     return answer->http == 400 || answer->http == 422 || is_by_webhook(answer);

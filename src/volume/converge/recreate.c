@@ -154,13 +154,13 @@ static bool is_canary(const cJSON *backup)
            has_newer;
 }
 
-/* The revision of the first of two steps. */
+/* The revision that a two-step recreation starts with (recreate.h). */
 static const char *first_revision(const cJSON *backup)
 {
     return json_path_str(backup_manifest(backup), "status", "currentRevision", NULL);
 }
 
-/* Its template; NULL: it is not there. The caller's. */
+/* That revision's pod template, or NULL if the revision is gone. The caller frees it. */
 static cJSON *first_template(const cJSON *backup, const cJSON *revisions)
 {
     const cJSON *revision = kube_object_find(revisions, first_revision(backup));
@@ -249,7 +249,7 @@ static bool has_only(const cJSON *object, const char *key)
     return json_get(object, key) != NULL;
 }
 
-/* Who owns nothing but the key of a step of ours: it is taken off with the key. */
+/* Whether this managedFields entry owns only our step annotation. It is removed with the annotation. */
 static bool owns_our_key_alone(const cJSON *entry)
 {
     const cJSON *fields = json_get(entry, "fieldsV1");
