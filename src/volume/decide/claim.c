@@ -6,19 +6,19 @@
 
 #include <uthash.h>
 
-/* Until 2016 a claim named its class here, and the server still lets it outrank the field. */
+/* PVCs named their StorageClass here until 2016. The API server still gives it precedence over the field. */
 #define BETA_CLASS "volume.beta.kubernetes.io/storage-class"
 
 enum { ORDINAL_DIGITS_MAX = 10 };
 
-/* An object by its name. */
+/* An entry of an index by name. */
 struct named {
     const char *name;
     const cJSON *object;
     UT_hash_handle hh;
 };
 
-/* One template's claims: which other sets could have made them. */
+/* The other StatefulSets whose PVCs can have the same names as those of one template. */
 struct rivals {
     const char **names;
     size_t count;
@@ -36,27 +36,27 @@ struct survey {
     struct claim_survey *found;
 };
 
-/* A claim of a list, as far as it has been looked at. A list may hold ten thousand: members are found in one
- * walk, not one by one. Everything is borrowed but text. */
+/* The fields read from one PVC. A list may hold ten thousand, so they are found in one pass over each object.
+ * Everything but text is borrowed. */
 struct candidate {
     const char *name;
     const char *namespace;
     const char *uid;
     const char *version;
-    const char *class; /* NULL: it names none */
+    const char *class; /* NULL: it has no StorageClass */
     const cJSON *owners;
     const cJSON *request_node;
     const cJSON *status;
     bool deleting;
     const char *ordinal; /* "0": the end of name */
     size_t target;
-    char *text; /* the request; NULL: it has none */
+    char *text; /* the request as written; NULL if there is none */
     struct quantity request;
 };
 
 /* --- reading -------------------------------------------------------------------------------------------- */
 
-/* The members of an object by these keys, each NULL when absent. */
+/* Sets ret[i] to the member keys[i] of object, or to NULL if it is absent. */
 static void find_members(const cJSON *object, const char *const *keys, const cJSON **ret, size_t count)
 {
     const cJSON *member;
@@ -117,7 +117,7 @@ const char *volume_class_of(const cJSON *claim)
 
 /* --- names ---------------------------------------------------------------------------------------------- */
 
-/* The ordinal at the end of a name, behind its dash; NULL: there is none that a StatefulSet would write. */
+/* The ordinal after the name's last dash, or NULL if it is not one that a StatefulSet would write. */
 static const char *ordinal_of(const char *name)
 {
     const char *dash = strrchr(name, '-');
@@ -131,8 +131,7 @@ static const char *ordinal_of(const char *name)
     return strtoll(digits, NULL, 10) <= INT32_MAX ? digits : NULL;
 }
 
-/* Of a claim that may be the set's: the length of the template's name in front of "-set-ordinal"; 0: it is
- * not. */
+/* The length of TEMPLATE if name is TEMPLATE-SET-ORDINAL, else 0. */
 static size_t template_length(const char *name, const char *ordinal, const char *set)
 {
     size_t stem = (size_t)(ordinal - name) - 1;
@@ -143,7 +142,7 @@ static size_t template_length(const char *name, const char *ordinal, const char 
     return stem - set_length - 1;
 }
 
-/* --- which other set could have made a claim ------------------------------------------------------------ */
+/* --- other StatefulSets with the same PVC names --------------------------------------------------------- */
 
 static bool has_template(const cJSON *set, const char *name, size_t length)
 {
@@ -159,8 +158,8 @@ static bool has_template(const cJSON *set, const char *name, size_t length)
     return false;
 }
 
-/* "data-web" of "db" and "data" of "web-db" both make data-web-db-0: the name in front of the ordinal ends
- * with the other set's name, and what stands before it is a template of that set. */
+/* Template "data-web" of StatefulSet "db" and template "data" of "web-db" both give data-web-db-0. A rival's
+ * name ends the text before the ordinal, and what precedes its name is one of its templates. */
 static struct rivals rivals_of(const struct survey *survey, const char *template)
 {
     struct rivals rivals = {0};
@@ -194,7 +193,8 @@ static bool pod_mounts(const struct survey *survey, const char *set, const struc
     return false;
 }
 
-/* An owner reference names the set itself, or its pod (retention policy whenScaled: Delete). */
+/* Whether an ownerReference names the StatefulSet or, with the retention policy whenScaled: Delete, its
+ * pod. */
 static bool is_owned_by(const struct candidate *candidate, const char *set)
 {
     const cJSON *owner;
@@ -214,7 +214,7 @@ static bool is_owned_by(const struct candidate *candidate, const char *set)
 
 enum ownership { OURS, THEIRS, UNDECIDED };
 
-/* Owners decide; where there is none, the pod that mounts the claim does. */
+/* ownerReferences decide. Without one, the pod that mounts the PVC does. */
 static enum ownership whose(const struct survey *survey, const struct candidate *candidate)
 {
     const struct rivals *rivals = &survey->rivals[candidate->target];
@@ -231,9 +231,9 @@ static enum ownership whose(const struct survey *survey, const struct candidate 
     return ours == theirs ? UNDECIDED : ours ? OURS : THEIRS;
 }
 
-/* --- can it grow ---------------------------------------------------------------------------------------- */
+/* --- whether a PVC can be expanded ---------------------------------------------------------------------- */
 
-/* Why a claim of this class cannot grow, or NULL; the caller's. */
+/* Why a PVC of this StorageClass cannot be expanded, or NULL. The caller frees it. */
 static char *class_problem(const struct survey *survey, const char *class)
 {
     if (!class)
@@ -251,7 +251,7 @@ static char *class_problem(const struct survey *survey, const char *class)
     return NULL;
 }
 
-/* Why the server would refuse to raise the request, or NULL; the caller's. */
+/* Why the PVC's phase makes the API server reject a larger request, or NULL. The caller frees it. */
 static char *phase_problem(const struct candidate *claim)
 {
     const char *phase = json_str(claim->status, "phase");
@@ -324,7 +324,7 @@ static void judge(const struct survey *survey, struct candidate *candidate)
     }
 }
 
-/* Which template's claim it is, by its name; false: none of ours. */
+/* Finds the PVC's template by the PVC's name. Returns false if none matches. */
 static bool find_target(const struct survey *survey, struct candidate *candidate)
 {
     size_t length = 0;
@@ -340,7 +340,7 @@ static bool find_target(const struct survey *survey, struct candidate *candidate
     return false;
 }
 
-/* True: the request is below the target. A claim without one asks for nothing. */
+/* Whether the request is below the template's size. A missing request counts as 0. */
 static bool is_below(const struct survey *survey, struct candidate *candidate)
 {
     const cJSON *node = candidate->request_node;
@@ -352,7 +352,7 @@ static bool is_below(const struct survey *survey, struct candidate *candidate)
         return quantity_compare(&candidate->request, &template->size) != 0;
     if (result == 0)
         return quantity_compare(&candidate->request, &template->size) < 0;
-    /* What is too large to be read is at least not too small. */
+    /* A request that is too large to parse needs no expansion. */
     if (result != -ERROR_TOO_LARGE)
         add_problem(survey, &survey->found->unreadable, candidate, xstrdup(error_text(err)));
     return false;

@@ -4,16 +4,16 @@
 #include "base/injected_bug.h"
 #include "kube/object.h"
 
-/* What has been read so far. */
+/* The state of one decision. */
 struct deciding {
     const struct volume_input *input;
     struct volume_decision *decision;
     struct volume_templates declared;
     struct volume_templates live;
-    bool are_all_raised; /* claims of every template, whatever the live one says */
+    bool are_all_raised; /* expand the PVCs of every template, whatever its live size */
 };
 
-/* Takes the items; false when there are none. */
+/* Refuses with these items and takes ownership of them. Returns false if there are none. */
 static bool refuse(struct volume_decision *decision, enum volume_outcome outcome, struct volume_items *items)
 {
     if (items->count == 0)
@@ -45,7 +45,8 @@ static void read_declared(struct deciding *deciding, struct volume_items *bad)
     volume_templates_read(deciding->input->desired, true, &deciding->declared, bad);
 }
 
-/* There is nothing that is immutable yet. Sizes that cannot be used are the server's to refuse. */
+/* Without a live StatefulSet, nothing is immutable yet. Invalid sizes are left for the API server to
+ * reject. */
 static bool is_created(const struct deciding *deciding)
 {
     deciding->decision->outcome = VOLUME_NOTHING;
@@ -67,7 +68,7 @@ static bool are_other_templates(const struct deciding *deciding)
     return refuse(deciding->decision, VOLUME_TEMPLATE_CHANGED, &changed);
 }
 
-/* From here on templates stand side by side. */
+/* From here on, live and declared templates have the same names in the same order. */
 static bool are_templates_changed(const struct deciding *deciding)
 {
     CLEANUP_VOLUME_ITEMS struct volume_items changed = {0};
@@ -77,7 +78,7 @@ static bool are_templates_changed(const struct deciding *deciding)
     return refuse(deciding->decision, VOLUME_TEMPLATE_CHANGED, &changed);
 }
 
-/* Adds each template whose size went that way: -1 smaller, 1 larger. */
+/* Adds each template whose size changes in this direction: -1 smaller, 1 larger. */
 static void add_resized(const struct deciding *deciding, int direction, struct volume_items *items)
 {
     for (size_t i = 0; i < deciding->live.count; i++) {
@@ -108,7 +109,8 @@ static bool is_shrink(const struct deciding *deciding)
     return refuse(deciding->decision, VOLUME_SHRINK, &smaller);
 }
 
-/* Claims of templates that grow, and as a finding of those that do not. */
+/* Finds the PVCs that are smaller than their template: to expand if the template grows, else only to
+ * report. */
 static void survey(const struct deciding *deciding, struct claim_survey *ret)
 {
     const struct volume_templates *declared = &deciding->declared;
@@ -122,7 +124,7 @@ static void survey(const struct deciding *deciding, struct claim_survey *ret)
     volume_survey_claims(deciding->input, targets, declared->count, ret);
 }
 
-/* A claim stands in the way. */
+/* Refuses if any PVC prevents the resize. */
 static bool are_claims_refused(struct volume_decision *decision, struct claim_survey *found)
 {
     return refuse(decision, VOLUME_BAD_INPUT, &found->unreadable) ||
@@ -149,7 +151,7 @@ static void decide_claims(const struct deciding *deciding)
     found.grow = found.terminating = found.lagging = (struct volume_items){0};
 }
 
-/* A set that is made anew finds its old claims, perhaps smaller than it says. */
+/* A new StatefulSet reuses existing PVCs, which may be smaller than its templates. */
 static void find_lagging(struct deciding *deciding)
 {
     CLEANUP_VOLUME_ITEMS struct volume_items bad = {0};

@@ -32,7 +32,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(left->name, right->name);
 }
 
-/* A server lists objects by name: then there is nothing to do. */
+/* The API server lists objects by name, so sorting is rarely needed. */
 static bool is_sorted(const struct volume_items *items)
 {
     for (size_t i = 1; i < items->count; i++)

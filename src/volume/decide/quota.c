@@ -8,7 +8,7 @@ enum { TEXT_MAX = 1 << 16 };
 static const char storage[] = "requests.storage";
 static const char of_class[] = ".storageclass.storage.k8s.io/requests.storage";
 
-/* What the claims need more, those of one class or (NULL) all. */
+/* The total added storage of the PVCs of one StorageClass, or of all if class is NULL. */
 static struct quantity growth_of_class(const struct volume_items *claims, const char *class,
                                        size_t class_length)
 {

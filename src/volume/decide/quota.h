@@ -6,6 +6,7 @@
 
 #include "volume/decide/decide.h"
 
-/* Describes each exceeded quota: "quota q has 1Gi of requests.storage left, the claims need 3Gi more". The
- * caller frees the text. NULL if none is exceeded or quotas is NULL. Quotas with scopes are not checked. */
+/* Describes each exceeded quota: "ResourceQuota q has N bytes of requests.storage left, but the PVCs need M
+ * more". The caller frees the text. NULL if none is exceeded or quotas is NULL. Quotas with scopes are not
+ * checked. */
 char *quota_shortage(const cJSON *quotas, const struct volume_items *claims);

@@ -5,7 +5,7 @@
 
 enum { REFUSAL_MAX = 1 << 16 };
 
-/* One claim against the size that its template declares. */
+/* A PVC's request and capacity, and the size that its template declares. */
 struct candidate {
     const cJSON *claim;
     const cJSON *template;
@@ -38,7 +38,7 @@ static bool read_size(const cJSON *resources, const char *part, struct quantity 
     return node && quantity_read(node, ret, ret_text, NULL) == 0;
 }
 
-/* false: not a claim of the set that can be compared. */
+/* Returns false if the PVC is terminating, is not the StatefulSet's, or lacks one of the three sizes. */
 static bool look_at(const cJSON *set, const cJSON *desired, const cJSON *claim, struct candidate *ret)
 {
     *ret = (struct candidate){.claim = claim};

@@ -47,7 +47,7 @@ static void add_item(struct buf *text, const struct volume_item *item, bool in_b
     buf_add_text(text, item->name);
     if (item->field)
         buf_addf(text, " %s", item->field);
-    /* A problem with a field speaks of its value itself. */
+    /* A field's problem already quotes its value. */
     if ((item->from || item->to) && !(item->field && item->problem)) {
         buf_add_char(text, ' ');
         add_size(text, item->from, &item->from_size, in_bytes);
@@ -110,7 +110,7 @@ static void add_refusal(struct buf *text, const struct volume_decision *decision
                            "`neosetctl resize recover`");
 }
 
-/* Names and values are other people's: a line break in one would make two lines of the account. */
+/* Names and values come from users, and a line break in one would split the message. */
 static char *one_line(char *text)
 {
     for (char *at = text; *at; at++)

@@ -16,7 +16,7 @@ static void add_bad(struct volume_items *bad, bool declared, const char *name, c
     item->problem = problem;
 }
 
-/* What is wrong with the size, or NULL; the caller's. */
+/* Reads the size into template. Returns what is wrong with it, or NULL. The caller frees that. */
 static char *read_size(const cJSON *node, struct volume_template *template)
 {
     if (!node || cJSON_IsNull(node))
@@ -90,7 +90,7 @@ static void add_missing(const struct volume_templates *of, const struct volume_t
             volume_items_add(changed, of->items[i].name)->problem = xstrdup(problem);
 }
 
-/* The next that the other has, too, from *place on. */
+/* The name of the next template of `of`, from *place on, that `in` has too, or NULL. */
 static const char *next_common(const struct volume_templates *of, const struct volume_templates *in,
                                size_t *place)
 {
@@ -115,12 +115,12 @@ void volume_templates_compare_names(const struct volume_templates *live,
             volume_items_add(changed, is)->problem = xasprintf("was moved to the position of %s", was);
 }
 
-/* Members that the server fills in or takes off by itself, and the size, which is judged elsewhere. */
+/* Not compared: fields that the API server sets or drops, and the size, which is checked separately. */
 static const char *const echoes[] = {"apiVersion", "kind", "status", "metadata.creationTimestamp",
                                      SIZE_FIELD,   NULL};
-/* Objects that the server keeps behind a pointer: there, empty is not absent. */
+/* Objects that are pointers in the Go type, so empty differs from absent. */
 static const char *const pointers[] = {"spec.selector", "spec.dataSource", "spec.dataSourceRef", NULL};
-/* Texts that it does not: there, empty is absent. */
+/* Strings that are not pointers in the Go type, so empty equals absent. */
 static const char *const plain_texts[] = {"spec.volumeName", "metadata.namespace", "metadata.generateName",
                                           NULL};
 
@@ -132,7 +132,7 @@ static bool is_one_of(const char *path, const char *const *paths)
     return false;
 }
 
-/* The value as the server compares it: NULL for what means the same as absent. */
+/* The value as the API server compares it: NULL if it is equivalent to absent. */
 static const cJSON *meaning(const cJSON *value, const char *path)
 {
     if (!value || cJSON_IsNull(value))
@@ -178,7 +178,7 @@ static void compare_values(const cJSON *live, const cJSON *declared, const char 
     declared = meaning(declared, path);
     if (!live && !declared)
         return;
-    /* Of a map that only one has each member is named, not the whole. */
+    /* If only one side has a map, report each member instead of the whole map. */
     bool has_members = (!live || cJSON_IsObject(live)) && (!declared || cJSON_IsObject(declared));
     if (has_members && ((live && declared) || !is_one_of(path, pointers))) {
         compare_members(live, declared, path, template, changed);
@@ -193,8 +193,8 @@ static void compare_values(const cJSON *live, const cJSON *declared, const char 
     item->to = value_text(declared);
 }
 
-/* "metadata" and "labels" -> "metadata.labels"; keys that are not one word stand in brackets. The caller's.
- */
+/* "metadata" and "labels" give "metadata.labels". A key that is not one word goes in brackets. The caller
+ * frees the result. */
 static char *path_of(const char *path, const char *key)
 {
     bool is_word = *key != '\0';
