@@ -4,7 +4,7 @@
 #include "kube/object.h"
 #include "volume/quantity.h"
 
-/* As kubectl does: what is null is not said. */
+/* As in kubectl, null means unset. */
 static bool is_unsaid(const cJSON *member)
 {
     return cJSON_IsNull(member);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The script compares what it is told of as the server would: a number where the server wants text is no such
- * manifest, and is named here, where a person looks, and not in a Job at night. */
+ * Checks the types of the fields that the script compares. A number where the API server expects a string is
+ * reported now, while the user is watching, and not later in an unattended Job. */
 #include "volume/job/internal.h"
 
-enum type { TEXT, COUNT, MAP, LIST, TEXTS /* a list of them */, LABELS /* a map of them */ };
+enum type { TEXT, COUNT, MAP, LIST, TEXTS /* a list of strings */, LABELS /* a map of strings */ };
 
 struct field {
-    const char *path; /* members, parted by '.' */
+    const char *path; /* keys separated by '.' */
     enum type type;
 };
 
-/* A map before what is in it. */
+/* Each map comes before its members. */
 static const struct field of_set[] = {
     {"metadata", MAP},
     {"spec", MAP},

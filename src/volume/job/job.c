@@ -8,16 +8,16 @@
 
 enum {
     HASH_DIGITS = 10,
-    LABEL_MAX = 63,            /* of a label's value, which the names become */
+    LABEL_MAX = 63,            /* of a label value; the names are used as label values */
     SUBDOMAIN_MAX = 253,       /* of a Secret's name */
-    DECLARED_MAX = 120 * 1024, /* bytes: the kernel takes an environment variable of 128 KiB */
-    USER = 65532,              /* nobody's: no right but to run */
-    TRIES = 6,                 /* the server's own default of backoffLimit, said */
+    DECLARED_MAX = 120 * 1024, /* bytes; Linux limits an environment variable to 128 KiB */
+    USER = 65532,              /* an unprivileged uid */
+    TRIES = 6,                 /* the default backoffLimit, made explicit */
 };
 
 /* --- names ---------------------------------------------------------------------------------------------- */
 
-/* A DNS label, or with dots a subdomain: small letters, digits, dashes; no dash at an end. */
+/* A DNS label or, with_dots, a subdomain: lowercase letters, digits, and dashes except at either end. */
 static bool is_name(const char *text, bool with_dots, size_t max)
 {
     size_t length = strlen(text);
@@ -32,7 +32,7 @@ static bool is_name(const char *text, bool with_dots, size_t max)
     return true;
 }
 
-/* What a label's value, or its name behind the slash, may be: letters, digits, and inside of them -_. */
+/* A label value, or a label name without its prefix: letters, digits, and -_. except at either end. */
 static bool is_label_word(const char *text)
 {
     size_t length = strlen(text);
@@ -123,7 +123,8 @@ static cJSON *append_object(cJSON *array)
     return object;
 }
 
-/* An object with its metadata, appended to array; the Job's own label goes onto it where is_job. */
+/* Appends an object with its metadata to array. own_label is the value of VOLUME_JOB_LABEL, or NULL for
+ * none. */
 static cJSON *add_object(cJSON *array, const struct volume_job *job, const char *version, const char *kind,
                          const char *name, const char *own_label)
 {
@@ -155,8 +156,8 @@ static void add_account(cJSON *array, const struct volume_job *job, const char *
         json_add_str(append_object(secrets), "name", secret->valuestring);
 }
 
-/* Exactly what the script asks for. A list cannot be bound to names, and whose claims there will be is not
- * known beforehand. */
+/* Grants exactly what the script needs. The PVC rule has no resourceNames, because a list cannot be
+ * restricted by name and the PVCs' names are not known in advance. */
 static void add_role(cJSON *array, const struct volume_job *job, const char *base)
 {
     cJSON *rules =
@@ -195,8 +196,8 @@ static void add_port(cJSON *ports, const char *protocol, int port)
     json_add_int64(item, "port", port);
 }
 
-/* Any address on the ports of DNS and of the API server: policies are judged behind the translation of a
- * Service's address, and which address that is differs from cluster to cluster. */
+/* Allows any address on the ports of DNS and the API server. A NetworkPolicy sees a Service's address after
+ * translation, and that address differs between clusters. */
 static void add_policy(cJSON *array, const struct volume_job *job, const char *base)
 {
     cJSON *spec =
@@ -229,7 +230,7 @@ static void add_container(cJSON *pod, const struct volume_job *job, const char *
     json_add_str(container, "image", job->image ? job->image : VOLUME_JOB_IMAGE);
     ADD_STRINGS(container, "command", "sh", "-c", volume_script_text());
     cJSON *variables = json_add_array(container, "env");
-    add_variable(variables, "HOME", "/tmp"); /* kubectl keeps what it learnt of the server there */
+    add_variable(variables, "HOME", "/tmp"); /* kubectl writes its discovery cache there */
     add_variable(variables, "RESIZE_NAMESPACE", job->namespace);
     add_variable(variables, "RESIZE_DECLARED", declared);
     cJSON *security = json_add_object(container, "securityContext");
@@ -245,7 +246,7 @@ static cJSON *make_pod(const struct volume_job *job, const char *base, const cha
 {
     cJSON *pod = json_new_object();
     json_add_str(pod, "serviceAccountName", base);
-    json_add_str(pod, "restartPolicy", "Never"); /* a podFailurePolicy demands it */
+    json_add_str(pod, "restartPolicy", "Never"); /* required by podFailurePolicy */
     cJSON *security = json_add_object(pod, "securityContext");
     json_add_bool(security, "runAsNonRoot", true);
     json_add_int64(security, "runAsUser", USER);
@@ -258,7 +259,7 @@ static cJSON *make_pod(const struct volume_job *job, const char *base, const cha
     return pod;
 }
 
-/* The first digits of the hash of the pod spec, keys sorted; the caller's. */
+/* The first digits of the SHA-256 of the pod spec with sorted keys. The caller frees it. */
 static char *hash_of(const cJSON *pod)
 {
     CLEANUP_FREE char *text = json_print_sorted(pod);
@@ -267,7 +268,8 @@ static char *hash_of(const cJSON *pod)
     return hex_encode(digest, HASH_DIGITS / 2);
 }
 
-/* A refusal (2) ends it for good; a drained node is no failure of its own. */
+/* Exit code 2, a refusal, fails the Job without a retry. A disruption such as a node drain does not count
+ * toward backoffLimit. */
 static void add_failure_policy(cJSON *spec)
 {
     cJSON *rules = json_add_array(json_add_object(spec, "podFailurePolicy"), "rules");

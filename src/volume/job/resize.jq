@@ -1,9 +1,9 @@
-# The judgement of resize.sh: which claims must grow, or why not. The same rules as volume_decide(); the cases in
-# tests/volume/cases run through both. Runs on jq 1.6 and newer; whole numbers of any length are digits and limbs,
-# because jq's own are doubles.
+# Decides for resize.sh which PVCs to expand, or why not. It has the same rules as volume_decide(), and the cases in
+# tests/volume/cases run through both. Runs on jq 1.6 and newer. jq's numbers are doubles, so large integers are strings of
+# digits, or for arithmetic arrays of 7-digit limbs.
 #
-# Input: RESIZE_DECLARED, $lives (a StatefulSet or null for each of it) and $claims (a list answer). Output: lines of a word
-# and what it says, separated by tabs; see the end.
+# Input: RESIZE_DECLARED, $lives (a StatefulSet or null for each entry) and $claims (a list response). Output: lines of
+# tab-separated fields that start with a keyword; they are listed at the end.
 
 # --- sizes: an exact count of nano-units, as digits without leading zeros -----------------------------------------
 
@@ -11,14 +11,14 @@ def strip: sub("\\A0+(?=.)"; "");
 def zeros(n): if n > 0 then "0" * n else "" end;
 def limbs: . as $digits | [range(length; 0; -7) as $stop | $digits[([$stop - 7, 0] | max):$stop] | tonumber];
 def digits: (map(tostring | zeros(7 - length) + .) | reverse | join("")) | strip;
-# Limbs times factor, plus what is carried in; both are small.
+# Multiplies limbs by factor and adds carried. Both must be small.
 def times(factor; carried):
     reduce .[] as $limb ({out: [], carry: carried};
         ($limb * factor + .carry) as $value | .carry = ($value / 10000000 | floor) | .out += [$value - .carry * 10000000])
     | .out + (if .carry > 0 then [.carry] else [] end);
 def less(a; b): a as $a | b as $b | ($a | length) < ($b | length) or (($a | length) == ($b | length) and $a < $b);
 
-# Digits times ten to the power of n; what is finer than a nano-unit is rounded up.
+# Multiplies digits by 10^n. A fraction of a nano-unit is rounded up.
 def shift(n):
     if . == "0" then "0"
     elif n >= 0 then . + zeros(n)
@@ -31,7 +31,7 @@ def shift(n):
 def binary: {Ki: 1, Mi: 2, Gi: 3, Ti: 4, Pi: 5, Ei: 6};
 def decimal: {"": 0, n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18};
 
-# Of a text, in the grammar of Kubernetes: {text, nano, negative}, without nano when it is not a valid size, or is too large.
+# Parses a Kubernetes quantity into {text, nano, negative}. nano is absent if the quantity is invalid or too large.
 def size:
     . as $given | (if type == "number" then tostring elif type == "string" then . else "" end) as $text
     | {text: ($given | if type == "string" then . else tojson end)}
@@ -51,7 +51,7 @@ def size:
           | if $nano == "too large" or less("340282366920938463463374607431768211455"; $nano) then {}
             else {nano: $nano, negative: (.sign == "-" and $nano != "0")} end
           end);
-# A size's bytes, rounded up, plus one: the least growth.
+# A size's bytes, rounded up, plus one: the smallest possible expansion.
 def one_more: .nano | shift(-9) | limbs | times(1; 1) | digits;
 
 # --- templates ----------------------------------------------------------------------------------------------------
@@ -63,7 +63,7 @@ def without_empty:
     elif type == "array" then map(without_empty) else . end;
 def sizes_by_value: if type == "object" then map_values(size | if .nano then {nano, negative} else .text end) else . end;
 
-# What must not differ, with the defaults that a server puts in and without what it echoes.
+# The fields of a template that must not change, with the API server's defaults and without the fields that it sets.
 def comparable:
     {labels: .metadata.labels, annotations: .metadata.annotations,
      spec: (.spec // {} | del(.resources.requests.storage)
@@ -79,7 +79,7 @@ def differing(a; b):
 def selector: {labels: (.matchLabels // {}), expressions: (.matchExpressions // [] | map(without_empty))};
 def listed: if length == 0 then "none" else join(", ") end;
 
-# --- one set --------------------------------------------------------------------------------------------------------
+# --- one StatefulSet ------------------------------------------------------------------------------------------------
 
 def refusal(says): {outcome: "refused", says: [says]};
 def fault(says): {outcome: "fault", says: [says]};
@@ -102,7 +102,7 @@ def claims_named($set; $template; $all):
 def patch($wanted):
     {metadata: (.metadata | {uid, resourceVersion}), spec: {resources: {requests: {storage: $wanted}}}} | tojson;
 
-# The claims of a template that are below its size.
+# The PVCs of a template that request less than its size.
 def claims_of($set; $template; $all):
     ($template | request | size) as $to
     | [claims_named($set; $template.metadata.name; $all)[] | select(.metadata.deletionTimestamp == null)
@@ -133,12 +133,12 @@ def retry_message:
      | "the storage driver reported an error and will retry; driver message: \(.[:256])")
     // (select(is_resizing) | "the storage driver has not finished (for errors, see `kubectl describe pvc`)");
 
-# A size that its driver will never reach must not become the template's.
+# A size that the storage driver cannot provide must not get into the template.
 def is_infeasible:
     is_being_expanded
     and ((.status.allocatedResourceStatuses.storage // "") | test("\\AControllerResize(Infeasible|Failed)\\z"));
 
-# The size that a growth failed at can be lowered again: no claim has got there.
+# Whether a failed expansion can be recovered: the capacity of every PVC is still below the smaller size.
 def way_back($small; $claims; $set):
     [$small[] | .to as $to | claims_named($set; .name; $claims)[] | (.status.capacity.storage // "0" | size) | .nano != null and less(.nano; ($to | size).nano)]
     | length > 0 and all;
@@ -164,7 +164,7 @@ def judge_templates($live; $claims):
           end
       end;
 
-# What re-creating the set from a manifest that the script does not see could break.
+# Refuses if recreating the StatefulSet could do harm. The script does not see the whole manifest that will be applied.
 def judge_live($live):
     other_immutable($live) as $fields | (.replicas // 1) as $declared | ($live.spec.replicas // 1) as $replicas
     | if $fields != [] then
@@ -207,8 +207,8 @@ def judge($live; $claims):
       end
     end;
 
-# account  NAME SENTENCE: of each set, for people
-# refused, fault, unbound, infeasible, retrying  SENTENCE: what is in the way
+# account  NAME SENTENCE: the summary of each StatefulSet
+# refused, fault, unbound, infeasible, retrying  SENTENCE: what prevents the resize
 # claim    NAME FROM TO and patches to the same size, the target, one byte more
 # set      NAME UID GENERATION; gone NAME UID: it is being deleted already
 ($ENV.RESIZE_DECLARED | fromjson) as $declared
