@@ -55,7 +55,8 @@ static cJSON *parse(const char *text, size_t length)
 static cJSON *make_set(const char *size)
 {
     CLEANUP_FREE char *text = xasprintf(
-        "{\"metadata\":{\"name\":\"db\",\"namespace\":\"ns\"},\"spec\":{\"volumeClaimTemplates\":[{"
+        "{\"metadata\":{\"name\":\"db\",\"namespace\":\"ns\"},\"spec\":{"
+        "\"selector\":{\"matchLabels\":{\"app\":\"db\"}},\"volumeClaimTemplates\":[{"
         "\"metadata\":{"
         "\"name\":\"data\"},\"spec\":{\"accessModes\":[\"ReadWriteOnce\"],\"storageClassName\":\"std\","
         "\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}]}}",

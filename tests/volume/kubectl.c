@@ -52,6 +52,7 @@ static int64_t count_lines(const char *name)
  * much; "quota-full": every byte is. "lost-NAME": a claim's patch is not done. "born": with the first patch a
  * small claim appears. "flapping": the set's version rises behind every fourth request; "changes": its
  * generation with each look; "pod-starts": so does its count of Ready pods.
+ * "no-annotations": a policy rejects annotations on PVCs.
  * "no-namespace": there is none; "blind": whether there is one may not be asked.
  * "collector-off": what is deleted stays for a million looks. "not-orphan": a delete that would kill the
  * pods. */
@@ -309,11 +310,35 @@ static void bear_small_claim(void)
     json_append_item(claims, claim);
 }
 
+/* The annotations, the guards, and nothing else. */
+static int annotate_claim(const char *name, const cJSON *body, const char *text)
+{
+    const cJSON *metadata = json_get(body, "metadata"), *annotation;
+    cJSON *claim = find_claim(name);
+    if (!claim || cJSON_GetArraySize(body) != 1 || cJSON_GetArraySize(metadata) != 3 ||
+        !str_equal(kube_object_uid(body), kube_object_uid(claim)) ||
+        !str_equal(kube_object_version(body), kube_object_version(claim)))
+        return unexpected(text);
+    if (is_faulty("no-annotations"))
+        return refuse("Forbidden", "denied by a policy");
+    cJSON_ArrayForEach (annotation, json_get(metadata, "annotations"))
+        json_set_str(json_ensure_object(json_get(claim, "metadata"), "annotations"), annotation->string,
+                     annotation->valuestring);
+    CLEANUP_FREE char *line = xasprintf("{\"protect\":\"%s\"}", name);
+    add_line("writes", line);
+    raise_version(claim);
+    return 0;
+}
+
 static int patch_claim(const char *name, const char *text, bool is_dry)
 {
     CLEANUP_JSON cJSON *body = NULL;
     CLEANUP_FREE char *lost = xasprintf("lost-%s", name);
-    if (json_parse(text, strlen(text), &body, NULL) < 0 || !says_only_the_size(body))
+    if (json_parse(text, strlen(text), &body, NULL) < 0)
+        return unexpected(text);
+    if (!is_dry && json_path(body, "metadata", "annotations", NULL))
+        return annotate_claim(name, body, text);
+    if (!says_only_the_size(body))
         return unexpected(text);
     cJSON *claim = find_claim(name);
     int r = check_patch(claim, body, name);

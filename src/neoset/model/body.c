@@ -4,9 +4,9 @@
 #include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
-#include "neoset/model/claim_protection.h"
 #include "neoset/model/completion.h"
 #include "neoset/model/defaults.h"
+#include "volume/claim_protection.h"
 
 char *body_claim_name(const struct cached_set *set, const struct claim_template *template, int ordinal)
 {

@@ -5,10 +5,10 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/model/admission.h"
-#include "neoset/model/claim_protection.h"
 #include "neoset/model/defaults.h"
 #include "neoset/model/object_read.h"
 #include "neoset/model/selector.h"
+#include "volume/claim_protection.h"
 #include "volume/decide/decide.h"
 
 int64_t object_read_time(const char *text)

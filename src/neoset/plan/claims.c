@@ -4,7 +4,7 @@
  * of the same name has the same PVC names, and an expansion or a deletion cannot be undone. */
 #include "neoset/plan/internal.h"
 
-#include "neoset/model/claim_protection.h"
+#include "volume/claim_protection.h"
 
 /* Another workload with our name has this claim template, so the PVCs without a pod may be its own too. */
 static bool is_shared_template(const struct plan *plan, const struct claim_template *template)

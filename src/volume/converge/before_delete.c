@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Chooses the stages up to the StatefulSet's delete: dry runs (dry_run.c), PVC expansion (claims.c), the wait
- * for settled pods, and the manifest backup. */
+ * Chooses the stages up to the StatefulSet's delete: dry runs (dry_run.c), PVC expansion (claims.c) and
+ * protection (protect.c), the wait for settled pods, and the manifest backup. */
 #include "volume/converge/internal.h"
 
 #include "base/injected_bug.h"
@@ -71,6 +71,9 @@ void choose_done(struct converge *converge)
     const cJSON *claim = NULL;
     if (converge->options.waits_for_file_system && converge->snapshot->set)
         claim = find_expanding(converge, now_us - converge->file_system_boot_us, &count, &growth);
+    CLEANUP_FREE char *skipped = claim ? NULL : volume_decision_skipped_text(&converge->decision);
+    if (skipped)
+        converge_note(converge, "%s", skipped);
     if (!claim)
         converge_end(converge, ERROR_NONE, done_text(converge));
     else if (growth == GROWTH_INFEASIBLE)
@@ -169,6 +172,8 @@ void choose_expansion(struct converge *converge)
     } else if (claims->count > 0) {
         converge->claim = 0;
         converge_go(converge, CONVERGE_EXPAND);
+    } else if (converge->decision.recreate && converge->decision.unprotected.count > 0) {
+        choose_protection(converge);
     } else if (converge->decision.recreate) {
         choose_quiet(converge);
     } else {
@@ -201,7 +206,7 @@ static bool take_desired(struct converge *converge)
 static bool lead_back(struct converge *converge)
 {
     char *refusal = NULL;
-    recover_decide(converge->snapshot->set, converge->desired, converge->snapshot->claims,
+    recover_decide(converge->snapshot->set, converge->desired, converge->own_claims,
                    converge->options.is_unattended, &converge->decision, &refusal);
     if (!refusal)
         return true;
@@ -306,5 +311,7 @@ struct step_request *step_before(struct converge *converge)
 {
     if (converge->stage == CONVERGE_EXPAND)
         return expand_step(converge);
+    if (converge->stage == CONVERGE_PROTECT)
+        return protect_step(converge);
     return converge->stage == CONVERGE_BACK_UP ? keep_step(converge) : delete_step(converge);
 }

@@ -214,8 +214,8 @@ const cJSON *find_expanding(const struct converge *converge, int64_t since_us, i
     const cJSON *found = NULL;
     const cJSON *claim = NULL;
     *ret_count = 0;
-    cJSON_ArrayForEach (claim, converge->snapshot->claims) {
-        if (kube_object_is_deleting(claim) || !volume_is_claim_of(claim, converge->snapshot->set))
+    cJSON_ArrayForEach (claim, converge->own_claims) {
+        if (kube_object_is_deleting(claim))
             continue;
         enum growth growth = growth_of(claim, since_us);
         if (is_as_large_as_it_gets(converge->snapshot->set, claim, growth))
@@ -272,10 +272,9 @@ static void take_first_of_before(struct converge *converge)
     const cJSON *claim = NULL;
     if (converge->first_claim || converge->options.plans_only || converge->options.recovers)
         return;
-    cJSON_ArrayForEach (claim, converge->snapshot->claims) {
+    cJSON_ArrayForEach (claim, converge->own_claims) {
         enum growth growth = growth_of(claim, 0);
-        bool is_asked = volume_is_claim_of(claim, converge->snapshot->set) &&
-                        !kube_object_is_deleting(claim) &&
+        bool is_asked = !kube_object_is_deleting(claim) &&
                         !is_as_large_as_it_gets(converge->snapshot->set, claim, growth);
         if (is_asked && !growth_is_answered(growth) && !json_get(converge->answered, class_of(claim))) {
             await_answer(converge, kube_object_name(claim), class_of(claim));

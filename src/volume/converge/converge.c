@@ -6,6 +6,7 @@
 #include "control/change.h"
 #include "journal/history.h"
 #include "volume/converge/goal.h"
+#include "volume/decide/ownership.h"
 
 /* The delay before retrying when the API server is temporarily unavailable. */
 #define LATER_US (1 * US_PER_S)
@@ -23,7 +24,7 @@ static const struct {
     CONVERGE_STAGES(X)
 #undef X
         [CONVERGE_READ]
-            .successors = TO(CHECK_APPLY) | TO(CHECK_CREATE) | TO(CHECK_CLAIM) | TO(EXPAND) |
+            .successors = TO(CHECK_APPLY) | TO(CHECK_CREATE) | TO(CHECK_CLAIM) | TO(EXPAND) | TO(PROTECT) |
                           TO(UPDATE_BACKUP) | TO(RELEASE) | TO(RECREATE) | TO(RESTORE_TEMPLATE) |
                           TO(RESTORE_MANAGERS) | TO(CATCH_UP) | TO(DELETE_BACKUP) | TO(BLOCK_DELETE) |
                           TO(CLEAN),
@@ -69,6 +70,7 @@ struct converge *converge_make(const struct converge_options *options)
         converge->desired ? recreate_sizes_text(converge->desired) : xstrdup_or_null(options->sizes);
     converge->checked = json_new_object();
     converge->answered = json_new_object();
+    converge->annotated = json_new_object();
     converge->raised = json_new_object();
     converge->refused_claims = json_new_object();
     return converge;
@@ -86,9 +88,10 @@ void converge_free(struct converge *converge)
         converge->wanted_sizes, converge->blocked_uid,   converge->asks_about};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
-    cJSON *const trees[] = {converge->desired,  converge->manifest,      converge->checked,
-                            converge->answered, converge->pod_snapshot,  converge->body,
-                            converge->raised,   converge->refused_claims};
+    cJSON *const trees[] = {converge->desired,  converge->manifest,       converge->checked,
+                            converge->answered, converge->pod_snapshot,   converge->body,
+                            converge->raised,   converge->refused_claims, converge->own_claims,
+                            converge->annotated};
     for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
         json_delete(trees[i]);
     if (converge->is_decided)
@@ -217,6 +220,8 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
 {
     PRE(converge->stage == CONVERGE_READ);
     converge->snapshot = snapshot;
+    json_delete(converge->own_claims);
+    converge->own_claims = volume_own_claims(snapshot->set, snapshot->claims, snapshot->pods, NULL);
     free(STEAL(converge->asks_about)); /* the look may tell that it got on */
     converge_choose(converge);
 }
@@ -227,6 +232,7 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
  * its fingerprint in the journal matches. */
 static const char *const fingerprints[CONVERGE_STAGE_COUNT] = {
     [CONVERGE_EXPAND] = "grows claims",
+    [CONVERGE_PROTECT] = "protect",
     [CONVERGE_BACK_UP] = "keeps its manifest",
     [CONVERGE_DELETE] = "deletes it, its pods left behind",
     [CONVERGE_BLOCK_DELETE] = "makes a delete that may still arrive impossible",
@@ -291,6 +297,7 @@ char *converge_permission_hint(const struct converge *converge, int http)
         [CONVERGE_CHECK_SIZES] = "patch statefulsets.apps",
         [CONVERGE_CHECK_CREATE] = "create statefulsets.apps",
         [CONVERGE_CHECK_DELETE] = "delete statefulsets.apps",
+        [CONVERGE_PROTECT] = "patch persistentvolumeclaims",
         [CONVERGE_BACK_UP] = "create controllerrevisions.apps",
         [CONVERGE_DELETE] = "delete statefulsets.apps",
         [CONVERGE_UPDATE_BACKUP] = "patch controllerrevisions.apps",
@@ -340,6 +347,9 @@ static void take_applied(struct converge *converge, int64_t boot_us)
     switch (converge->stage) {
     case CONVERGE_EXPAND:
         claim_expanded(converge);
+        return;
+    case CONVERGE_PROTECT:
+        claim_protected(converge);
         return;
     case CONVERGE_BACK_UP:
         if (pods_list_is_stale(converge->snapshot->pods_boot_us, boot_us, &converge->outdated))
@@ -486,6 +496,7 @@ void converge_next(struct converge *converge, struct converge_action *ret)
         build_claim_check(converge, &ret->ask);
         return;
     case CONVERGE_EXPAND:
+    case CONVERGE_PROTECT:
     case CONVERGE_BACK_UP:
     case CONVERGE_DELETE:
         ret->next = CONVERGE_NEXT_STEP;

@@ -6,7 +6,8 @@
  * back. All state that must survive a crash is in the cluster, so a new run resumes from what it reads.
  *
  *   READ -> backup, but no delete yet: BLOCK_DELETE -> READ -> DELETE_BACKUP -> READ
- *        -> not begun: CHECK_* -> EXPAND -> READ ... pods settled -> CHECK_* -> BACK_UP -> DELETE -> READ
+ *        -> not begun: CHECK_* -> EXPAND -> READ -> PROTECT -> READ ...
+ *           pods settled -> CHECK_* -> BACK_UP -> DELETE -> READ
  *        -> terminating: (UPDATE_BACKUP) -> READ
  *        -> deleted: RELEASE, RECREATE -> READ
  *        -> recreated: RESTORE_TEMPLATE, RESTORE_MANAGERS, RELEASE, CATCH_UP, DELETE_BACKUP -> READ -> END */
@@ -26,6 +27,7 @@
     X(CHECK_SIZES, "checking the field manager of volumeClaimTemplates")                                     \
     X(CHECK_CLAIM, "checking that each PVC can be expanded")                                                 \
     X(EXPAND, "expanding PVCs")                                                                              \
+    X(PROTECT, "annotating PVCs so that Argo CD does not delete them")                                       \
     X(BACK_UP, "backing up the manifest")                                                                    \
     X(DELETE, "deleting the StatefulSet (cascade=orphan)")                                                   \
     X(BLOCK_DELETE, "invalidating any in-flight delete")                                                     \

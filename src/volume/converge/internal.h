@@ -2,7 +2,8 @@
  *
  * Shared by the files of the resize state machine. converge.c dispatches, and before_delete.c and
  * after_delete.c choose the stages around the StatefulSet's delete. dry_run.c and permissions.c validate the
- * change. claims.c expands PVCs. The caller frees returned strings that are not const. */
+ * change. claims.c expands PVCs, and protect.c annotates them. The caller frees returned strings that are not
+ * const. */
 #pragma once
 
 #include "base/time_text.h"
@@ -51,9 +52,11 @@ struct converge {
     int64_t server_ahead_us; /* the API server's clock minus the boot clock; 0: unknown */
 
     /* The PVCs. */
-    size_t claim;        /* index of the current PVC in decision.claims */
-    int check_step;      /* 0: the new size; 1: the current size; 2: a byte more */
-    int check_same;      /* the HTTP status of step 1 */
+    cJSON *own_claims; /* references to the snapshot's PVCs that are provably the StatefulSet's */
+    cJSON *annotated;  /* name -> uid of the PVCs that this run protected */
+    size_t claim;      /* index of the current PVC in decision.claims; in PROTECT, in decision.unprotected */
+    int check_step;    /* 0: the new size; 1: the current size; 2: a byte more */
+    int check_same;    /* the HTTP status of step 1 */
     char *check_message; /* the rejection message of step 0 */
     cJSON *checked;      /* PVC name -> the size that passed its dry run */
     char *first_claim;   /* the first expanded PVC of first_class; the others wait for its result */
@@ -162,6 +165,12 @@ const cJSON *find_expanding(const struct converge *converge, int64_t since_us, i
 char *expansion_state_text(struct converge *converge, const cJSON *claim, enum growth growth,
                            int64_t since_us);
 char *infeasible_text(const struct converge *converge, const cJSON *claim);
+
+/* protect.c */
+/* Requires a PVC in decision.unprotected. */
+void choose_protection(struct converge *converge);
+struct step_request *protect_step(const struct converge *converge);
+void claim_protected(struct converge *converge);
 
 /* after_delete.c */
 void choose_terminating(struct converge *converge);

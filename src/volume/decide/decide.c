@@ -3,6 +3,7 @@
 
 #include "base/injected_bug.h"
 #include "kube/object.h"
+#include "volume/decide/ownership.h"
 
 /* The state of one decision. */
 struct deciding {
@@ -192,7 +193,12 @@ void volume_decide_claims(const struct volume_input *input, struct volume_decisi
 
 void volume_decide(const struct volume_input *input, struct volume_decision *ret)
 {
-    struct deciding deciding = begin(input, ret);
+    struct volume_input own = *input;
+    struct deciding deciding = begin(&own, ret);
+    const cJSON *set = input->live ? input->live : input->desired;
+    CLEANUP_JSON cJSON *claims = volume_own_claims(set, input->claims, input->pods, &ret->skipped);
+    own.claims = claims;
+    volume_find_unprotected(set, input->claims, claims, &ret->unprotected);
     if (is_created(&deciding))
         find_lagging(&deciding);
     else if (!is_bad_input(&deciding) && !are_other_templates(&deciding) &&
@@ -211,5 +217,7 @@ void volume_decision_done(struct volume_decision *decision)
     volume_items_done(&decision->refused);
     volume_items_done(&decision->lagging);
     volume_items_done(&decision->terminating);
+    volume_items_done(&decision->skipped);
+    volume_items_done(&decision->unprotected);
     *decision = (struct volume_decision){0};
 }

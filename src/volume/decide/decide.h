@@ -61,6 +61,8 @@ struct volume_decision {
     struct volume_items refused; /* other outcomes: every obstacle */
     struct volume_items lagging; /* NOTHING, GROW: PVCs smaller than an unchanged template; only reported */
     struct volume_items terminating; /* GROW: PVCs skipped because they are terminating */
+    struct volume_items skipped;     /* volume_decide(): PVCs that may be another workload's (ownership.h) */
+    struct volume_items unprotected; /* volume_decide(): PVCs to annotate before the StatefulSet is deleted */
     bool recreate;                   /* GROW: the StatefulSet must be recreated */
     bool recoverable; /* SHRINK: an expansion failed and no volume has reached the smaller size, so `neosetctl
                          resize recover` can undo it */
@@ -104,8 +106,10 @@ bool volume_outcome_is_refused(enum volume_outcome outcome);
 char *volume_decision_text(const struct volume_decision *decision);
 /* The same without the set's name. */
 char *volume_decision_words(const struct volume_decision *decision);
+/* Names each skipped PVC and the reason; NULL if there is none. The caller frees it. */
+char *volume_decision_skipped_text(const struct volume_decision *decision);
 /* For `-o json`: {namespace, name, outcome, reason, recreate, recoverable, grown, claims, refused, lagging,
- * terminating}. The caller frees it. */
+ * terminating, skipped}. The caller frees it. */
 cJSON *volume_decision_json(const struct volume_decision *decision);
 
 /* Adds an item that has only a name. The pointer is valid until the next call. */

@@ -77,6 +77,16 @@ static void add_count(struct buf *text, size_t count, const char *one, const cha
         buf_addf(text, "%zu PVCs %s", count, many);
 }
 
+char *volume_decision_skipped_text(const struct volume_decision *decision)
+{
+    if (decision->skipped.count == 0)
+        return NULL;
+    struct buf text = BUF_INIT(SIZE_MAX);
+    add_count(&text, decision->skipped.count, "is skipped: ", "are skipped: ");
+    add_items(&text, &decision->skipped, ", ", false);
+    return buf_take(&text);
+}
+
 static void add_plan(struct buf *text, const struct volume_decision *decision)
 {
     if (decision->outcome == VOLUME_GROW) {
@@ -99,6 +109,9 @@ static void add_plan(struct buf *text, const struct volume_decision *decision)
                   "is smaller than its template: ", "are smaller than their templates: ");
         add_items(text, &decision->lagging, ", ", false);
     }
+    CLEANUP_FREE char *skipped = volume_decision_skipped_text(decision);
+    if (skipped)
+        buf_addf(text, "; %s", skipped);
 }
 
 static void add_refusal(struct buf *text, const struct volume_decision *decision)
@@ -174,5 +187,6 @@ cJSON *volume_decision_json(const struct volume_decision *decision)
     add_array(tree, "refused", &decision->refused);
     add_array(tree, "lagging", &decision->lagging);
     add_array(tree, "terminating", &decision->terminating);
+    add_array(tree, "skipped", &decision->skipped);
     return tree;
 }

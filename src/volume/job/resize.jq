@@ -98,6 +98,27 @@ def claims_named($set; $template; $all):
     | [$all[] | select(.metadata.name | startswith($prefix))
        | select(.metadata.name[($prefix | length):] | test("\\A(0|[1-9][0-9]{0,9})\\z") and tonumber <= 2147483647)];
 
+# The Job cannot read pods. But if the StatefulSet has all its pods, each mounts the PVCs of its ordinal.
+def is_own($live):
+    . as $claim | ($live.spec.selector.matchLabels // {} | to_entries) as $labels | ($live.spec.replicas // 1) as $replicas
+    | ((.metadata.name | split("-") | last | tonumber) - ($live.spec.ordinals.start // 0)) as $index
+    | ($labels != [] and all($labels[]; $claim.metadata.labels[.key] == .value))
+      or ($live.status.replicas == $replicas and $index >= 0 and $index < $replicas);
+
+# Ours go first, because Argo CD may read only the first value of a key.
+def with_option($option):
+    (. // "") | ($option | sub("=.*"; "=")) as $key
+    | if ([split(",")[] | sub("\\A[ \\t\\r\\n]+"; "") | sub("[ \\t\\r\\n]+\\z"; "") | select(startswith($key))][0]) == $option then .
+      elif . == "" then $option else $option + "," + . end;
+
+# The patch that adds the annotations of claim_protection.h, if the PVC lacks any.
+def protection:
+    .metadata | (.annotations // {}) as $old
+    | ($old | .["argocd.argoproj.io/sync-options"] |= (with_option("Delete=false") | with_option("Prune=false"))
+        | .["argocd.argoproj.io/compare-options"] |= with_option("IgnoreExtraneous")
+        | with_entries(select(.value != $old[.key]))) as $new
+    | select($new != {}) | {metadata: {uid, resourceVersion, annotations: $new}} | tojson;
+
 # Guarded by what was read: a claim that changed meanwhile is not touched.
 def patch($wanted):
     {metadata: (.metadata | {uid, resourceVersion}), spec: {resources: {requests: {storage: $wanted}}}} | tojson;
@@ -194,29 +215,35 @@ def judge_claims($live; $claims; $plan):
                 | "PVC \(.metadata.name): the storage driver cannot provide \(request); its capacity is \(.status.capacity.storage // "unknown")"],
             retrying: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[]
                 | "PVC \(.metadata.name): \(retry_message)"],
+            unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection | [.])],
             says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
-def judge($live; $claims):
+def judge($live; $all):
     if $live == null then {outcome: "nothing", says: ["not found: the next apply creates it"]}
     else bad_size(.name) as $bad
     | if $bad != [] then fault($bad | join("; "))
-      else judge_templates($live; $claims) as $plan
+      else [claims_named(.name; $live.spec.volumeClaimTemplates[]?.metadata.name; $all)[]] as $named
+      | [$named[] | select(is_own($live))] as $claims | judge_templates($live; $claims) as $plan
       | if $plan.outcome != "grow" then $plan
         else first(judge_live($live), judge_claims($live; $claims; $plan)) end
+      | .skipped = [$named[] | select(.metadata.deletionTimestamp == null and (is_own($live) | not)) | .metadata.name]
       end
     end;
 
 # account  NAME SENTENCE: the summary of each StatefulSet
 # refused, fault, unbound, infeasible, retrying  SENTENCE: what prevents the resize
 # claim    NAME FROM TO and patches to the same size, the target, one byte more
+# protect  NAME PATCH
 # set      NAME UID GENERATION; gone NAME UID: it is being deleted already
 ($ENV.RESIZE_DECLARED | fromjson) as $declared
 | [range($declared | length) as $i | $declared[$i] | {name, live: $lives[$i]} + judge($lives[$i]; $claims[0].items)]
 | (.[] | "StatefulSet \(.name): " as $who | (.says[] | ["account", $who + .]),
+    (.skipped[]? | ["account", $who + "PVC \(.) is skipped: it has no labels from the selector, and no pod of this StatefulSet is known to mount it"]),
     (select(.outcome == "refused" or .outcome == "fault") | [.outcome, $who + .says[]]),
     (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .]), (.retrying[]? | ["retrying", $who + .])),
   (map(select(.outcome == "grow" and .live.metadata.deletionTimestamp == null)) | map(.claims[]) | sort_by(.name)[] | ["claim", .name, .from, .to] + .patches),
+  (.[] | select(.outcome == "grow" and .live.metadata.deletionTimestamp == null) | ["protect"] + .unprotected[]),
   (.[] | select(.outcome == "grow") | .name as $name | .live
     | if .metadata.deletionTimestamp then ["gone", $name, .metadata.uid]
       else ["set", $name, .metadata.uid, (.metadata.generation // 0 | tostring)] end)

@@ -18,7 +18,7 @@ set -eu
 timeout_seconds=${RESIZE_TIMEOUT_SECONDS:-300}
 quiet_seconds=${RESIZE_QUIET_SECONDS:-6}
 deletes_max=10 # of one set, each from a newer state of it
-rounds_max=5   # of growing claims that were born meanwhile
+rounds_max=5   # of growing claims that were born meanwhile, and of annotating them
 
 # --- how it ends ------------------------------------------------------------------------------------------------------
 
@@ -142,6 +142,22 @@ grow_claims() {
             fail "PVC $name was not expanded (any listed above request the new size); rerun to continue: $(why)"
         say "PVC $name: $from -> $to"
     done <"$work/grow"
+}
+
+# Argo CD can prune the PVCs of a StatefulSet that is absent. A patch conflicts if the driver has just updated the PVC.
+protect_claims() {
+    tries=0
+    said="another client or a webhook removes the annotations"
+    while has protect; do
+        tries=$((tries + 1))
+        plan protect >"$work/protect"
+        [ "$tries" -le "$rounds_max" ] ||
+            fail "the StatefulSets are unchanged, because these PVCs cannot be annotated so that Argo CD does not delete them: $(cut -f 1 "$work/protect" | tr '\n' ' ')($said); rerun to continue"
+        while IFS=$tab read -r name patch; do
+            if patch_claim "$name" "$patch"; then say "PVC $name: annotated so that Argo CD does not delete it"; else said=$(why); fi
+        done <"$work/protect"
+        read_all
+    done
 }
 
 # --- the set ----------------------------------------------------------------------------------------------------------
@@ -325,6 +341,7 @@ while [ -s "$work/sets" ]; do
     stop_at_infeasible
     has retrying || break
 done
+protect_claims
 while IFS=$tab read -r name uid generation; do
     delete_set "$name" "$uid" "$generation"
     printf '%s\t%s\n' "$name" "$uid" >>"$work/gone"

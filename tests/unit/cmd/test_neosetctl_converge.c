@@ -63,7 +63,7 @@ static void volumes_grow_and_the_next_apply_changes_nothing(void **state)
     expect_resize(stage, "converge", IN_TIME, 0, "the same 3 pods, none restarted", NULL);
     int requests = count_requests(stage) - before_it;
     print_message("    %d requests for 3 claims, waiting included\n", requests);
-    assert_in_range(requests, 20, 2 * 3 + 40 + 30);
+    assert_in_range(requests, 20, 3 * 3 + 44 + 30); /* per PVC: dry run, expansion, annotations */
     assert_converged(stage, pods, "2Gi");
     CLEANUP_FREE char *after = set_text(stage);
     kubectl_apply(stage, "me");

@@ -93,7 +93,10 @@ static inline void add_pod(struct scene *scene, const char *name, const char *pa
 static inline void add_claim(struct scene *scene, const char *name, const char *patch)
 {
     CLEANUP_FREE char *text = xasprintf("{'metadata':{'name':'%s','namespace':'prod','uid':'c-%s','"
-                                        "resourceVersion':'4'},'spec':{'accessModes':["
+                                        "resourceVersion':'4','labels':{'app':'db'},'annotations':{"
+                                        "'argocd.argoproj.io/sync-options':'Prune=false,Delete=false',"
+                                        "'argocd.argoproj.io/compare-options':'IgnoreExtraneous'}},"
+                                        "'spec':{'accessModes':["
                                         "'ReadWriteOnce'],'resources':{'requests':{'storage':'1Gi'}},'"
                                         "storageClassName':'std','volumeName':'v'},"
                                         "'status':{'phase':'Bound','capacity':{'storage':'1Gi'}}}",
@@ -292,6 +295,8 @@ static inline void apply(struct scene *scene)
         change(named(scene->claims, step->name),
                "{'status':{'allocatedResources':{'storage':'2Gi'},'allocatedResourceStatuses':{'storage':"
                "'NodeResizePending'}}}");
+    } else if (step->kind == STEP_PATCH && step->resource == KUBE_CLAIM) {
+        merge(named(scene->claims, step->name), step->body);
     } else if (step->kind == STEP_CREATE_REVISION) {
         CLEANUP_FREE char *text = json_print(step->body);
         cJSON *kept = NULL;

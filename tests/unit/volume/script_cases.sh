@@ -91,7 +91,11 @@ judge_case() { # shell case-file
             (if $case.expect.outcome == "grow" or $case.expect.difference
              then ($patched | map(.name)) == $names and ($case.expect.items | all(. as $item | .to == null or ($patched | any(.name == $item.name and (.to | is_size($item.to))))))
                 and ([$writes[] | select(.delete) | .delete] == [$case.set])
+                and ($case.expect.protected | . == null or map(.name) == ([$writes[].protect | values] | sort))
              else $writes == [] end)' >/dev/null || { bad "$name" "written: $(tr '\n' ' ' <"$run/writes")"; return; }
+        while read -r item; do
+            grep -qF -- "PVC $item is skipped" "$run/out" || { bad "$name" "$item is not named"; return; }
+        done < <(gojq -r '.expect.skipped[]?.name' "$2")
     fi
     ok
 }
@@ -138,19 +142,24 @@ load() { # case-file
     done <"$run/claims"
 }
 
-look() { # all that could have been written: "kind name version size"
+look() { # all that could have been written: "kind name version size annotations"
     {
         curl -sS "$address/apis/apps/v1/statefulsets"
         curl -sS "$address/api/v1/persistentvolumeclaims"
-    } | gojq -r '.items[] | "\(.kind // "x") \(.metadata.namespace)/\(.metadata.name) \(.metadata.resourceVersion) \(.spec.resources.requests.storage // "-")"'
+    } | gojq -r '.items[] | "\(.kind // "x") \(.metadata.namespace)/\(.metadata.name) \(.metadata.resourceVersion) \(.spec.resources.requests.storage // "-") \(.metadata.annotations | tojson | @base64)"'
 }
 
 # What was written, in the words of the fake one.
 compare_looks() {
-    while read -r _ name version size; do
-        if ! grep -q " $name $version " "$run/before"; then jq -cn --arg name "${name#*/}" --arg size "$size" '{patch: $name, size: $size}'; fi
+    while read -r _ name version size annotations; do
+        ! grep -q " $name $version " "$run/before" || continue
+        if ! grep -q " $name .* $annotations\$" "$run/before"; then
+            jq -cn --arg name "${name#*/}" '{protect: $name}'
+            ! grep -q " $name [0-9]* $size " "$run/before" || continue
+        fi
+        jq -cn --arg name "${name#*/}" --arg size "$size" '{patch: $name, size: $size}'
     done <"$run/after" >"$run/writes"
-    while read -r _ name _ size; do
+    while read -r _ name _ size _; do
         if [ "$size" = - ] && ! grep -q " $name [0-9]* -" "$run/after"; then jq -cn --arg name "${name#*/}" '{delete: $name}'; fi
     done <"$run/before" >>"$run/writes"
 }
@@ -179,7 +188,8 @@ run_table() {
     local file name index shell chosen
     for file in "$cases"/*.json; do
         [ "${file##*/}" != fixture.json ] || continue
-        jq -c --slurpfile fixture "$cases/fixture.json" '.[] | $fixture[0] + .' "$file"
+        jq -c --slurpfile fixture "$cases/fixture.json" '.[] | $fixture[0] + . |
+            .claims[].metadata.labels //= $fixture[0].spec.selector.matchLabels' "$file"
     done | jq -c 'select(.expect | if has("exit") then .exit != null else true end)' >"$work/cases"
     index=0
     while read -r line; do
@@ -213,7 +223,7 @@ scene() { # name jq-filter-of-the-fixture: prepared for each shell in turn
 }
 expect() { # name exit words writes-as-one-line
     local got
-    got=$(gojq -r 'to_entries | map(if .key == "patch" then "grow " + .value elif .key == "delete" then "delete " + .value else empty end) | join(" ")' "$run/writes" | paste -sd ' ')
+    got=$(gojq -r 'select(.protect == null) | to_entries | map(if .key == "patch" then "grow " + .value elif .key == "delete" then "delete " + .value else empty end) | join(" ")' "$run/writes" | paste -sd ' ')
     if [ "$code" != "$2" ]; then
         bad "$1 ($shell)" "exit code $code, not $2"
     elif ! grep -qF -- "$3" "$run/out" "$run/err"; then
@@ -257,6 +267,14 @@ run_scenes() {
     expect "stopped between two claims" 1 "PVC data-db-1 was not expanded" "grow data-db-0"
     run_script "$shell"
     expect "and gone on with" 0 "gone; the next apply recreates it" "$BOTH delete db"
+    scene merged '.claims[0].metadata.annotations = {"argocd.argoproj.io/sync-options": "Prune=true,Prune=false, Delete=false "}'; run_script "$shell"
+    jq -c '.claims[0].metadata.annotations' "$run/state.json" >>"$run/out"
+    expect "a PVC keeps its own options" 0 \
+        'sync-options":"Prune=false,Prune=true,Prune=false, Delete=false ","argocd.argoproj.io/compare-options":"IgnoreExtraneous"}' "$BOTH delete db"
+    scene unprotected "$all"; FAKE_FAULTS=no-annotations run_script "$shell"
+    expect "a rejected annotation keeps the set" 1 "Argo CD does not delete them: data-db-0 data-db-1 (Error from server" "$BOTH"
+    run_script "$shell"
+    expect "and a rerun annotates the expanded PVCs" 0 "PVC data-db-1: annotated" "$BOTH delete db"
     scene born "$all"; FAKE_FAULTS=born run_script "$shell"
     expect "a claim that was born meanwhile grows too" 0 "PVC data-db-9: 1Gi -> 2Gi" "$BOTH grow data-db-9 delete db"
     # Report 37.

@@ -65,15 +65,21 @@ static void decide(const cJSON *test, struct volume_decision *ret)
     const cJSON *live_own = null_is_none(member(test, "live"));
     CLEANUP_JSON cJSON *desired = make_set(test, member(test, "declared"), NULL);
     CLEANUP_JSON cJSON *live = live_own ? make_set(test, live_own, member(test, "liveStatus")) : NULL;
-    CLEANUP_FREE char *before = json_print(member(test, "claims"));
+    CLEANUP_JSON cJSON *claims = json_copy(member(test, "claims"));
+    cJSON *claim;
+    cJSON_ArrayForEach (claim, claims)
+        if (!json_path(claim, "metadata", "labels", NULL))
+            json_add_item(json_get(claim, "metadata"), "labels",
+                          json_copy(json_path(fixture, "spec", "selector", "matchLabels", NULL)));
+    CLEANUP_FREE char *before = json_print(claims);
     volume_decide(&(struct volume_input){.desired = desired,
                                          .live = live,
-                                         .claims = member(test, "claims"),
+                                         .claims = claims,
                                          .others = member(test, "others"),
                                          .pods = member(test, "pods"),
                                          .classes = null_is_none(member(test, "classes"))},
                   ret);
-    CLEANUP_FREE char *after = json_print(member(test, "claims"));
+    CLEANUP_FREE char *after = json_print(claims);
     assert_string_equal(before, after);
 }
 
@@ -155,6 +161,8 @@ static size_t check(const cJSON *test)
     wrong += check_items("grown", json_get(expect, "grown"), &decision.grown);
     wrong += check_items("lagging", json_get(expect, "lagging"), &decision.lagging);
     wrong += check_items("terminating", json_get(expect, "terminating"), &decision.terminating);
+    wrong += check_items("skipped", json_get(expect, "skipped"), &decision.skipped);
+    wrong += check_items("protected", json_get(expect, "protected"), &decision.unprotected);
     wrong += check_text(json_get(expect, "says"), &decision);
     wrong += check_exit(expect, &decision);
     wrong += decision.recreate != (decision.outcome == VOLUME_GROW);
@@ -189,8 +197,9 @@ static size_t check_members(const cJSON *test)
     static const char *const keys[] = {"name",   "note",       "namespace", "set",    "spec",
                                        "live",   "liveStatus", "declared",  "claims", "classes",
                                        "others", "pods",       "expect",    NULL};
-    static const char *const expected[] = {"outcome", "items", "grown",      "lagging",     "terminating",
-                                           "says",    "exit",  "difference", "recoverable", NULL};
+    static const char *const expected[] = {"outcome",     "items",   "grown",     "lagging",
+                                           "terminating", "says",    "exit",      "difference",
+                                           "recoverable", "skipped", "protected", NULL};
     size_t wrong = !json_str(test, "name") || !json_get(json_get(test, "expect"), "items") ||
                    !json_get(json_get(test, "expect"), "exit");
     const cJSON *part;

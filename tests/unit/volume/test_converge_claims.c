@@ -416,6 +416,72 @@ static void where_only_claims_failed_the_set_is_left_alone(void **state)
     expect_end(scene, ERROR_NONE, "converged to data=2Gi");
 }
 
+/* Until data-db-0, which has an option of its own, and data-db-1 are to be annotated. */
+static void reach_protection(struct scene *scene)
+{
+    change(named(scene->claims, "data-db-0"),
+           "{'metadata':{'annotations':{'argocd.argoproj.io/sync-options':'Replace=false'}}}");
+    change(named(scene->claims, "data-db-1"), "{'metadata':{'annotations':null}}");
+    grow_all(scene);
+    look(scene);
+    expect(scene, CONVERGE_PROTECT);
+}
+
+static void claims_are_protected_before_the_delete_also_after_a_kill(void **state)
+{
+    struct scene *scene = *state;
+    reach_protection(scene);
+    CLEANUP_JSON cJSON *merged = parse("{'metadata':{'annotations':{'argocd.argoproj.io/sync-options':"
+                                       "'Prune=false,Delete=false,Replace=false'}}}");
+    assert_true(json_equal(scene->turn.step->body, merged));
+    assert_string_equal(scene->turn.step->uid, "c-data-db-0");
+    assert_string_equal(scene->turn.step->version, "4");
+    apply(scene);
+    converge_free(STEAL(scene->converge));
+    begin_desired(scene);
+    look(scene);
+    prove(scene);
+    look(scene);
+    expect(scene, CONVERGE_PROTECT);
+    assert_string_equal(scene->turn.step->name, "data-db-1");
+    apply(scene);
+    look(scene);
+    prove(scene);
+    expect(scene, CONVERGE_BACK_UP);
+}
+
+static void a_rejected_annotation_keeps_the_set(void **state)
+{
+    struct scene *scene = *state;
+    reach_protection(scene);
+    tell(scene, JOURNAL_REJECTED);
+    expect_end(scene, ERROR_FORBIDDEN, "while annotating PVCs");
+}
+
+static void a_removed_annotation_keeps_the_set(void **state)
+{
+    struct scene *scene = *state;
+    reach_protection(scene);
+    apply(scene);
+    tell(scene, JOURNAL_APPLIED);
+    look(scene);
+    expect_end(scene, ERROR_FAILED, "annotations from PVC data-db-1");
+}
+
+static void another_workloads_claim_is_named_and_neither_lowered_nor_awaited(void **state)
+{
+    struct scene *scene = *state;
+    set_size(scene->desired, "1Gi");
+    add_claim(scene, "data-db-7",
+              "{'metadata':{'labels':null},'spec':{'resources':{'requests':{'storage':'9Gi'}}},'status':{"
+              "'capacity':{'storage':'512Mi'},'allocatedResources':{'storage':'9Gi'},"
+              "'allocatedResourceStatuses':{'storage':'ControllerResizeInfeasible'}}}");
+    begin(scene, (struct converge_options){
+                     .desired = scene->desired, .recovers = true, .waits_for_file_system = true});
+    look(scene);
+    expect_end(scene, ERROR_NONE, "1 PVC is skipped: data-db-7");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +501,10 @@ int main(void)
         RULE(back_from_what_cannot_be_claims_are_lowered_above_what_they_have),
         RULE(nothing_is_written_while_the_driver_retries),
         RULE(a_volume_never_shrinks),
+        RULE(claims_are_protected_before_the_delete_also_after_a_kill),
+        RULE(a_rejected_annotation_keeps_the_set),
+        RULE(a_removed_annotation_keeps_the_set),
+        RULE(another_workloads_claim_is_named_and_neither_lowered_nor_awaited),
         RULE(claims_are_led_back_in_the_order_of_their_names),
         RULE(where_only_claims_failed_the_set_is_left_alone),
     };

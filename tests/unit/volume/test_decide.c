@@ -22,7 +22,8 @@ static cJSON *parse(const char *text)
 static cJSON *make_set(const char *templates)
 {
     CLEANUP_FREE char *text = xasprintf("{\"metadata\":{\"name\":\"db\",\"namespace\":\"ns\"},"
-                                        "\"spec\":{\"volumeClaimTemplates\":%s}}",
+                                        "\"spec\":{\"selector\":{\"matchLabels\":{\"app\":\"db\"}},"
+                                        "\"volumeClaimTemplates\":%s}}",
                                         templates);
     return parse(text);
 }
@@ -31,7 +32,8 @@ static cJSON *make_set(const char *templates)
     "{\"metadata\":{\"name\":\"" name "\"},\"spec\":{\"resources\":{\"requests\":{\"storage\":\"" size       \
     "\"}}}}"
 #define CLAIM(name, size)                                                                                    \
-    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\",\"resourceVersion\":\"7\"},"                \
+    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"u-" name "\",\"resourceVersion\":\"7\","                 \
+    "\"labels\":{\"app\":\"db\"}},"                                                                          \
     "\"spec\":{\"storageClassName\":\"std\",\"resources\":{\"requests\":{\"storage\":\"" size "\"}}},"       \
     "\"status\":{\"phase\":\"Bound\"}}"
 
@@ -100,7 +102,7 @@ static void json_holds_all_of_it(void **state)
         "grow\",\"recreate\":true,"
         "\"recoverable\":false,\"grown\":[{\"name\":\"data\",\"from\":\"1Gi\",\"to\":\"2Gi\"}],\"claims\":[{"
         "\"name\":\"data-db-0\",\"template\":\"data\",\"storageClassName\":\"std\",\"from\":\"1Gi\",\"to\":"
-        "\"2Gi\"}],\"refused\":[],\"lagging\":[],\"terminating\":[]}");
+        "\"2Gi\"}],\"refused\":[],\"lagging\":[],\"terminating\":[],\"skipped\":[]}");
     assert_true(json_equal(tree, wanted));
     CLEANUP_VOLUME_DECISION struct volume_decision refusal = {0};
     decide("[" TEMPLATE("data", "2Gi") "]", "[" TEMPLATE("data", "1Gi") "]", "[]", &refusal);

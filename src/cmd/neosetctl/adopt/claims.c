@@ -2,11 +2,11 @@
  *
  * What an adoption means for the StatefulSet's PVCs. A StatefulSet ignores a PVC that is smaller than its
  * template; a NeoSet expands it, and a volume cannot shrink again. And Argo CD spares the PVCs only while the
- * StatefulSet exists (neoset/model/claim_protection.h). */
+ * StatefulSet exists (volume/claim_protection.h). */
 #include "cmd/neosetctl/adopt/internal.h"
 
-#include "neoset/model/claim_protection.h"
 #include "neoset/model/selector.h"
+#include "volume/claim_protection.h"
 #include "volume/quantity.h"
 
 enum { PROTECTIONS_MAX = 10 };

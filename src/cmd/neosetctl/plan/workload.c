@@ -311,13 +311,13 @@ static void add_volume_refusal(struct forecast *forecast, const struct volume_de
 
 static void add_statefulset_volumes(struct workload *workload)
 {
-    struct volume_input input = {
-        .desired = workload->manifest, .live = workload->live, .pods = workload->pods};
+    struct volume_input input = {.desired = workload->manifest, .live = workload->live};
     CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
     volume_decide(&input, &decision);
-    if (decision.outcome == VOLUME_GROW) { /* only now are the PVCs needed */
+    if (decision.outcome == VOLUME_GROW) { /* only now are the PVCs and their users needed */
         volume_decision_done(&decision);
         input.claims = list_once(workload, KUBE_CLAIM);
+        input.pods = list_once(workload, KUBE_POD);
         volume_decide(&input, &decision);
     }
     if (decision.refused.count > 0)
@@ -325,10 +325,14 @@ static void add_statefulset_volumes(struct workload *workload)
     if (decision.outcome != VOLUME_GROW || (workload->input.dry_run && !check_resize(workload)))
         return;
     const struct volume_items *items = decision.claims.count > 0 ? &decision.claims : &decision.grown;
+    struct forecast_row *row = NULL;
     for (size_t i = 0; i < items->count; i++)
-        forecast_add(workload->forecast, FORECAST_GROW, items->items[i].name,
-                     "%s -> %s; needs `neosetctl resize converge` or `neosetctl apply`",
-                     items->items[i].from ? items->items[i].from : "no size", items->items[i].to);
+        row = forecast_add(workload->forecast, FORECAST_GROW, items->items[i].name,
+                           "%s -> %s; needs `neosetctl resize converge` or `neosetctl apply`",
+                           items->items[i].from ? items->items[i].from : "no size", items->items[i].to);
+    CLEANUP_FREE char *skipped = volume_decision_skipped_text(&decision);
+    if (row && skipped)
+        forecast_note(row, "%s", skipped);
 }
 
 /* --- the workload --------------------------------------------------------------------------------------- */

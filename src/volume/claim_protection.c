@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "neoset/model/claim_protection.h"
+#include "volume/claim_protection.h"
 
 #include "kube/object.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The annotations that keep Argo CD from deleting a PVC. A PVC gets the labels of its workload's selector,
- * and Argo CD can take one of those for its own tracking label. It spares only a StatefulSet's PVCs. */
+ * and Argo CD can take one of those for its own tracking label. It spares only the PVCs of a StatefulSet
+ * that exists. */
 #pragma once
 
 #include "base/json.h"

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Annotates the PVCs before the StatefulSet is deleted, so that Argo CD does not prune them while it is
+ * absent. */
+#include "volume/converge/internal.h"
+
+#include "volume/claim_protection.h"
+
+static const cJSON *unprotected_claim(const struct converge *converge, size_t index)
+{
+    ENSURE(index < converge->decision.unprotected.count);
+    return kube_object_find(converge->snapshot->claims, converge->decision.unprotected.items[index].name);
+}
+
+void choose_protection(struct converge *converge)
+{
+    for (size_t i = 0; i < converge->decision.unprotected.count; i++) {
+        const cJSON *claim = unprotected_claim(converge, i);
+        const char *uid = json_str(converge->annotated, kube_object_name(claim));
+        if (uid && str_equal(uid, kube_object_uid(claim))) {
+            converge_end(
+                converge, ERROR_FAILED,
+                xasprintf("StatefulSet %s is unchanged: another client or a webhook removed the "
+                          "argocd.argoproj.io annotations from PVC %s, and without them Argo CD could delete "
+                          "it during the resize. Allow the annotations and rerun the command",
+                          converge->name, kube_object_name(claim)));
+            return;
+        }
+    }
+    converge->claim = 0;
+    converge_go(converge, CONVERGE_PROTECT);
+}
+
+struct step_request *protect_step(const struct converge *converge)
+{
+    const cJSON *claim = unprotected_claim(converge, converge->claim);
+    const char *name = kube_object_name(claim);
+    struct step_request *request =
+        converge_step(converge, STEP_PATCH, KUBE_CLAIM, name, claim,
+                      xasprintf("PVC %s annotated so that Argo CD does not delete it", name));
+    request->body = claim_protection_patch(claim_protection_missing(claim));
+    return request;
+}
+
+void claim_protected(struct converge *converge)
+{
+    const cJSON *claim = unprotected_claim(converge, converge->claim);
+    json_set_str(converge->annotated, kube_object_name(claim), kube_object_uid(claim));
+    if (++converge->claim == converge->decision.unprotected.count)
+        converge_wait(converge, 0, NULL);
+}
