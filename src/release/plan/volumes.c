@@ -4,7 +4,7 @@
 #include "control/apply_step.h"
 #include "release/names.h"
 #include "release/plan/workload.h"
-#include "volume/decide/decide.h"
+#include "volume/decide/recover.h"
 #include "volume/expansion.h"
 #include "volume/quantity.h"
 
@@ -153,9 +153,7 @@ bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, cons
         if (!desired || !live || !capacity_of(claim) || growth_is_provided(growth) ||
             compare(request_of(claim), request_of(desired)) <= 0)
             continue;
-        /* Any other unmet request is somebody's own expansion, which is in progress. */
-        if (growth == GROWTH_INFEASIBLE || growth_holds_others(growth) ||
-            compare(request_of(claim), request_of(live)) == 0)
+        if (!recover_is_direct_expansion(live_set, claim))
             return true;
     }
     return false;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/decide/recover.h"
 
+#include "kube/fields.h"
 #include "kube/object.h"
+#include "volume/expansion.h"
+
+#define CONTROLLER_FIELD_MANAGER "neoset"
 
 enum { REFUSAL_MAX = 1 << 16 };
 
@@ -54,6 +58,24 @@ static bool look_at(const cJSON *set, const cJSON *desired, const cJSON *claim, 
                      &ret->declared_text);
 }
 
+/* Until a resize has recreated the StatefulSet, its requests differ from the live template. */
+static bool is_requested_by_controller(const cJSON *claim)
+{
+    const cJSON *entry = kube_fields_entry(json_path(claim, "metadata", "managedFields", NULL),
+                                           CONTROLLER_FIELD_MANAGER, "Update");
+    return json_path(entry, "fieldsV1", "f:spec", "f:resources", "f:requests", "f:storage", NULL) != NULL;
+}
+
+bool recover_is_direct_expansion(const cJSON *set, const cJSON *claim)
+{
+    struct candidate live;
+    bool follows_template =
+        look_at(set, set, claim, &live) && quantity_compare(&live.request, &live.declared) == 0;
+    candidate_done(&live);
+    return !follows_template && !is_requested_by_controller(claim) &&
+           growth_of(claim, 0) != GROWTH_INFEASIBLE;
+}
+
 static void add_claim(const struct candidate *candidate, struct volume_items *claims)
 {
     struct volume_item *item = volume_items_add(claims, kube_object_name(candidate->claim));
@@ -67,7 +89,7 @@ static void add_claim(const struct candidate *candidate, struct volume_items *cl
     item->version = xstrdup_or_null(kube_object_version(candidate->claim));
 }
 
-void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims, bool skips_large,
+void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims, bool is_unattended,
                     struct volume_decision *decision, char **ret_refusal)
 {
     CLEANUP_BUF struct buf refusal = BUF_INIT(REFUSAL_MAX);
@@ -80,6 +102,8 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
         struct candidate candidate;
         bool is_ours = look_at(set, desired, claim, &candidate);
         int above = is_ours ? quantity_compare(&candidate.request, &candidate.declared) : 0;
+        if (above > 0 && is_unattended && recover_is_direct_expansion(set, claim))
+            above = 0;
         if (above > 0 && quantity_compare(&candidate.capacity, &candidate.declared) >= 0)
             buf_addf(&refusal, "%s%s has %s and requests %s", refusal.length > 0 ? "; " : "",
                      kube_object_name(claim), candidate.capacity_text, candidate.request_text);
@@ -88,7 +112,7 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
         candidate_done(&candidate);
     }
     volume_items_sort(&decision->claims);
-    if (refusal.length > 0 && !skips_large) {
+    if (refusal.length > 0 && !is_unattended) {
         *ret_refusal =
             xasprintf("cannot lower the storage requests: %s; choose a size above the capacity of these PVCs",
                       buf_text(&refusal));

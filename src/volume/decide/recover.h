@@ -10,6 +10,10 @@
 /* Amends a result of volume_decide() that refuses to shrink, or that leaves PVCs above the declared sizes.
  * The outcome becomes GROW, and each PVC to lower is added with its request as `from` and the declared size
  * as `to`. If that is impossible, *ret_refusal names every PVC that prevents it, and the caller frees it.
- * Otherwise it is NULL. With skips_large, such PVCs keep their request instead. */
-void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims, bool skips_large,
+ * Otherwise it is NULL. With is_unattended, such PVCs keep their request instead, and so do direct
+ * expansions. */
+void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims, bool is_unattended,
                     struct volume_decision *decision, char **ret_refusal);
+/* Someone else chose the PVC's request, and the storage driver may still meet it. set: the live StatefulSet.
+ */
+bool recover_is_direct_expansion(const cJSON *set, const cJSON *claim);

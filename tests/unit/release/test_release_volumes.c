@@ -120,6 +120,62 @@ SCENARIO(a_failed_list_of_pvcs_does_not_end_an_expansion)
     assert_string_equal(status_of("conditions.Ready.status"), "False");
 }
 
+static void fail_and_retry(const char *size)
+{
+    request("PATCH", CLAIM "/status", KUBE_MERGE,
+            TEXT("status: {allocatedResources: {storage: %s}, conditions: [{type: ControllerResizeError, "
+                 "status: 'True', message: pool is full}]}",
+                 size));
+}
+
+SCENARIO(an_unfinished_direct_expansion_is_not_lowered)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "never");
+    edit(CLAIM, "spec: {resources: {requests: {storage: 9Gi}}}");
+    fail_and_retry("9Gi");
+    set_size("1Gi", "3Gi");
+    assert_string_equal(field(CLAIM, REQUEST), "9Gi");
+    request("PATCH", CLAIM "/status", KUBE_MERGE, "status: {capacity: {storage: 9Gi}, conditions: null}");
+    assert_converged();
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "3Gi");
+}
+
+SCENARIO(nor_while_another_pvc_is_lowered)
+{
+    const char *other = V1 "/persistentvolumeclaims/repo-data-gitlab-gitaly-1";
+    run_volumes();
+    install("9.9.1");
+    edit(GITALY, "spec: {replicas: 2}"); /* the repair leaves the second PVC behind */
+    run_for(60);
+    set_resizer(CLAIM, "never");
+    set_resizer(other, "never");
+    set_size("1Gi", "9Gi");
+    edit(other, "spec: {resources: {requests: {storage: 20Gi}}}");
+    set_size("9Gi", "3Gi");
+    assert_string_equal(field(CLAIM, REQUEST), "3Gi");
+    assert_string_equal(field(other, REQUEST), "20Gi");
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "3Gi");
+}
+
+/* The template still has the old size, so only the field manager shows whose request this is. */
+SCENARIO(our_own_request_is_lowered_while_the_driver_retries)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "never");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    change_values();
+    await_status("conditions.Progressing.reason", "ApplyPending");
+    run_for(5);
+    fail_and_retry("9Gi");
+    run_for(120);
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
+    set_size("9Gi", "3Gi");
+    assert_string_equal(field(CLAIM, REQUEST), "3Gi");
+}
+
 /* --- PVCs that the chart renders --- */
 
 static void install_with_claim(const char *version)
@@ -232,9 +288,7 @@ SCENARIO(nor_while_the_storage_driver_keeps_failing)
     chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
     await_status("conditions.Progressing.reason", "ApplyPending");
     run_for(5);
-    request("PATCH", CLAIM "/status", KUBE_MERGE,
-            "status: {allocatedResources: {storage: 9Gi}, conditions: [{type: ControllerResizeError, status: "
-            "'True', message: pool is full}]}");
+    fail_and_retry("9Gi");
     run_for(120);
     assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
     set_version("9.9.1");
@@ -309,6 +363,9 @@ int main(int argc, char **argv)
         release_test(values_for_the_new_chart_wait_with_the_hop),
         release_test(after_a_restart_such_a_hop_waits_for_a_dry_run),
         release_test(but_a_dry_run_does_not_clear_a_failed_resize),
+        release_test(an_unfinished_direct_expansion_is_not_lowered),
+        release_test(nor_while_another_pvc_is_lowered),
+        release_test(our_own_request_is_lowered_while_the_driver_retries),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
