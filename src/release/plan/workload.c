@@ -46,6 +46,17 @@ void workload_add_replicas(struct replica_counts *sum, const struct kube_ref *re
     sum->updated += MIN(counts.updated, counts.desired);
 }
 
+/* With OrderedReady, a StatefulSet updates no pod while one is not Ready, even if that one is outdated. The
+ * status shows that when no pod has the new template yet, or when the template was rolled back. */
+static bool has_stuck_pod(const cJSON *live, struct replica_counts counts)
+{
+    const char *revision = json_path_str(live, "status", "updateRevision", NULL);
+    return revision && !str_equal(json_path_str(live, "spec", "podManagementPolicy", NULL), "Parallel") &&
+           counts.ready < counts.total && counts.updated < counts.total &&
+           (counts.updated == 0 ||
+            str_equal(revision, json_path_str(live, "status", "currentRevision", NULL)));
+}
+
 char *workload_why_not_ready(const struct kube_ref *ref, const cJSON *live)
 {
     const char *kind = kube_resource_info(ref->resource)->kind;
@@ -53,8 +64,11 @@ char *workload_why_not_ready(const struct kube_ref *ref, const cJSON *live)
         return xasprintf("%s %s %s.", kind, ref->name, live ? "is terminating" : "does not exist");
     struct replica_counts counts = count_replicas(kind, live);
     if (counts.ready < counts.desired)
-        return xasprintf("%s %s has %" PRId64 " of %" PRId64 " replicas ready.", kind, ref->name,
-                         counts.ready, counts.desired);
+        return xasprintf("%s %s has %" PRId64 " of %" PRId64 " replicas ready.%s", kind, ref->name,
+                         counts.ready, counts.desired,
+                         has_stuck_pod(live, counts) ? " With OrderedReady, Kubernetes does not update a pod "
+                                                       "that is not Ready: if it stays so, delete that pod."
+                                                     : "");
     if (json_int64_or(json_get(live, "status"), "observedGeneration", 0) < kube_object_generation(live))
         return xasprintf("%s %s has a change that its controller has not observed yet.", kind, ref->name);
     return NULL;

@@ -241,13 +241,26 @@ static const char *cause_text(const struct release_view *view)
     return *view->message ? view->message : "Its status gives no cause.";
 }
 
+/* The change that waits may be the fix for the workload that is not ready. */
+static const char *pending_apply(const struct release_view *view)
+{
+    const cJSON *progressing = kube_object_condition(view->object, PROGRESSING);
+    bool is_pending = str_equal(json_str(progressing, "reason"), "ApplyPending");
+    return is_pending && view->is_observed && !kube_object_is_deleting(view->object)
+               ? text_at(progressing, "message")
+               : "";
+}
+
 char *release_view_cause(const struct release_view *view)
 {
     if (view->is_settled)
         return xasprintf("%s in %s is not waiting for anything.", view->name, view->namespace);
     const char *state = view->is_refused ? "cannot follow its spec" : "is waiting";
-    return xasprintf("%s in %s %s: %s", view->name, view->namespace, view->has_failed ? "has failed" : state,
-                     cause_text(view));
+    const char *cause = cause_text(view), *pending = pending_apply(view);
+    bool adds_pending = *pending && !str_equal(cause, pending);
+    return xasprintf("%s in %s %s: %s%s%s", view->name, view->namespace,
+                     view->has_failed ? "has failed" : state, cause, adds_pending ? " " : "",
+                     adds_pending ? pending : "");
 }
 
 static bool has_reason(const struct release_view *view, const char *part)

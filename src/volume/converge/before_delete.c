@@ -110,6 +110,14 @@ static bool is_fully_proven(const struct converge *converge)
     return str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set));
 }
 
+/* In whole minutes, because a controller writes its status each time the phrase changes. */
+static void wait_for_ready(struct converge *converge, const char *phrase, int64_t left_us)
+{
+    int minutes = (int)((left_us - 1) / (60 * US_PER_S)) + 1;
+    converge_wait(converge, POLL_US,
+                  xasprintf("%s (this wait ends by itself within %d min)", phrase, minutes));
+}
+
 static void choose_quiet(struct converge *converge)
 {
     bool is_waiting_for_ready = false;
@@ -132,13 +140,14 @@ static void choose_quiet(struct converge *converge)
         converge->unready_boot_us = 0;
     else if (converge->unready_boot_us == 0)
         converge->unready_boot_us = now_us;
-    bool is_healed_enough = is_waiting_for_ready && now_us - converge->unready_boot_us >= HEAL_US;
-    if (phrase && !is_healed_enough) {
-        converge_wait(converge, POLL_US, phrase);
-        return;
-    }
+    int64_t left_us = converge->unready_boot_us + HEAL_US - now_us;
+    if (phrase && !is_waiting_for_ready)
+        converge_wait(converge, POLL_US, STEAL(phrase));
+    else if (phrase && left_us > 0)
+        wait_for_ready(converge, phrase, left_us);
+    else
+        begin_checks(converge, true);
     free(phrase);
-    begin_checks(converge, true);
 }
 
 static void refuse_shortage(struct converge *converge, const char *shortage)

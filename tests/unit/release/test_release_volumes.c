@@ -4,6 +4,8 @@
  * is failing. */
 #include "release_scene.h"
 
+#include "release/plan/workload.h"
+
 #define CLAIM V1 "/persistentvolumeclaims/repo-data-gitlab-gitaly-0"
 #define OBJECTS V1 "/persistentvolumeclaims/objects"
 #define REQUEST "spec.resources.requests.storage"
@@ -174,6 +176,28 @@ SCENARIO(our_own_request_is_lowered_while_the_driver_retries)
     assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
     set_size("9Gi", "3Gi");
     assert_string_equal(field(CLAIM, REQUEST), "3Gi");
+}
+
+SCENARIO(a_pod_that_holds_back_its_own_update_is_to_be_deleted)
+{
+    static const struct {
+        const char *policy, *status;
+        bool is_advised;
+    } cases[] = {
+        {"OrderedReady", "readyReplicas: 1, updatedReplicas: 0, updateRevision: b", true},
+        {"OrderedReady", "readyReplicas: 1, updatedReplicas: 1, updateRevision: a", true},  /* rolled back */
+        {"OrderedReady", "readyReplicas: 1, updatedReplicas: 1, updateRevision: b", false}, /* rolling out */
+        {"OrderedReady", "readyReplicas: 1, updatedReplicas: 2, updateRevision: a", false},
+        {"Parallel", "readyReplicas: 1, updatedReplicas: 0, updateRevision: b", false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *set = from_yaml(TEXT(
+            "{spec: {replicas: 2, podManagementPolicy: %s}, status: {replicas: 2, currentRevision: a, %s}}",
+            cases[i].policy, cases[i].status));
+        CLEANUP_FREE char *why = workload_why_not_ready(&(struct kube_ref){KUBE_STATEFULSET, "n", "db"}, set);
+        assert_contains(why, "1 of 2 replicas ready");
+        assert_int_equal(strstr(why, "delete that pod") != NULL, cases[i].is_advised);
+    }
 }
 
 /* --- PVCs that the chart renders --- */
@@ -366,6 +390,7 @@ int main(int argc, char **argv)
         release_test(an_unfinished_direct_expansion_is_not_lowered),
         release_test(nor_while_another_pvc_is_lowered),
         release_test(our_own_request_is_lowered_while_the_driver_retries),
+        release_test(a_pod_that_holds_back_its_own_update_is_to_be_deleted),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -47,6 +47,8 @@ static void the_reason_and_the_cause_follow_the_conditions(void **state)
          "is waiting: No controller has reconciled its current spec yet."},
         {"'phase':'Running'", READY "," CONDITION("Progressing", "True", "ApplyPending"), "ApplyPending", "",
          "is waiting: About ApplyPending."},
+        {"'phase':'Preparing'", NOT_READY "," CONDITION("Progressing", "True", "ApplyPending"),
+         "WorkloadsNotReady", "", "is waiting: About WorkloadsNotReady. About ApplyPending."},
         {"'phase':'Running'", READY "," CONDITION("Upgradeable", "False", "DowngradeRefused"), "",
          "DowngradeRefused", "cannot follow its spec: About DowngradeRefused."},
         {"'phase':'Upgrading'", NOT_READY "," CONDITION("Progressing", "True", "UpgradingRails"),

@@ -439,9 +439,10 @@ static void unready_pods_are_waited_for_three_minutes_when_they_may_be_unready(v
     probe_and_grow(scene);
     change(named(scene->pods, "db-1"), "{'status':{'conditions':[]}}");
     look(scene);
-    expect_phrase(scene, "db-1 is not ready");
+    expect_phrase(scene, "db-1 is not ready (this wait ends by itself within 3 min)");
     scene->boot_us += 179 * US_PER_S;
     look(scene);
+    expect_phrase(scene, "within 1 min");
     expect(scene, CONVERGE_READ);
     scene->boot_us += 2 * US_PER_S;
     look(scene);
