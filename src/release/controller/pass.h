@@ -280,6 +280,9 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
 enum progress resize_finish_all(struct pass *pass, const char *namespace);
 bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live);
 
+/* volumes.c: FAILED when pass->chart keeps a size that the status reports as infeasible. */
+enum progress volumes_check_candidate(struct pass *pass);
+
 /* hooks.c */
 /* For a task that precedes the hooks: anything but DONE is reported, and leaves only repairs. False for
  * PENDING. */

@@ -423,13 +423,27 @@ static enum progress check_by_dry_run(struct pass *pass)
     return try_candidate(pass);
 }
 
+/* The hop would restart pods on volumes that did not get their size. One that lowers the size is the fix. */
+static bool check_sizes(struct pass *pass)
+{
+    enum progress progress = volumes_check_candidate(pass);
+    if (progress == FAILED || progress == WAITING) {
+        pass_condition(pass, UPGRADEABLE, false, "ApplyFailing", "The upgrade to %s waits. %s",
+                       pass->target.next.text, pass->why);
+        postpone_hop(pass);
+    }
+    return progress != PENDING;
+}
+
 /* A stage ends only when all its objects are applied, so the hop would stop with components on two versions.
  * A resize holds its StatefulSet's apply for as long as the storage driver retries. */
 bool task_check_last_apply(struct pass *pass)
 {
     bool is_resizing = str_equal(resize_state(pass->release), "Resizing");
-    if (!pass->is_hop || has_begun_hop(pass) || !(pass->release->is_apply_failing || is_resizing))
+    if (!pass->is_hop || has_begun_hop(pass))
         return true;
+    if (!pass->release->is_apply_failing && !is_resizing)
+        return check_sizes(pass);
     const char *running = pass->target.running.text, *next = pass->target.next.text;
     CLEANUP_FREE char *values =
         pass->target.is_unattended

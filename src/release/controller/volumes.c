@@ -6,9 +6,9 @@
 #include "release/controller/pass.h"
 #include "volume/expansion.h"
 
-static enum progress survey_volumes(struct pass *pass, struct volume_survey *survey)
+static enum progress survey_volumes(struct pass *pass, const struct object_set *plan,
+                                    struct volume_survey *survey)
 {
-    const struct object_set *plan = pass->release->plan;
     for (size_t i = 0; i < plan->count; i++) {
         const struct release_object *object = plan->items[i];
         const struct response *claims = NULL;
@@ -18,6 +18,19 @@ static enum progress survey_volumes(struct pass *pass, struct volume_survey *sur
         volume_survey_add(survey, plan, object, claims->body);
     }
     return DONE;
+}
+
+enum progress volumes_check_candidate(struct pass *pass)
+{
+    if (!release_condition_is_failure(kube_object_condition(pass->core, VOLUMES_CONVERGED)))
+        return DONE;
+    CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
+    AWAIT(survey_volumes(pass, pass->chart, &survey));
+    if (!survey.renders_infeasible)
+        return DONE;
+    return pass_because(pass, FAILED,
+                        "It keeps a volume size that the storage driver cannot provide; see "
+                        "VolumesConverged. Lower the size in spec.chart.values.");
 }
 
 /* The reasons are those of a NeoSet. *ret_detail may be NULL. */
@@ -62,7 +75,7 @@ bool task_check_volumes(struct pass *pass)
     if (!pass->release->plan)
         return true;
     CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
-    enum progress progress = survey_volumes(pass, &survey);
+    enum progress progress = survey_volumes(pass, pass->release->plan, &survey);
     if (progress == FAILED)
         set_condition(pass, VOLUMES_UNVERIFIED, pass->why);
     if (progress == DONE)

@@ -75,6 +75,8 @@ static void add_claim(struct volume_survey *survey, const cJSON *claim, const cJ
     const char *name = kube_object_name(claim), *request = text_of(request_of(claim));
     enum growth growth = growth_of(claim, 0);
     survey->count++;
+    if (growth == GROWTH_INFEASIBLE && compare(size, request_of(claim)) >= 0)
+        survey->renders_infeasible = true;
     if (!str_equal(json_path_str(claim, "status", "phase", NULL), "Bound")) {
         keep_first(&survey->unbound, xasprintf("PVC %s is not Bound", name));
     } else if (compare(capacity_of(claim), size) >= 0) {

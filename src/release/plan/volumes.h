@@ -9,8 +9,9 @@
 /* Each text describes the first such PVC, or is NULL. */
 struct volume_survey {
     size_t count;
-    size_t done;      /* they have at least the rendered size */
-    char *infeasible; /* with the remedy */
+    size_t done;             /* they have at least the rendered size */
+    char *infeasible;        /* with the remedy */
+    bool renders_infeasible; /* the chart asks for at least an infeasible request */
     char *expanding;
     bool has_error; /* the driver or the node reported one for `expanding` */
     char *too_small;

@@ -370,6 +370,39 @@ SCENARIO(but_a_dry_run_does_not_clear_a_failed_resize)
     assert_contains(message_of("Upgradeable"), "Select version 9.8.4");
 }
 
+/* Every object is applied, because the driver responds only after the StatefulSet was recreated. */
+static void fail_late_before_an_upgrade(void)
+{
+    run_volumes();
+    install("9.8.4");
+    set_resizer(CLAIM, "never");
+    chart_replace("9.8.4", "storage: 1Gi", "storage: 9Gi");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    run_for(120);
+    set_resizer(CLAIM, "max=5Gi");
+    await_status("phase", "Failed");
+}
+
+SCENARIO(no_hop_starts_with_an_infeasible_size)
+{
+    fail_late_before_an_upgrade();
+    set_version("9.9.1");
+    assert_no_hop_for(60);
+    assert_contains(message_of("Upgradeable"), "Lower the size");
+    restart_controller();
+    assert_no_hop_for(60);
+}
+
+SCENARIO(unless_the_hop_lowers_that_size)
+{
+    fail_late_before_an_upgrade();
+    chart_replace("9.9.1", "storage: 9Gi", "storage: 3Gi");
+    edit(CORE, "spec: {version: {version: 9.9.1}, chart: {values: {lowered: true}}}");
+    await_status("version", "9.9.1");
+    assert_converged();
+    assert_string_equal(field(CLAIM, "status.capacity.storage"), "3Gi");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -391,6 +424,8 @@ int main(int argc, char **argv)
         release_test(nor_while_another_pvc_is_lowered),
         release_test(our_own_request_is_lowered_while_the_driver_retries),
         release_test(a_pod_that_holds_back_its_own_update_is_to_be_deleted),
+        release_test(no_hop_starts_with_an_infeasible_size),
+        release_test(unless_the_hop_lowers_that_size),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
