@@ -111,8 +111,9 @@ static bool task_read(struct pass *pass)
         /* The pass that ended a hop may not have learned that its status write landed. */
         if (release->running && !str_equal(release->running->version, json_str(pass_status(pass), "version")))
             object_set_assign(&release->running, NULL);
-        if (!release->plan)
-            release->is_apply_failing = release_status_shows_failing_apply(core);
+        /* A pass that ends before the apply may overwrite what showed it, so this only ever sets it. */
+        if (!release->plan && release_status_shows_failing_apply(core))
+            release->is_apply_failing = true;
         operations_follow_status(pass);
     }
     return true;

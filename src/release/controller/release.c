@@ -30,6 +30,7 @@ void release_forget_state(struct release *release)
     release->edit = (struct last_edit){0};
     release->observed = (struct observed){0};
     release->pruned_generation = 0;
+    release->is_apply_failing = false;
 }
 
 void release_free(struct release *release)

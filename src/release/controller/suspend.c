@@ -6,6 +6,16 @@
 
 #include <inttypes.h>
 
+/* The readiness check would replace it, and a new process could then begin a hop over that failure. */
+static void keep_apply_failure(struct pass *pass)
+{
+    const cJSON *available = kube_object_condition(pass->core, AVAILABLE);
+    const char *reason = json_str(available, "reason");
+    if (pass->release->is_apply_failing &&
+        (str_equal(reason, "ApplyFailed") || str_equal(reason, "RepairFailed")))
+        json_set_item(pass->conditions, AVAILABLE, json_copy(available));
+}
+
 bool task_check_suspend(struct pass *pass)
 {
     if (!spec_is_suspended(pass->core))
@@ -21,6 +31,7 @@ bool task_check_suspend(struct pass *pass)
             "resume, which takes back what was edited by hand.");
     else
         pass_condition(pass, PROGRESSING, true, "Suspending", "%s", pass->why);
+    keep_apply_failure(pass);
     pass_limit(pass, SCOPE_OBSERVE);
     return true;
 }

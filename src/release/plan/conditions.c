@@ -90,15 +90,18 @@ bool release_condition_is_failure(const cJSON *condition)
     return false;
 }
 
-/* A task before the apply can report ApplyFailed too, but does not repeat it in Progressing. */
+/* A task before the apply can report ApplyFailed too, but does not repeat it in Progressing.
+ * Suspending overwrites that message, so the two then look alike. */
 bool release_status_shows_failing_apply(const cJSON *core)
 {
     const cJSON *available = kube_object_condition(core, AVAILABLE);
+    const cJSON *progressing = kube_object_condition(core, PROGRESSING);
     return has(available, "reason", "RepairFailed") ||
-           (has(kube_object_condition(core, PROGRESSING), "reason", "ApplyPending") &&
+           (has(progressing, "reason", "ApplyPending") &&
             has(kube_object_condition(core, VOLUMES_CONVERGED), "status", "False")) ||
            (has(available, "reason", "ApplyFailed") &&
-            has(kube_object_condition(core, PROGRESSING), "message", json_str(available, "message")));
+            (has(progressing, "message", json_str(available, "message")) ||
+             has(progressing, "reason", SUSPENDED)));
 }
 
 const char *release_phase(const cJSON *conditions, bool is_upgrading)

@@ -403,6 +403,42 @@ SCENARIO(unless_the_hop_lowers_that_size)
     assert_string_equal(field(CLAIM, "status.capacity.storage"), "3Gi");
 }
 
+static void fail_and_suspend(bool restarts_first)
+{
+    install("9.8.4");
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    edit(V1 "/services/gitlab-webservice", "metadata: {labels: {app: other}}");
+    await_status("phase", "Failed");
+    edit(CORE, "spec: {suspend: true}");
+    if (restarts_first)
+        restart_controller();
+    await_status("phase", "Suspended");
+    run_for(60);
+}
+
+static void assert_resumed_hop_waits(void)
+{
+    edit(CORE, "spec: {suspend: false, version: {version: 9.9.1}, chart: {values: {new: true}}}");
+    assert_no_hop_for(60);
+    kubesim_fault_clear(lab.sim);
+    run_for(660);
+    assert_string_equal(status_of("version"), "9.9.1");
+}
+
+SCENARIO(a_failing_apply_is_remembered_while_suspended)
+{
+    fail_and_suspend(false);
+    restart_controller();
+    run_for(30);
+    assert_resumed_hop_waits();
+}
+
+SCENARIO(also_when_the_new_process_suspends)
+{
+    fail_and_suspend(true);
+    assert_resumed_hop_waits();
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -426,6 +462,8 @@ int main(int argc, char **argv)
         release_test(a_pod_that_holds_back_its_own_update_is_to_be_deleted),
         release_test(no_hop_starts_with_an_infeasible_size),
         release_test(unless_the_hop_lowers_that_size),
+        release_test(a_failing_apply_is_remembered_while_suspended),
+        release_test(also_when_the_new_process_suspends),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
