@@ -423,6 +423,21 @@ static enum progress check_by_dry_run(struct pass *pass)
     return try_candidate(pass);
 }
 
+/* Whether applying the running chart can show that the cause is gone. False while that chart is rendered. */
+static bool find_whether_repairable(struct pass *pass, bool *ret)
+{
+    const struct object_set *plan = pass->release->plan;
+    if (plan || holds_values_back(pass)) {
+        /* An API that was removed does not come back, and a new process does not know the applied values. */
+        *ret = plan && !plan->unserved->child;
+        return true;
+    }
+    if (!render(&pass->running, pass->target.running.text))
+        return false;
+    *ret = !pass->running.reason;
+    return true;
+}
+
 /* The hop would restart pods on volumes that did not get their size. One that lowers the size is the fix. */
 static bool check_sizes(struct pass *pass)
 {
@@ -444,6 +459,9 @@ bool task_check_last_apply(struct pass *pass)
         return true;
     if (!pass->release->is_apply_failing && !is_resizing)
         return check_sizes(pass);
+    bool is_repairable = false;
+    if (!is_resizing && !find_whether_repairable(pass, &is_repairable))
+        return false;
     const char *running = pass->target.running.text, *next = pass->target.next.text;
     CLEANUP_FREE char *values =
         pass->target.is_unattended
@@ -455,13 +473,12 @@ bool task_check_last_apply(struct pass *pass)
             "The upgrade to %s starts once the resize has ended. VolumesConverged reports any error "
             "of the storage driver.%s",
             next, values);
-    } else if (pass->release->plan || !holds_values_back(pass)) {
+    } else if (is_repairable) {
         pass_condition(
             pass, UPGRADEABLE, false, "ApplyFailing",
             "The upgrade to %s starts once chart %s is fully applied. Fix what Available reports.%s", next,
             running, values);
     } else {
-        /* A new process cannot render what runs, so no repair will show that the cause is gone. */
         enum progress progress = check_by_dry_run(pass);
         if (progress == PENDING || progress == DONE)
             return progress == DONE;

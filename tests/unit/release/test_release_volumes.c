@@ -439,6 +439,35 @@ SCENARIO(also_when_the_new_process_suspends)
     assert_resumed_hop_waits();
 }
 
+SCENARIO(a_hop_may_drop_an_api_that_is_no_longer_served)
+{
+    install("9.8.4");
+    chart_add("9.8.4", "{apiVersion: example.com/v1, kind: Rule, metadata: {name: x}}");
+    chart_add("9.9.1", "{apiVersion: example.com/v1, kind: Rule, metadata: {name: x}}");
+    await_status("phase", "Failed");
+    set_version("9.9.1");
+    assert_no_hop_for(60);
+    chart_reset("9.9.1");
+    await_status("version", "9.9.1");
+    await_status("phase", "Running");
+}
+
+SCENARIO(a_dry_run_decides_when_the_running_chart_no_longer_renders)
+{
+    install("9.8.4");
+    fault(lab.scene, "403,verb=patch,resource=services,times=0");
+    delete_object(V1 "/services/gitlab-webservice");
+    await_status("phase", "Failed");
+    set_version("9.9.1");
+    assert_no_hop_for(60);
+    chart_add("9.8.4", "{apiVersion: v1, kind: Namespace, metadata: {name: refused}}");
+    restart_controller();
+    assert_no_hop_for(60);
+    kubesim_fault_clear(lab.sim);
+    run_for(660);
+    assert_string_equal(status_of("version"), "9.9.1");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -464,6 +493,8 @@ int main(int argc, char **argv)
         release_test(unless_the_hop_lowers_that_size),
         release_test(a_failing_apply_is_remembered_while_suspended),
         release_test(also_when_the_new_process_suspends),
+        release_test(a_hop_may_drop_an_api_that_is_no_longer_served),
+        release_test(a_dry_run_decides_when_the_running_chart_no_longer_renders),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
