@@ -351,8 +351,8 @@ static bool is_refused_lagging(struct converge *converge)
         return false;
     }
     converge_end(converge, ERROR_FAILED,
-                 xasprintf("StatefulSet %s has the new sizes, but %s; fix the cause and rerun the command",
-                           converge->name, text));
+                 xasprintf("StatefulSet %s has the new sizes, but %s; fix the cause%s", converge->name, text,
+                           converge_rerun_text(converge)));
     return true;
 }
 

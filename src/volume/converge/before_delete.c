@@ -153,8 +153,8 @@ static void choose_quiet(struct converge *converge)
 static void refuse_shortage(struct converge *converge, const char *shortage)
 {
     converge_end(converge, ERROR_FAILED,
-                 xasprintf("StatefulSet %s: %s: raise the quota and rerun the command (%s)", converge->name,
-                           shortage,
+                 xasprintf("StatefulSet %s: %s: raise the quota%s (%s)", converge->name, shortage,
+                           converge_rerun_text(converge),
                            converge->has_written ? "PVCs already patched keep their new request"
                                                  : "nothing was written"));
 }

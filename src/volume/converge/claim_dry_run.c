@@ -52,7 +52,7 @@ const char *claim_check_text(enum claim_check_verdict verdict)
     case CLAIM_CHECK_PERMISSION:
         return "you need the RBAC permission `patch persistentvolumeclaims`";
     case CLAIM_CHECK_QUOTA:
-        return "the size exceeds a ResourceQuota or LimitRange; raise the limit and rerun the command";
+        return "the size exceeds a ResourceQuota or LimitRange; raise the limit";
     case CLAIM_CHECK_EITHER:
         return "its StorageClass does not allow expansion, or a ResourceQuota is exhausted (permission to "
                "list StorageClasses is needed to tell which)";

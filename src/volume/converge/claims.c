@@ -131,8 +131,8 @@ void refuse_contested(struct converge *converge, const struct volume_item *claim
     CLEANUP_FREE char *text = contested_text(claim);
     converge_end(converge, ERROR_FAILED,
                  xasprintf("StatefulSet %s: PVC %s has a competing writer: %s. StatefulSet %s is unchanged. "
-                           "Make both use the same size, then rerun the command",
-                           converge->name, claim->name, text, converge->name));
+                           "Make both use the same size%s",
+                           converge->name, claim->name, text, converge->name, converge_rerun_text(converge)));
 }
 
 bool yields_lagging(struct converge *converge, const struct volume_item *claim)
@@ -181,9 +181,9 @@ void claim_rejected(struct converge *converge, const struct converge_outcome *ou
                  xasprintf("StatefulSet %s: PVC %s cannot be expanded from %s to %s although its dry run "
                            "passed: %s. The PVCs together may exceed a ResourceQuota, or the StorageClass "
                            "may no longer allow expansion. %d PVCs already patched keep their new request. "
-                           "StatefulSet %s is unchanged. Fix the cause and rerun the command",
+                           "StatefulSet %s is unchanged. Fix the cause%s",
                            converge->name, claim->name, claim->from ? claim->from : "none", claim->to, words,
-                           converge->grown, converge->name));
+                           converge->grown, converge->name, converge_rerun_text(converge)));
 }
 
 struct step_request *expand_step(const struct converge *converge)

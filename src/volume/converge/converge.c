@@ -265,6 +265,11 @@ static cJSON *operation_detail(const struct converge *converge)
     return detail;
 }
 
+const char *converge_rerun_text(const struct converge *converge)
+{
+    return converge->options.is_unattended ? "" : " and rerun the command";
+}
+
 struct step_request *converge_step(const struct converge *converge, enum step_kind kind,
                                    enum kube_resource resource, const char *name, const cJSON *object,
                                    char *reason)

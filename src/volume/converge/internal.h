@@ -100,6 +100,8 @@ void converge_end(struct converge *converge, enum error_code code, char *phrase)
 void converge_end_after_drop(struct converge *converge, enum error_code code, char *why);
 /* Adds a note to the final message. */
 void converge_note(struct converge *converge, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The end of a remedy. Empty for a controller, which retries by itself. */
+const char *converge_rerun_text(const struct converge *converge);
 void converge_ask_later(struct converge *converge, const struct kube_answer *answer);
 const struct volume_decision *converge_decide(struct converge *converge, const cJSON *declared);
 void converge_choose(struct converge *converge);

@@ -30,6 +30,14 @@ static bool read(const cJSON *status, const char *part, const char *name, struct
     return node && quantity_read(node, ret, &text, NULL) == 0;
 }
 
+/* To two decimals. What is left is rounded down and what is needed up, so the two never read the same. */
+static double gibibytes(const struct quantity *size, bool rounds_up)
+{
+    const unsigned __int128 step = (unsigned __int128)10000000 << 30; /* 0.01Gi in nano-units */
+    unsigned __int128 hundredths = size->nano / step + (rounds_up && size->nano % step != 0);
+    return (double)hundredths / 100;
+}
+
 static void look_at(const cJSON *quota, const char *name, const struct quantity *needed, struct buf *text)
 {
     struct quantity hard, used;
@@ -41,10 +49,9 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
     left.nano = hard.nano > used.nano ? hard.nano - used.nano : 0;
     if (quantity_compare(needed, &left) <= 0)
         return;
-    CLEANUP_FREE char *left_text = quantity_exact_text(&left);
-    CLEANUP_FREE char *needed_text = quantity_exact_text(needed);
-    buf_addf(text, "%sResourceQuota %s has %s bytes of %s left, but the PVCs need %s more",
-             text->length > 0 ? "; " : "", kube_object_name(quota), left_text, name, needed_text);
+    buf_addf(text, "%sResourceQuota %s has %.15gGi of %s left, but the PVCs need %.15gGi more",
+             text->length > 0 ? "; " : "", kube_object_name(quota), gibibytes(&left, false), name,
+             gibibytes(needed, true));
 }
 
 static bool has_scopes(const cJSON *quota)

@@ -200,6 +200,16 @@ SCENARIO(a_pod_that_holds_back_its_own_update_is_to_be_deleted)
     }
 }
 
+SCENARIO(a_quota_is_reported_without_a_command_to_rerun)
+{
+    run_volumes();
+    install("9.9.1");
+    create(V1 "/resourcequotas", "{metadata: {name: q}, spec: {hard: {requests.storage: 5Gi}}}");
+    set_size("1Gi", "9Gi");
+    assert_contains(message_of("Available"), "ResourceQuota");
+    assert_null(strstr(field(CORE, "status"), "rerun"));
+}
+
 /* --- PVCs that the chart renders --- */
 
 static void install_with_claim(const char *version)
@@ -495,6 +505,7 @@ int main(int argc, char **argv)
         release_test(also_when_the_new_process_suspends),
         release_test(a_hop_may_drop_an_api_that_is_no_longer_served),
         release_test(a_dry_run_decides_when_the_running_chart_no_longer_renders),
+        release_test(a_quota_is_reported_without_a_command_to_rerun),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -276,11 +276,14 @@ static void quotas_are_asked_for_the_sum(void **state)
         const char *quota, *words; /* NULL: there is room */
     } table[] = {
         {"{'requests.storage':'3Gi'},'used':{'requests.storage':'2Gi'}",
-         "ResourceQuota q has 1073741824 bytes of requests.storage left"},
+         "ResourceQuota q has 1Gi of requests.storage left"},
+        {"{'requests.storage':'3G'},'used':{'requests.storage':'2Gi'}",
+         "has 0.79Gi of requests.storage left, but the PVCs need 2Gi more: raise the quota and rerun the "
+         "command"},
         {"{'requests.storage':'4Gi'},'used':{'requests.storage':'2Gi'}", NULL},
         {"{'std.storageclass.storage.k8s.io/requests.storage':'3Gi'},'used':{"
          "'std.storageclass.storage.k8s.io/requests.storage':'2Gi'}",
-         "the PVCs need 2147483648 more"},
+         "the PVCs need 2Gi more"},
         {"{'other.storageclass.storage.k8s.io/requests.storage':'0'},'used':{"
          "'other.storageclass.storage.k8s.io/requests.storage':'0'}",
          NULL},
