@@ -39,18 +39,18 @@ spec:
   validations:
     - expression: authorizer.group('apps').resource('deployments').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: writing this resource requires permission to create deployments.apps in its namespace
+      message: writing this resource requires permission to create deployments.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('secrets').namespace(request.namespace).check('get').allowed()
       reason: Forbidden
-      message: writing this resource requires permission to get secrets in its namespace
+      message: writing this resource requires permission to get secrets in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: >-
         !variables.writesSecrets || authorizer.group('').resource('secrets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: writing this resource requires permission to create secrets in its namespace
+      message: writing this resource requires permission to create secrets in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: >-
         !variables.writesSecrets || authorizer.group('').resource('secrets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: writing this resource requires permission to patch secrets in its namespace
+      message: writing this resource requires permission to patch secrets in its namespace; bind ClusterRole neoset-gitlabcore-base
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -76,70 +76,70 @@ spec:
   validations:
     - expression: authorizer.group('').resource('secrets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create secrets in its namespace
+      message: setting this spec requires permission to create secrets in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('secrets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch secrets in its namespace
+      message: setting this spec requires permission to patch secrets in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create persistentvolumeclaims in its namespace
+      message: setting this spec requires permission to create persistentvolumeclaims in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('persistentvolumeclaims').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch persistentvolumeclaims in its namespace
+      message: setting this spec requires permission to patch persistentvolumeclaims in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('configmaps').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create configmaps in its namespace
+      message: setting this spec requires permission to create configmaps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('configmaps').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch configmaps in its namespace
+      message: setting this spec requires permission to patch configmaps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('configmaps').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete configmaps in its namespace
+      message: setting this spec requires permission to delete configmaps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('services').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create services in its namespace
+      message: setting this spec requires permission to create services in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('services').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch services in its namespace
+      message: setting this spec requires permission to patch services in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('services').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete services in its namespace
+      message: setting this spec requires permission to delete services in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('serviceaccounts').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create serviceaccounts in its namespace
+      message: setting this spec requires permission to create serviceaccounts in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('serviceaccounts').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch serviceaccounts in its namespace
+      message: setting this spec requires permission to patch serviceaccounts in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('serviceaccounts').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete serviceaccounts in its namespace
+      message: setting this spec requires permission to delete serviceaccounts in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('ingresses').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create ingresses.networking.k8s.io in its namespace
+      message: setting this spec requires permission to create ingresses.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('ingresses').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch ingresses.networking.k8s.io in its namespace
+      message: setting this spec requires permission to patch ingresses.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('ingresses').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete ingresses.networking.k8s.io in its namespace
+      message: setting this spec requires permission to delete ingresses.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('networkpolicies').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create networkpolicies.networking.k8s.io in its namespace
+      message: setting this spec requires permission to create networkpolicies.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('networkpolicies').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch networkpolicies.networking.k8s.io in its namespace
+      message: setting this spec requires permission to patch networkpolicies.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('networking.k8s.io').resource('networkpolicies').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete networkpolicies.networking.k8s.io in its namespace
+      message: setting this spec requires permission to delete networkpolicies.networking.k8s.io in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps.gitlab.com').resource('gitlabsecrets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create gitlabsecrets.apps.gitlab.com in its namespace
+      message: setting this spec requires permission to create gitlabsecrets.apps.gitlab.com in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps.gitlab.com').resource('gitlabsecrets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch gitlabsecrets.apps.gitlab.com in its namespace
+      message: setting this spec requires permission to patch gitlabsecrets.apps.gitlab.com in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps.gitlab.com').resource('gitlabsecrets').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete gitlabsecrets.apps.gitlab.com in its namespace
+      message: setting this spec requires permission to delete gitlabsecrets.apps.gitlab.com in its namespace; bind ClusterRole neoset-gitlabcore-base
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -165,76 +165,76 @@ spec:
   validations:
     - expression: authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create pods in its namespace
+      message: setting this spec requires permission to create pods in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('pods').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch pods in its namespace
+      message: setting this spec requires permission to patch pods in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete pods in its namespace
+      message: setting this spec requires permission to delete pods in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('deployments').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create deployments.apps in its namespace
+      message: setting this spec requires permission to create deployments.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('deployments').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch deployments.apps in its namespace
+      message: setting this spec requires permission to patch deployments.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('deployments').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete deployments.apps in its namespace
+      message: setting this spec requires permission to delete deployments.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create statefulsets.apps in its namespace
+      message: setting this spec requires permission to create statefulsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch statefulsets.apps in its namespace
+      message: setting this spec requires permission to patch statefulsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('statefulsets').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete statefulsets.apps in its namespace
+      message: setting this spec requires permission to delete statefulsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('daemonsets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create daemonsets.apps in its namespace
+      message: setting this spec requires permission to create daemonsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('daemonsets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch daemonsets.apps in its namespace
+      message: setting this spec requires permission to patch daemonsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('apps').resource('daemonsets').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete daemonsets.apps in its namespace
+      message: setting this spec requires permission to delete daemonsets.apps in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('jobs').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create jobs.batch in its namespace
+      message: setting this spec requires permission to create jobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('jobs').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch jobs.batch in its namespace
+      message: setting this spec requires permission to patch jobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('jobs').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete jobs.batch in its namespace
+      message: setting this spec requires permission to delete jobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('cronjobs').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create cronjobs.batch in its namespace
+      message: setting this spec requires permission to create cronjobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('cronjobs').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch cronjobs.batch in its namespace
+      message: setting this spec requires permission to patch cronjobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('batch').resource('cronjobs').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete cronjobs.batch in its namespace
+      message: setting this spec requires permission to delete cronjobs.batch in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('autoscaling').resource('horizontalpodautoscalers').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create horizontalpodautoscalers.autoscaling in its namespace
+      message: setting this spec requires permission to create horizontalpodautoscalers.autoscaling in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('autoscaling').resource('horizontalpodautoscalers').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch horizontalpodautoscalers.autoscaling in its namespace
+      message: setting this spec requires permission to patch horizontalpodautoscalers.autoscaling in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('autoscaling').resource('horizontalpodautoscalers').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete horizontalpodautoscalers.autoscaling in its namespace
+      message: setting this spec requires permission to delete horizontalpodautoscalers.autoscaling in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('policy').resource('poddisruptionbudgets').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create poddisruptionbudgets.policy in its namespace
+      message: setting this spec requires permission to create poddisruptionbudgets.policy in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('policy').resource('poddisruptionbudgets').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch poddisruptionbudgets.policy in its namespace
+      message: setting this spec requires permission to patch poddisruptionbudgets.policy in its namespace; bind ClusterRole neoset-gitlabcore-base
     - expression: authorizer.group('policy').resource('poddisruptionbudgets').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete poddisruptionbudgets.policy in its namespace
+      message: setting this spec requires permission to delete poddisruptionbudgets.policy in its namespace; bind ClusterRole neoset-gitlabcore-base
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -262,47 +262,47 @@ spec:
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to create gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('gateways').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete gateways.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete gateways here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to create httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('httproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete httproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete httproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to create tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('gateway.networking.k8s.io').resource('tcproutes').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete tcproutes.gateway.networking.k8s.io in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete tcproutes here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -330,47 +330,47 @@ spec:
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to create servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('servicemonitors').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete servicemonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete servicemonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to create podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('podmonitors').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete podmonitors.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete podmonitors here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to create prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to create prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('patch').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to patch prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to patch prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
     - expression: >-
         authorizer.group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed() ||
         !authorizer.serviceAccount('neoset-system', 'neoset-controller').group('monitoring.coreos.com').resource('prometheusrules').namespace(request.namespace).check('delete').allowed()
       reason: Forbidden
-      message: setting this spec requires permission to delete prometheusrules.monitoring.coreos.com in its namespace, because the controller has it there
+      message: setting this spec requires permission to delete prometheusrules here, because the controller has it; bind ClusterRole neoset-gitlabcore-addons
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

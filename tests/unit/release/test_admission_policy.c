@@ -4,6 +4,8 @@
  * tests/e2e/gitlabsecrets runs them on a real API server. */
 #include "manifests.h"
 
+#include "kube/client.h"
+
 /* A check costs 350,000. An expression may cost a million, and a policy ten million. */
 enum { EXPRESSION_CHECKS_MAX = 2, POLICY_CHECKS_MAX = 28 };
 
@@ -15,6 +17,17 @@ static int count_checks(const char *expression)
     return count;
 }
 
+/* Bridge shows only the summary of a denial, so the remedy must fit into it. */
+static void assert_names_role(const cJSON *policy, const cJSON *validation)
+{
+    const char *message = json_str(validation, "message");
+    bool is_addon = strstr(json_str(validation, "expression"), "serviceAccount(") != NULL;
+    assert_true(str_ends_with(message, is_addon ? "neoset-gitlabcore-addons" : "neoset-gitlabcore-base"));
+    CLEANUP_FREE char *summary = xasprintf("403 Forbidden: ValidatingAdmissionPolicy '%s' denied request: %s",
+                                           kube_object_name(policy), message);
+    assert_in_range(strlen(summary), 1, KUBE_SUMMARY_SIZE - 1);
+}
+
 static void add_expressions(const struct yaml_documents *documents, const cJSON *policy, cJSON *expressions)
 {
     const cJSON *binding = find(documents, "ValidatingAdmissionPolicyBinding", kube_object_name(policy));
@@ -24,6 +37,7 @@ static void add_expressions(const struct yaml_documents *documents, const cJSON 
     cJSON_ArrayForEach (validation, json_path(policy, "spec", "validations", NULL)) {
         const char *expression = json_str(validation, "expression");
         assert_in_range(count_checks(expression), 1, EXPRESSION_CHECKS_MAX);
+        assert_names_role(policy, validation);
         checks += count_checks(expression);
         json_append_str(expressions, expression);
     }
