@@ -70,11 +70,23 @@ static void set_condition(struct pass *pass, const char *reason, const char *mes
         json_set_str(json_get(pass->conditions, VOLUMES_CONVERGED), "status", "Unknown");
 }
 
+/* From the status, so that a restart does not reset it. */
+static int64_t unconverged_us(const struct pass *pass)
+{
+    const cJSON *condition = kube_object_condition(pass->core, VOLUMES_CONVERGED);
+    const char *since = json_str(condition, "lastTransitionTime");
+    int64_t since_us = 0;
+    if (!str_equal(json_str(condition, "status"), "False") || !since ||
+        time_parse_rfc3339(since, &since_us, NULL) < 0)
+        return 0;
+    return env_wall_us(pass->services->env) - since_us;
+}
+
 bool task_check_volumes(struct pass *pass)
 {
     if (!pass->release->plan)
         return true;
-    CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
+    CLEANUP_VOLUME_SURVEY struct volume_survey survey = {.waited_us = unconverged_us(pass)};
     enum progress progress = survey_volumes(pass, pass->release->plan, &survey);
     if (progress == FAILED)
         set_condition(pass, VOLUMES_UNVERIFIED, pass->why);

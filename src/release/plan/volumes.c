@@ -73,7 +73,7 @@ static void add_expanding(struct volume_survey *survey, const cJSON *claim, enum
 static void add_claim(struct volume_survey *survey, const cJSON *claim, const cJSON *size, bool is_used)
 {
     const char *name = kube_object_name(claim), *request = text_of(request_of(claim));
-    enum growth growth = growth_of(claim, 0);
+    enum growth growth = growth_of(claim, survey->waited_us);
     survey->count++;
     if (growth == GROWTH_INFEASIBLE && compare(size, request_of(claim)) >= 0)
         survey->renders_infeasible = true;

@@ -8,6 +8,7 @@
 
 /* Each text describes the first such PVC, or is NULL. */
 struct volume_survey {
+    int64_t waited_us; /* set by the caller: how long the PVCs have lacked their size */
     size_t count;
     size_t done;             /* they have at least the rendered size */
     char *infeasible;        /* with the remedy */

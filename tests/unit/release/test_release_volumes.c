@@ -210,6 +210,24 @@ SCENARIO(a_quota_is_reported_without_a_command_to_rerun)
     assert_null(strstr(field(CORE, "status"), "rerun"));
 }
 
+/* Some drivers report their errors only in Events. */
+SCENARIO(an_expansion_that_does_not_end_reads_as_stalled)
+{
+    run_volumes();
+    install("9.9.1");
+    set_resizer(CLAIM, "never");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 9Gi");
+    change_values();
+    await_status("conditions.VolumesConverged.reason", "Resizing");
+    request("PATCH", CLAIM "/status", KUBE_MERGE, "status: {allocatedResources: {storage: 9Gi}}");
+    run_for(60);
+    assert_contains(message_of("VolumesConverged"), "the storage driver is expanding the volume");
+    restart_controller();
+    run_for(100);
+    assert_reason("VolumesConverged", "Resizing");
+    assert_contains(message_of("VolumesConverged"), "the expansion has stalled");
+}
+
 /* --- PVCs that the chart renders --- */
 
 static void install_with_claim(const char *version)
@@ -506,6 +524,7 @@ int main(int argc, char **argv)
         release_test(a_hop_may_drop_an_api_that_is_no_longer_served),
         release_test(a_dry_run_decides_when_the_running_chart_no_longer_renders),
         release_test(a_quota_is_reported_without_a_command_to_rerun),
+        release_test(an_expansion_that_does_not_end_reads_as_stalled),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);
