@@ -22,8 +22,8 @@ void choose_protection(struct converge *converge)
                 converge, ERROR_FAILED,
                 xasprintf("StatefulSet %s is unchanged: another client or a webhook removed the "
                           "argocd.argoproj.io annotations from PVC %s, and without them Argo CD could delete "
-                          "it during the resize. Allow the annotations and rerun the command",
-                          converge->name, kube_object_name(claim)));
+                          "it during the resize. Allow the annotations%s",
+                          converge->name, kube_object_name(claim), converge_rerun_text(converge)));
             return;
         }
     }
