@@ -178,7 +178,7 @@ static bool passes_dry_runs(struct updates *updates, const struct slot *slot)
     /* The result of a resize holds for that pod alone. */
     if (plan_resize_admission(plan, slot).state == ADMISSION_UNCHECKED)
         updates->checked = slot;
-    if (plan->priority < MESSAGE_REFUSED)
+    if (!plan_is_refused(plan))
         return true;
     add_message(updates->forecast, FORECAST_REFUSED, slot->pod->name, plan->message);
     return false;
@@ -280,21 +280,22 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     if (like && !is_held_back && !plan->spec->pause && !passes_dry_runs(updates, like))
         return false;
     CLEANUP_FREE char *name = slot_name(plan, slot);
-    CLEANUP_POD_CHANGE struct pod_change change =
-        like ? plan_classify(plan, like) : classify_templates(updates);
-    struct forecast_row *row = add_change(updates->forecast, name, &change);
-    if (like && change.method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
+    CLEANUP_POD_CHANGE struct pod_change of_templates =
+        like ? (struct pod_change){0} : classify_templates(updates);
+    const struct pod_change *change = like ? &plan_next_for(plan, like)->change : &of_templates;
+    struct forecast_row *row = add_change(updates->forecast, name, change);
+    if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
         row->hint = plan_advice(plan, like);
-    const char *obstacle = change.leaves_service ? role_obstacle(plan, slot) : NULL;
+    const char *obstacle = change->leaves_service ? role_obstacle(plan, slot) : NULL;
     if (forecast_hold_by_spec(row, plan->spec, is_held_back))
         obstacle = NULL;
     else if (!obstacle)
-        choose_batch(updates, slot, change.method > CHANGE_METADATA || change.leaves_service, row);
+        choose_batch(updates, slot, change->method > CHANGE_METADATA || change->leaves_service, row);
     if (slot->is_primary)
         forecast_note(row, "primary");
     if (obstacle)
         forecast_hold(row, obstacle);
-    else if (row->batch > 0 && change.leaves_service)
+    else if (row->batch > 0 && change->leaves_service)
         note_preparation(updates, slot, row);
     return true;
 }
@@ -332,7 +333,7 @@ static bool accepts_template(struct rehearsal *rehearsal, struct forecast *forec
     do
         (void)plan_dry_run(plan, plan->update_revision);
     while (rehearsal_answer(rehearsal));
-    if (plan->priority < MESSAGE_REFUSED)
+    if (!plan_is_refused(plan))
         return true;
     forecast_add(forecast, FORECAST_REFUSED, NULL, "a pod of the new template: %s",
                  observed_dry_run(rehearsal->observed, plan->update_revision->name).message);

@@ -124,6 +124,7 @@ void rehearsal_forget(struct rehearsal *rehearsal)
     neoset_decision_done(&rehearsal->decision);
     str_replace(&rehearsal->plan.message, NULL);
     rehearsal->plan.priority = MESSAGE_NOTHING;
+    plan_forget_next(&rehearsal->plan);
 }
 
 static void classify(struct rehearsal *rehearsal)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Asks for the dry runs of model/admission.h. A result holds for one generation of the spec, or until a real
- * write contradicts it. plan_classify() takes the results into account. */
+ * write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/internal.h"
 
 #include "base/injected_bug.h"

@@ -152,7 +152,7 @@ static void select_if_rejected(struct plan *plan, const struct slot *slot, const
     const struct neoset_spec *spec = plan->spec;
     CLEANUP_FREE char *remedy = spec->pause                     ? xstrdup("unset spec.updateStrategy.pause")
                                 : plan_is_held_back(plan, slot) ? xasprintf("lower %s", spec->partition_path)
-                                : plan->began_unavailable >= spec->max_unavailable
+                                : !plan_has_room_to_fix(plan, &plan->disruptions)
                                     ? xstrdup("wait for the updated pods, or raise maxUnavailable")
                                     : NULL;
     if (remedy)
@@ -163,7 +163,7 @@ static void select_if_rejected(struct plan *plan, const struct slot *slot, const
     if (remedy || !plan_new_pod_fits(plan))
         return;
     plan_select(plan, slot);
-    plan->began_unavailable++;
+    plan->disruptions.began_unavailable++;
 }
 
 static void create_pod(struct plan *plan, const struct slot *slot)

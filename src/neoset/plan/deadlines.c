@@ -70,8 +70,7 @@ static bool is_nearly_done(const struct slot *slot)
 /* The same, but not the ready moment between two crashes. */
 static bool is_recovering(struct plan *plan, const struct slot *slot)
 {
-    CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
-    return is_nearly_done(slot) && !*trouble;
+    return !slot_has_trouble(plan, slot) && is_nearly_done(slot);
 }
 
 /* is_shown_failed: skips the grace that the journal gives every wait after a controller start. */
@@ -128,7 +127,7 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
         plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot))
         return false;
     /* The pod counts as unavailable, but it serves. Another pod may have gone down since its patch. */
-    if (pod->ready == IS_TRUE && plan->unavailable > plan->spec->max_unavailable) {
+    if (pod->ready == IS_TRUE && plan->disruptions.unavailable > plan->spec->max_unavailable) {
         explain_unverifiable(plan, slot);
         return true;
     }
@@ -141,7 +140,6 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
     return true;
 }
 
-/* The pod is in PHASE_VERIFYING or PHASE_SETTLING. */
 static void track_updated_pod(struct plan *plan, struct slot *slot)
 {
     if (!plan->waited_for || slot_updated_at_us(slot) < slot_updated_at_us(plan->waited_for))
@@ -212,7 +210,7 @@ static void track(struct plan *plan, struct slot *slot)
     bool runs_update = slot_is_live(slot) && slot->updated;
     if (!slot->available && (plan->dry_run_pending || plan->refused)) {
         keep_waits(plan, slot);
-    } else if (slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING) {
+    } else if (slot_awaits_availability(slot)) {
         track_updated_pod(plan, slot);
     } else if (!is_done && slot_update_began(slot)) {
         keep_failure(plan, slot);

@@ -134,6 +134,8 @@ static int emit(struct plan *plan, struct step_request *request, enum message_pr
         return -1;
     }
     struct neoset_decision *out = plan->out;
+    size_t length = 0;
+    plan->writes_pod |= request->resource == KUBE_POD && !neoset_split_prefetch_name(request->name, &length);
     APPEND(out->steps, out->step_count, request);
     return (int)out->step_count - 1;
 }
@@ -212,6 +214,11 @@ void plan_report_as(struct plan *plan, enum message_priority priority, const cha
     va_start(args, format);
     report(plan, priority, reason, format, args);
     va_end(args);
+}
+
+bool plan_is_refused(const struct plan *plan)
+{
+    return plan->priority >= MESSAGE_REFUSED;
 }
 
 void plan_fail(struct plan *plan, enum failure failure)

@@ -84,7 +84,7 @@ void explain_unverifiable(struct plan *plan, const struct slot *slot)
 /* Outdated pods that use up maxUnavailable. */
 void explain_unavailable_pods(struct plan *plan)
 {
-    if (plan->departing > 0)
+    if (plan->disruptions.departing > 0)
         plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];

@@ -39,6 +39,14 @@ enum failure {
     FAILURE_FINAL,    /* and nothing is left to retry */
 };
 
+/* What counts against maxUnavailable. disruptions.c has the rules. */
+struct disruptions {
+    int unavailable;       /* desired pods */
+    int began_unavailable; /* those of them whose update began */
+    int in_progress;       /* desired pods whose update began and is not done */
+    int departing;         /* pods that a scale-down has taken out of service, and that still exist */
+};
+
 struct plan {
     const struct neoset_snapshot *snapshot;
     const struct cached_set *set;
@@ -64,7 +72,7 @@ struct plan {
     bool dry_run_pending;                            /* the template revision has not passed its dry run */
     bool dry_run_incomplete;                         /* and the dry run does not complete */
     bool refused;                                    /* the API server rejects the template or its pods */
-    struct revision_diff *diffs;                     /* computed so far; see plan_classify() */
+    struct revision_diff *diffs;                     /* computed so far; see next.c */
 
     /* The rollout. A pod write may rely only on `stored`. */
     struct rollout_status stored;
@@ -77,12 +85,12 @@ struct plan {
     bool retries_suspended; /* the pods predate the status, and were not all Ready yet */
     int retried;            /* pods that are being recreated, or are retried */
 
-    /* Counts of desired pods. */
-    int available;
-    int unavailable;
-    int began_unavailable; /* unavailable, and their update began */
-    int in_progress;       /* their update began and is not done */
-    int departing; /* not desired: pods that a scale-down has taken out of service, and that still exist */
+    int available; /* desired pods */
+    struct disruptions disruptions;
+
+    /* The steps of this reconcile so far. */
+    bool writes_pod;    /* other than a prefetch pod */
+    bool recreates_pod; /* for its update */
 
     /* For the status. */
     struct step_request *advance;  /* the step that stores `next`, or NULL */
@@ -182,17 +190,36 @@ void plan_deselect_out_of_turn(struct plan *plan);
 
 /* Sets each slot's phase, and the counts. */
 void plan_phases(struct plan *plan);
+void plan_count_disruptions(struct plan *plan);
+/* Counts a pod whose update is about to start. */
+void disruptions_add(struct disruptions *down, const struct slot *slot);
+/* The other pods that are down. */
+int disruptions_besides(const struct disruptions *down, const struct slot *slot);
+bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *down, const struct slot *slot);
+bool plan_has_room_to_fix(const struct plan *plan, const struct disruptions *down);
+bool plan_has_room_to_scale_down(struct plan *plan);
+bool slot_is_leaving_service(const struct slot *slot);
+/* The pods that are down for their update, other than those that are still leaving service. */
+int plan_count_further_along(const struct plan *plan);
 /* Waiting will not make the pod serve. */
 bool plan_is_stuck(struct plan *plan, const struct slot *slot);
-/* What the update revision does to this pod. Free the result with pod_change_done(). */
-struct pod_change plan_classify(struct plan *plan, const struct slot *slot);
+/* For a live pod. Valid until plan_forget_next(), which must follow a new dry-run result. */
+const struct pod_next *plan_next_for(struct plan *plan, const struct slot *slot);
+/* Its next write or wait takes the pod down, so its hook and reservation come first. */
+bool plan_is_downtime_next(struct plan *plan, const struct slot *slot);
+/* The fingerprint of a write of the update to this revision. It is stored, so its text never changes. */
+char *plan_fingerprint(enum pod_write write, const char *revision);
+/* The rejected step was that write of the update to the update revision. WRITE_NONE stands for any write. */
+bool plan_is_for_update(const struct plan *plan, const struct refusal *refusal, enum pod_write write);
+/* The message says that the API server rejects a write, or something worse. For `neosetctl plan`. */
+bool plan_is_refused(const struct plan *plan);
 /* The settings that would avoid its recreation, or NULL; see pod_change_advice(). */
 char *plan_advice(struct plan *plan, const struct slot *slot);
 /* The key of an admission check. All pods of one revision share it. */
 char *plan_admission_key(const struct plan *plan, const struct slot *slot, const char *check);
 /* The pod's last update cannot be verified, and maxUnavailable allows its next one all the same. */
 bool plan_skips_verification(const struct plan *plan, const struct slot *slot);
-void plan_free_diffs(struct plan *plan);
+void plan_forget_next(struct plan *plan);
 
 void plan_deadlines(struct plan *plan);
 /* Status shows Failed because of this pod. A new leader keeps that until its own deadline has passed. Without
@@ -270,13 +297,11 @@ void plan_track_resizes(struct plan *plan);
 struct admission plan_resize_admission(const struct plan *plan, const struct slot *slot);
 bool plan_check_resize(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_announcement(struct plan *plan, const struct slot *slot, const struct pod_change *change);
-/* What comes next in this update is an announcement, a resize without a restart, or a wait for the kubelet.
- */
-bool plan_stays_in_service(struct plan *plan, const struct slot *slot, const struct pod_change *change);
-/* The update begins with a resize that restarts nothing. */
-bool plan_resizes_in_service(const struct pod_change *change);
-/* Makes the announcement or the resize, if one is due. */
-void plan_write_before_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change);
+void plan_announce(struct plan *plan, const struct slot *slot);
+void plan_send_resize(struct plan *plan, const struct slot *slot);
+/* A write that takes the pod to the phase `to`. Every write of an update is made here. */
+struct step_request *plan_update_request(const struct plan *plan, const struct slot *slot,
+                                         enum update_phase to, enum pod_write write);
 
 /* drift.c */
 void plan_restore_labels(struct plan *plan);
@@ -328,9 +353,6 @@ bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
 bool plan_is_calling_off(const struct plan *plan);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
-/* Its update began, and it is not available. A pod that serves and only awaits an invalid hook does not
- * count: it must not keep a fix from the failing pods. */
-bool plan_is_down_for_update(const struct plan *plan, const struct slot *slot);
 /* Sets `available` from `settled` and plan->next. */
 void plan_withhold_availability(struct plan *plan);
 /* Drops the hooks of updates that are over, and starts afterUpdate. */
@@ -380,6 +402,8 @@ void explain_unverifiable(struct plan *plan, const struct slot *slot);
 void explain_failing_pods(struct plan *plan);
 /* What an updated pod waits for, without a full stop. */
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
+/* The pod cannot be scheduled, or a container cannot start or keeps exiting. */
+bool slot_has_trouble(struct plan *plan, const struct slot *slot);
 /* Why the pod's container does not run, or "". */
 char *slot_trouble(struct plan *plan, const struct slot *slot);
 

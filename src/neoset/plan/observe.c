@@ -34,8 +34,7 @@ size_t plan_count_desired(const struct plan *plan, const struct ordinals *list)
 
 bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot)
 {
-    int partition = slot->has_update_hook || slot_is_resizing(slot) ? plan->partition
-                                                                    : MAX(plan->partition, current_partition);
+    int partition = slot->is_under_way ? plan->partition : MAX(plan->partition, current_partition);
     return partition_allows(plan->spec, partition, slot->position);
 }
 
@@ -346,6 +345,7 @@ static void add_slot(struct plan *plan, int ordinal, const struct cached_pod *po
     }
     if (pod)
         observe_pod(plan, slot);
+    slot->is_under_way = slot->has_update_hook || slot_is_resizing(slot);
 }
 
 static int by_ordinal(const void *a, const void *b)

@@ -47,6 +47,7 @@ static const struct {
 
 void plan_done(struct plan *plan)
 {
+    plan_forget_next(plan);
     for (size_t i = 0; i < plan->slot_count; i++)
         free(plan->slots[i].recreate_because);
     free(plan->slots);
@@ -55,7 +56,6 @@ void plan_done(struct plan *plan)
     free(plan->edited);
     free(plan->volumes_text);
     json_delete(plan->accepted_sizes);
-    plan_free_diffs(plan);
     rollout_status_done(&plan->stored);
     rollout_status_done(&plan->next);
 }

@@ -123,11 +123,11 @@ static bool need_make(struct plan *plan, const struct slot *slot, struct need *r
     if (plan->spec->prefetch == NEOSET_PREFETCH_NEVER || !slot_is_live(slot) || !slot->pod->node)
         return false;
     ret->node = slot->pod->node;
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    if (change.method == CHANGE_RECREATE)
+    const struct pod_change *change = &plan_next_for(plan, slot)->change;
+    if (change->method == CHANGE_RECREATE)
         need_for_recreation(plan, slot, ret);
-    else if (change.patch.image_count > 0)
-        need_for_patch(plan, slot->pod, &change.patch, ret);
+    else if (change->patch.image_count > 0)
+        need_for_patch(plan, slot->pod, &change->patch, ret);
     if (ret->image_count == 0)
         return false;
     ret->pod = find_pod(plan, ret->name);
@@ -424,7 +424,7 @@ void plan_prefetch_pods(struct plan *plan)
 /* Also pulls for the pods that maxUnavailable lets follow at once. */
 static void pull_for_batch(struct plan *plan, const struct slot *first)
 {
-    int room = plan->canary_due ? 0 : plan->spec->max_unavailable - plan->unavailable - 1;
+    int room = plan->canary_due ? 0 : plan->spec->max_unavailable - plan->disruptions.unavailable - 1;
     for (int i = first->position + 1; i < plan->spec->replicas && room > 0; i++) {
         const struct slot *slot = plan->order[i];
         struct need need = {0};

@@ -31,13 +31,10 @@ static bool changes_usage(const struct plan *plan, const struct slot *slot)
 /* No quota charges for that replacement yet, so a dry run would count its share as free. */
 static bool is_replacement_pending(const struct plan *plan)
 {
-    for (size_t i = 0; i < plan->out->step_count; i++)
-        if (str_starts_with(plan->out->steps[i]->fingerprint, "recreate/"))
-            return true;
     for (int i = 0; i < plan->spec->replicas; i++)
         if (plan->order[i]->phase == PHASE_RECREATING)
             return true;
-    return false;
+    return plan->recreates_pod;
 }
 
 static int64_t newest_pod_boot_us(const struct plan *plan)
@@ -113,14 +110,14 @@ bool plan_new_pod_fits(struct plan *plan)
 
 bool plan_check_admission(struct plan *plan, const struct slot *slot)
 {
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    if (change.method == CHANGE_RECREATE)
+    const struct pod_change *change = &plan_next_for(plan, slot)->change;
+    if (change->method == CHANGE_RECREATE)
         return plan_check_replacement(plan, slot);
     if (!plan->snapshot->can_dry_run)
         return true;
-    return plan_check_images(plan, slot) && plan_check_injection(plan, slot, &change) &&
-           plan_check_resize(plan, slot, &change) && plan_check_announcement(plan, slot, &change) &&
-           plan_check_patch(plan, slot, &change);
+    return plan_check_images(plan, slot) && plan_check_injection(plan, slot, change) &&
+           plan_check_resize(plan, slot, change) && plan_check_announcement(plan, slot, change) &&
+           plan_check_patch(plan, slot, change);
 }
 
 /* A check that returns false reports why, and makes sure that another reconcile follows: by a request, or

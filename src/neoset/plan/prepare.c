@@ -3,7 +3,7 @@
  * What surrounds a pod's downtime in an update. Before it: the reservation, beforeUpdate and the switchover.
  * After it: afterUpdate and the release of the reservation.
  *
- * A pod stays in PHASE_SELECTED while it is prepared, and rollout.c chooses it anew in each reconcile. So
+ * rollout.c chooses a pod that is in PHASE_PREPARING anew in each reconcile. So
  * every check is made again after a long hook, in the reconcile that takes the pod down. */
 #include "neoset/plan/internal.h"
 
@@ -13,14 +13,6 @@
 #define RESULT_VALID_US (300 * US_PER_S)
 
 /* --- before --------------------------------------------------------------------------------------------- */
-
-bool plan_takes_down(struct plan *plan, const struct slot *slot)
-{
-    if (slot->recreate_because)
-        return true;
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    return change.leaves_service;
-}
 
 /* afterUpdate is stored as due before anything happens that it may have to undo. */
 static bool owe_after_update(struct plan *plan, const struct slot *slot)
@@ -32,17 +24,9 @@ static bool owe_after_update(struct plan *plan, const struct slot *slot)
     return stored && stored->state == HOOK_DUE;
 }
 
-static bool is_downtime_next(struct plan *plan, const struct slot *slot)
-{
-    if (slot->recreate_because)
-        return true;
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    return change.leaves_service && !plan_stays_in_service(plan, slot, &change);
-}
-
 bool plan_prepare(struct plan *plan, struct slot *slot)
 {
-    if (!is_downtime_next(plan, slot))
+    if (!plan_is_downtime_next(plan, slot))
         return true;
     if (!slot_is_healthy(slot)) /* nothing else may keep a fix from it */
         return !slot->is_draining && owe_after_update(plan, slot);
@@ -67,8 +51,7 @@ static bool is_called_off(const struct plan *plan, const struct slot *slot)
 
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
 {
-    return (slot->has_update_hook || slot_is_resizing(slot)) && !slot->updated && !slot_update_began(slot) &&
-           !is_called_off(plan, slot);
+    return slot->is_under_way && !slot->updated && !slot_update_began(slot) && !is_called_off(plan, slot);
 }
 
 bool plan_is_drained(const struct plan *plan, const struct slot *slot)
@@ -115,13 +98,6 @@ bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
     return run && run->state != HOOK_SUCCEEDED &&
            (run->state != HOOK_DUE || slot_has_revision(slot, plan->next.update_revision));
-}
-
-bool plan_is_down_for_update(const struct plan *plan, const struct slot *slot)
-{
-    bool awaits_invalid_hook = slot->settled && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
-                               plan_owes_after_update(plan, slot);
-    return slot_update_began(slot) && !slot->available && !awaits_invalid_hook;
 }
 
 void plan_withhold_availability(struct plan *plan)

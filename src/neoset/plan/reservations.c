@@ -140,7 +140,7 @@ static const struct slot *find_waiting(const struct plan *plan)
             continue;
         if (slot->wants_reservation)
             return slot;
-        if (is_waiting && !selected && slot->phase == PHASE_SELECTED && slot->available &&
+        if (is_waiting && !selected && slot_awaits_downtime(slot) && slot->available &&
             !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot))
             selected = slot;
     }

@@ -9,13 +9,11 @@
  * at the old limits.
  *
  * The revision label changes last, so a resizing pod counts as being on no revision. Unless a container
- * restarts, it stays available and in PHASE_SELECTED. rollout.c chooses it anew in each reconcile, before any
+ * restarts, it stays available, in PHASE_RESIZING. rollout.c chooses it anew in each reconcile, before any
  * other healthy pod, which counts it against maxUnavailable. A failed resize is classified as a recreation.
  */
 #include "neoset/plan/internal.h"
 
-/* The kubelet starts to refresh the pod's configuration in a sync, and does not wait for it. */
-#define REFRESH_US (2 * US_PER_S)
 /* By then a kubelet that enforces CPU limits has reported the new one, or that it is still at work. */
 #define CPU_LIMIT_REPORTED_US (10 * US_PER_S)
 #define RECHECK_US (15 * US_PER_S)
@@ -86,10 +84,9 @@ struct admission plan_resize_admission(const struct plan *plan, const struct slo
     /* A recent rejection of the real resize outweighs the dry run. */
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, slot->pod->name, STEP_RESIZE_POD);
-    CLEANUP_FREE char *fingerprint = refusal ? xasprintf("resize/%s", plan->update_revision->name) : NULL;
     if (refusal &&
         (refusal->http == 400 || refusal->http == 403 || refusal->http == 404 || refusal->http == 422) &&
-        str_equal(refusal->fingerprint, fingerprint) && !admission_exceeds_limit(refusal->message) &&
+        plan_is_for_update(plan, refusal, WRITE_RESIZE) && !admission_exceeds_limit(refusal->message) &&
         plan->snapshot->boot_us < refusal->again_boot_us + REJECTED_FOR_US)
         return (struct admission){.state = ADMISSION_INVALID, .detail = refusal->message};
     CLEANUP_FREE char *key = admission_key(plan, slot);
@@ -127,16 +124,6 @@ bool plan_check_resize(struct plan *plan, const struct slot *slot, const struct 
 
 /* --- the announcement ----------------------------------------------------------------------------------- */
 
-static bool needs_announcement(const struct pod_change *change)
-{
-    return change->method != CHANGE_RECREATE && (change->resize_count > 0 || change->patch.checksum);
-}
-
-static bool is_announced(const struct plan *plan, const struct slot *slot, const struct pod_change *change)
-{
-    return resize_is_announced(slot->pod, plan->update_revision->name, change->resizes, change->resize_count);
-}
-
 static cJSON *announcement_body(const struct plan *plan, const struct slot *slot,
                                 const struct pod_change *change)
 {
@@ -154,7 +141,7 @@ static cJSON *announcement_body(const struct plan *plan, const struct slot *slot
  * patch leaves alone. */
 bool plan_check_announcement(struct plan *plan, const struct slot *slot, const struct pod_change *change)
 {
-    if (!needs_announcement(change) || change->patch.image_count == 0 || is_announced(plan, slot, change))
+    if (plan_next_for(plan, slot)->write != WRITE_ANNOUNCE || change->patch.image_count == 0)
         return true;
     CLEANUP_FREE char *key = plan_admission_key(plan, slot, "announcement");
     struct admission admission = observed_admission(plan->snapshot->observed, key);
@@ -164,11 +151,14 @@ bool plan_check_announcement(struct plan *plan, const struct slot *slot, const s
     return plan_wait_for_result(plan, slot, admission, "patch");
 }
 
-static void announce(struct plan *plan, const struct slot *slot, const struct pod_change *change)
+void plan_announce(struct plan *plan, const struct slot *slot)
 {
-    struct step_request *request = plan_pod_request(plan, STEP_UPDATE_IN_PLACE, slot->pod, "rollout");
+    const struct pod_change *change = &plan_next_for(plan, slot)->change;
+    enum update_phase to =
+        change->resize_count > 0 ? MAX(slot->phase, (enum update_phase)PHASE_RESIZING) : slot->phase;
+    struct step_request *request = plan_update_request(plan, slot, to, WRITE_ANNOUNCE);
+    request->lowers_availability = false;
     request->body = announcement_body(plan, slot, change);
-    request->fingerprint = xasprintf("announce/%s", plan->update_revision->name);
     request->reason = xasprintf("%s: annotate it %s", slot->pod->name,
                                 change->resize_count > 0 ? "before the resize"
                                                          : "so that the kubelet refreshes its configuration");
@@ -176,64 +166,24 @@ static void announce(struct plan *plan, const struct slot *slot, const struct po
     plan_report(plan, MESSAGE_UPDATING, "%s is being updated.", slot->pod->name);
 }
 
-static bool is_refreshing(struct plan *plan, const struct slot *slot)
-{
-    const struct pod_observation *seen = slot->seen;
-    if (!seen)
-        return false;
-    int64_t announced_us = seen->update ? seen->update->since_boot_us : seen->verified_boot_us;
-    int64_t until_us = MAX(announced_us, seen->seen_boot_us) + REFRESH_US;
-    plan_requeue_at(plan, until_us);
-    return plan->snapshot->boot_us < until_us;
-}
+/* --- the resize ----------------------------------------------------------------------------------------- */
 
-/* --- the order of the writes ---------------------------------------------------------------------------- */
-
-static bool restarts(const struct pod_change *change)
+void plan_send_resize(struct plan *plan, const struct slot *slot)
 {
-    for (size_t i = 0; i < change->resize_count; i++)
-        if (change->resizes[i].restarts)
-            return true;
-    return false;
-}
-
-bool plan_stays_in_service(struct plan *plan, const struct slot *slot, const struct pod_change *change)
-{
-    if (!needs_announcement(change))
-        return false;
-    if (!is_announced(plan, slot, change))
-        return true;
-    if (change->resize_count > 0)
-        return !restarts(change) || !pod_change_sends_resize(change);
-    return is_refreshing(plan, slot);
-}
-
-bool plan_resizes_in_service(const struct pod_change *change)
-{
-    return change->method != CHANGE_RECREATE && change->resize_count > 0 && !restarts(change);
-}
-
-static void send_resize(struct plan *plan, const struct slot *slot, const struct pod_change *change)
-{
+    const struct pod_change *change = &plan_next_for(plan, slot)->change;
+    bool restarts = plan_next_for(plan, slot)->resize_restarts;
     const char *name = slot->pod->name;
     CLEANUP_FREE char *text = resize_text(change->resizes, change->resize_count);
-    struct step_request *request = plan_pod_request(plan, STEP_RESIZE_POD, slot->pod, "rollout");
+    enum update_phase to =
+        restarts ? PHASE_LEAVING_SERVICE : MAX(slot->phase, (enum update_phase)PHASE_RESIZING);
+    struct step_request *request = plan_update_request(plan, slot, to, WRITE_RESIZE);
     request->subresource = xstrdup("resize");
     request->body = body_resize(slot->pod, change->resizes, change->resize_count);
-    request->fingerprint = xasprintf("resize/%s", plan->update_revision->name);
     request->reason = xasprintf("%s: %s", name, text);
-    request->lowers_availability = restarts(change);
+    request->lowers_availability = restarts;
     int step = plan_emit(plan, request);
     if (step >= 0)
         plan_event(plan, step, false, "Resizing", slot, "Resizing %s %s a restart: %s.", name,
-                   restarts(change) ? "with" : "without", text);
+                   restarts ? "with" : "without", text);
     plan_report(plan, MESSAGE_UPDATING, "%s is being updated.", name);
-}
-
-void plan_write_before_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change)
-{
-    if (!is_announced(plan, slot, change))
-        announce(plan, slot, change);
-    else if (pod_change_sends_resize(change) && plan_check_resize(plan, slot, change))
-        send_resize(plan, slot, change);
 }

@@ -117,8 +117,7 @@ void plan_count_retries(struct plan *plan)
     }
     for (int i = 0; plan->snapshot->has_waits && i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];
-        if ((slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING) &&
-            retries_used(plan, slot->pod->name) > 0)
+        if (slot_awaits_availability(slot) && retries_used(plan, slot->pod->name) > 0)
             (void)has_room(plan, slot);
     }
 }
@@ -136,7 +135,7 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
         plan->template_revision != plan->update_revision ||
         !str_equal(plan->stored.update_revision, plan->next.update_revision))
         return;
-    bool is_unfinished = slot->phase == PHASE_VERIFYING || slot->phase == PHASE_SETTLING;
+    bool is_unfinished = slot_awaits_availability(slot);
     int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
     const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
     /* A pod that has served since can start there, so one exit proves nothing. */

@@ -31,8 +31,7 @@ static struct ordered_pod describe_pod(const struct plan *plan, const struct slo
         .is_primary = slot->is_primary && !PLANT("primary-not-last"),
         .is_failing = slot->failing && !slot_is_healthy(slot),
         .is_updated = slot_has_revision(slot, plan->next.update_revision),
-        .is_under_way =
-            is_coming || (is_selected && is_down) || slot->has_update_hook || slot_is_resizing(slot),
+        .is_under_way = is_coming || (is_selected && is_down) || slot->is_under_way,
         .has_left = is_coming || runs_another ||
                     (is_selected && str_equal(plan->next.current_revision, plan->next.update_revision)),
     };
@@ -166,7 +165,7 @@ void plan_report_roles(struct plan *plan)
         return;
     }
     plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
-    if (awaits_person(plan, next) && !plan_primary_is_early(plan, next) && plan->unavailable == 0)
+    if (awaits_person(plan, next) && !plan_primary_is_early(plan, next) && plan->disruptions.unavailable == 0)
         plan_await_switchover(plan, next, "updated");
     else
         plan_end_wait(plan, WAIT_SWITCHOVER, KUBE_POD, next->pod->name);

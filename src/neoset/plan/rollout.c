@@ -64,12 +64,9 @@ static bool is_backing_off(struct plan *plan, const struct slot *slot)
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
         const struct refusal *refusal =
             observed_refusal(plan->snapshot->observed, KUBE_POD, slot->pod->name, kinds[i]);
-        if (!refusal || refusal->again_boot_us <= plan->snapshot->boot_us || !refusal->fingerprint ||
+        if (!refusal || refusal->again_boot_us <= plan->snapshot->boot_us ||
+            !plan_is_for_update(plan, refusal, WRITE_NONE) ||
             (refusal->kind == STEP_UPDATE_IN_PLACE && refusal->http == 422))
-            continue;
-        /* update.c makes these fingerprints: "<write>/<revision>". */
-        const char *slash = strchr(refusal->fingerprint, '/');
-        if (!slash || !str_equal(slash + 1, plan->update_revision->name))
             continue;
         plan_requeue_at(plan, refusal->again_boot_us);
         plan_report(plan, MESSAGE_REFUSED, "the API server rejected step %s on Pod %s: %s.",
@@ -82,12 +79,6 @@ static bool is_backing_off(struct plan *plan, const struct slot *slot)
 
 /* --- continuing updates --------------------------------------------------------------------------------- */
 
-static bool is_leaving_service(const struct slot *slot)
-{
-    return slot->phase == PHASE_LEAVING_SERVICE ||
-           (PLANT("patched-until-proven") && slot->phase == PHASE_VERIFYING && slot->pod->gate == IS_FALSE);
-}
-
 /* The pod left service for an earlier revision, or its update has become a recreation. Reopen the gate until
  * the checks pass. */
 static bool must_return_to_service(struct plan *plan, const struct slot *slot)
@@ -99,36 +90,31 @@ static bool must_return_to_service(struct plan *plan, const struct slot *slot)
     /* An open step can only be sent again as it was. */
     if (slot->open_step)
         return !is_for_this_revision && !plan_images_are_ready(plan, slot, false);
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    if (plan_resizes_in_service(&change) ||
-        (change.resize_count > 0 && plan_resize_admission(plan, slot).state == ADMISSION_REJECTED))
+    const struct pod_next *next = plan_next_for(plan, slot);
+    if (next->resizes_in_service ||
+        (next->change.resize_count > 0 && plan_resize_admission(plan, slot).state == ADMISSION_REJECTED))
         return true;
     if (!is_for_this_revision)
         return !(plan_dry_run_passed(plan) && plan_preflight(plan, slot, false));
-    if (change.method == CHANGE_RECREATE)
+    if (next->write == WRITE_DELETE)
         return !plan_check_replacement(plan, slot);
     return !plan_check_images(plan, slot) && plan_new_pod_images(plan).state == ADMISSION_FAILING;
 }
 
 static bool knows_patch(struct plan *plan, const struct slot *slot)
 {
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    return change.method == CHANGE_RECREATE || plan_request_images(plan);
+    return plan_next_for(plan, slot)->write == WRITE_DELETE || plan_request_images(plan);
 }
 
 /* A pod that is not chosen here gets its gate reopened by gate.c. */
 static void continue_updates(struct plan *plan)
 {
-    int down = 0;
-    for (int i = 0; i < plan->spec->replicas; i++) {
-        const struct slot *slot = plan->order[i];
-        down += plan_is_down_for_update(plan, slot) && !is_leaving_service(slot);
-    }
+    int down = plan_count_further_along(plan);
     for (int i = 0; i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];
         int limit = plan->canary_due && !slot->failing ? 1 : plan->spec->max_unavailable;
-        if (!is_leaving_service(slot) || !is_within_partition(plan, &plan->next, slot) || down >= limit ||
-            is_backing_off(plan, slot) || must_return_to_service(plan, slot))
+        if (!slot_is_leaving_service(slot) || !is_within_partition(plan, &plan->next, slot) ||
+            down >= limit || is_backing_off(plan, slot) || must_return_to_service(plan, slot))
             continue;
         down++;
         slot->updating_now = true;
@@ -140,11 +126,8 @@ static void continue_updates(struct plan *plan)
 
 /* --- starting updates ----------------------------------------------------------------------------------- */
 
-/* The counts of struct plan, including the pods that were chosen so far. */
 struct search {
-    int unavailable;
-    int began_unavailable;
-    int in_progress;
+    struct disruptions down; /* including the pods that were chosen so far */
     bool is_calling_off;
     /* Each search resumes at this position: choosing a pod never makes a skipped one eligible. */
     int next_fix, next_prepared, next_available;
@@ -154,23 +137,21 @@ static void choose(struct plan *plan, struct slot *slot, struct search *search)
 {
     slot->updating_now = true;
     plan_select(plan, slot);
-    search->unavailable += slot->available;
-    search->began_unavailable += slot->available || !slot_update_began(slot);
-    search->in_progress += !slot_update_began(slot);
+    disruptions_add(&search->down, slot);
 }
 
 static bool roles_allow(struct plan *plan, const struct slot *slot, const struct search *search)
 {
-    int others_down = search->unavailable - !slot->available + plan->departing;
-    return plan_roles_allow(plan, slot, others_down) || !plan_takes_down(plan, slot);
+    return plan_roles_allow(plan, slot, disruptions_besides(&search->down, slot)) ||
+           !plan_takes_down(plan, slot);
 }
 
 static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 {
-    if (search->began_unavailable >= plan->spec->max_unavailable && !PLANT("healing-without-bound"))
+    if (!plan_has_room_to_fix(plan, &search->down) && !PLANT("healing-without-bound"))
         return NULL;
     /* A pod that is only unverified still serves, so it waits for the canary. */
-    bool has_canary = plan->canary_due && search->in_progress > 0;
+    bool has_canary = plan->canary_due && search->down.in_progress > 0;
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];
         if (!slot->updated && !slot->updating_now &&
@@ -184,19 +165,11 @@ static struct slot *find_needing_fix(struct plan *plan, struct search *search)
     return NULL;
 }
 
-/* A pod may crash under a resize, or be recreated after it, so a resize needs room to begin. */
-static bool needs_room(struct plan *plan, const struct slot *slot)
-{
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    return change.leaves_service || (change.method == CHANGE_RESIZE && !slot_is_resizing(slot));
-}
-
 static bool may_start(struct plan *plan, const struct slot *slot, const struct search *search)
 {
-    bool has_room = MAX(search->unavailable - !slot->available + plan->departing, search->began_unavailable) <
-                    plan->spec->max_unavailable;
+    bool has_room = plan_has_room_to_start(plan, &search->down, slot);
     return !plan_holds_pod(plan, slot) && !is_backing_off(plan, slot) &&
-           (has_room || !needs_room(plan, slot)) && roles_allow(plan, slot, search);
+           (has_room || !plan_next_for(plan, slot)->needs_room) && roles_allow(plan, slot, search);
 }
 
 /* The next pod that is being prepared. If it must wait, so do all others. */
@@ -213,7 +186,7 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 
 static struct slot *find_available(struct plan *plan, struct search *search)
 {
-    if (plan->canary_due && search->in_progress > 0)
+    if (plan->canary_due && search->down.in_progress > 0)
         return NULL;
     struct slot *prepared = find_prepared(plan, search);
     if (prepared)
@@ -270,27 +243,14 @@ static void start_several(struct plan *plan, struct slot *slot, struct search *s
     }
 }
 
-/* This reconcile writes to a pod other than a prefetch pod. Hook pods are written later. */
-static bool writes_pod(const struct plan *plan)
-{
-    for (size_t i = 0; i < plan->out->step_count; i++)
-        if (plan->out->steps[i]->resource == KUBE_POD &&
-            !str_starts_with(plan->out->steps[i]->fingerprint, "prefetch/"))
-            return true;
-    return false;
-}
-
 static void start_updates(struct plan *plan)
 {
     /* Each controller run repeats the dry run: the status may have been lost, or a policy changed. */
     bool has_passed = plan_dry_run(plan, plan->update_revision) == DRY_RUN_ACCEPTED;
-    if (plan->refused || plan->pod_write_open || writes_pod(plan))
+    if (plan->refused || plan->pod_write_open || plan->writes_pod)
         return;
     plan_deselect_out_of_turn(plan);
-    struct search search = {.unavailable = plan->unavailable,
-                            .began_unavailable = plan->began_unavailable,
-                            .in_progress = plan->in_progress,
-                            .is_calling_off = plan_is_calling_off(plan)};
+    struct search search = {.down = plan->disruptions, .is_calling_off = plan_is_calling_off(plan)};
     struct slot *slot = find_next(plan, &search);
     if (!slot) {
         /* maxUnavailable or partition may have changed since pods were selected. */

@@ -35,25 +35,13 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
     return true;
 }
 
-/* A scale-down and an update together must not exceed maxUnavailable. A pod that is stuck does not count:
- * scaling down may be its remedy, by freeing a node or a quota. */
 static bool waits_for_update(struct plan *plan, const struct slot *victim)
 {
-    if (!victim->pod || victim->pod->ready != IS_TRUE ||
-        (plan->began_unavailable == 0 && plan->stored.hooks.count == 0) || plan->failure != FAILURE_NONE ||
-        plan->spec->pause)
+    if (!victim->pod || victim->pod->ready != IS_TRUE || plan_has_room_to_scale_down(plan))
         return false;
-    int down = 0;
-    for (int i = 0; i < plan->spec->replicas; i++) {
-        const struct slot *slot = plan->order[i];
-        bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
-        down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
-                !plan_is_stuck(plan, slot);
-    }
-    if (down >= plan->spec->max_unavailable)
-        plan_report(plan, MESSAGE_CREATING,
-                    "scaling down: %s will be deleted once the updated pods are ready.", victim->pod->name);
-    return down >= plan->spec->max_unavailable;
+    plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once the updated pods are ready.",
+                victim->pod->name);
+    return true;
 }
 
 /* Hooks of updates and of scale-downs take turns. */
@@ -83,7 +71,7 @@ static void remove_with_hook(struct plan *plan, const struct slot *slot)
     } else if ((run->state == HOOK_DUE || run->state == HOOK_FAILED) && !plan->set->bad_setting &&
                is_its_turn(plan, slot) && !is_update_hook_running(plan)) {
         plan_start_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
-        plan->departing += run->state == HOOK_RUNNING;
+        plan->disruptions.departing += run->state == HOOK_RUNNING;
     }
 }
 

@@ -3,6 +3,7 @@
  * A slot is one ordinal and its pod, as one reconcile sees them. observe.c and phase.c fill it in. */
 #pragma once
 
+#include "neoset/model/change.h"
 #include "neoset/model/completion.h"
 #include "neoset/model/resize.h"
 #include "neoset/plan/plan.h"
@@ -25,31 +26,43 @@ enum verification {
 /* Where a pod's update stands. It is derived from the pod and the status in each reconcile, so it survives a
  * crash.
  *
- *   OUTDATED --> SELECTED --> LEAVING_SERVICE --> VERIFYING --> SETTLING --> DONE
- *                   |  |             |             ^     |       |   ^
- *                   |  +-------------|-------------+     |       |   |
- *                   +----------------+--> RECREATING <---+-------+   |
- *                                             +----------------------+
+ *   OUTDATED -> SELECTED -> RESIZING -> PREPARING -> LEAVING_SERVICE -> VERIFYING -> SETTLING -> FINISHING ->
+ * DONE
  *
- * A patch skips LEAVING_SERVICE if it restarts nothing or the pod has no readiness gate. A pod that misses
- * its deadline is recreated. From outside the planner, a new template or a lost pod can lead to any phase.
- *
- * Hooks and reservations (prepare.c) keep a pod in SELECTED before its downtime, and in SETTLING after it.
- * So does a resize that restarts nothing (resize.c). */
+ * An update skips the phases that it does not need. RECREATING replaces LEAVING_SERVICE and VERIFYING if the
+ * pod must be deleted, and follows a missed deadline. From outside the planner, a new template or a lost pod
+ * can lead to any phase. */
 enum update_phase {
     PHASE_NONE,            /* no live pod, or one that had the update revision without our doing */
     PHASE_OUTDATED,        /* the pod waits for its turn */
     PHASE_SELECTED,        /* status says that the pod may be updated */
+    PHASE_RESIZING,        /* its CPU or memory changes while it serves */
+    PHASE_PREPARING,       /* it still serves: the reservation, beforeUpdate and the switchover */
     PHASE_LEAVING_SERVICE, /* the gate is False, or a write that takes the pod down is in flight */
     PHASE_RECREATING,      /* the pod is terminating, has ended or is missing */
     PHASE_VERIFYING,       /* the pod is patched */
-    PHASE_SETTLING,        /* the pod runs the update revision, and has yet to become available */
+    PHASE_SETTLING,        /* the pod runs the update revision, and has yet to stay ready for long enough */
+    PHASE_FINISHING,       /* afterUpdate, and the release of the reservation */
     PHASE_DONE,            /* the pod has been available on the update revision */
     PHASE_COUNT,
 };
 
 /* Whether the planner may take a pod from one phase to the other. */
 bool phase_may_follow(enum update_phase from, enum update_phase to);
+
+/* The writes of one pod's update, in their order. A deletion replaces the others. */
+enum pod_write { WRITE_NONE, WRITE_ANNOUNCE, WRITE_RESIZE, WRITE_CLOSE_GATE, WRITE_PATCH, WRITE_DELETE };
+
+/* What the update revision does to a pod, and what comes next. */
+struct pod_next {
+    struct pod_change change;
+    enum pod_write write;
+    int64_t again_boot_us;   /* with WRITE_NONE: when the wait ends; INT64_MAX if the pod must change first */
+    bool stays_in_service;   /* during that write or wait */
+    bool needs_room;         /* under maxUnavailable */
+    bool resize_restarts;    /* a resizePolicy restarts a container */
+    bool resizes_in_service; /* the update begins with a resize that restarts nothing */
+};
 
 struct slot {
     int ordinal;
@@ -80,10 +93,12 @@ struct slot {
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
     bool is_draining;     /* not Ready while its beforeUpdate runs: the hook's timeout applies */
     bool has_update_hook; /* the stored status has its beforeUpdate or afterUpdate */
+    bool is_under_way;    /* it has such a hook or is resizing, so it goes before other healthy pods */
     bool is_reserved;     /* the PodDisruptionBudget has our entry for it, or has yet to be read */
 
     bool updated; /* the NeoSet's pod has the update revision; it may be unverified or terminating */
     enum update_phase phase;
+    struct pod_next *next; /* NULL until plan_next_for() has computed it */
 
     /* Decided during this reconcile. */
     bool updating_now;      /* the update starts or continues, so the readiness gate is left alone */
@@ -120,6 +135,18 @@ static inline bool slot_is_healthy(const struct slot *slot)
 static inline bool slot_update_began(const struct slot *slot)
 {
     return slot->phase >= PHASE_LEAVING_SERVICE;
+}
+
+/* The pod is selected, and its update has not taken it down yet. */
+static inline bool slot_awaits_downtime(const struct slot *slot)
+{
+    return slot->phase >= PHASE_SELECTED && slot->phase <= PHASE_PREPARING;
+}
+
+/* The pod has the update revision, and has yet to become available on it. */
+static inline bool slot_awaits_availability(const struct slot *slot)
+{
+    return slot->phase >= PHASE_VERIFYING && slot->phase <= PHASE_FINISHING;
 }
 
 static inline bool slot_is_being_taken_down(const struct slot *slot)

@@ -41,22 +41,30 @@ static char *describe_crash(const struct slot *slot, const struct cached_contain
         container->name, *ended ? " (" : "", ended, *ended ? ")" : "", *time ? " up to " : "", time);
 }
 
-/* In a crash loop a container alternates between running, terminated and waiting. The description stays the
- * same until it has run for STEADY_RUN_US. */
+/* In a crash loop a container alternates between running, terminated and waiting. It counts as crashing until
+ * it has run for STEADY_RUN_US. *ret_trouble is what it reported in its last back-off. */
+static const struct cached_container *find_between_crashes(struct plan *plan, const struct slot *slot,
+                                                           const char **ret_trouble)
+{
+    const struct cached_container *container =
+        slot_is_live(slot) ? observed_crash(plan->snapshot->observed, slot->pod, ret_trouble) : NULL;
+    bool is_crashing = container && (container->state == CONTAINER_TERMINATED ||
+                                     (container->state == CONTAINER_RUNNING &&
+                                      !plan_has_passed(plan, container->started_us + STEADY_RUN_US)));
+    return is_crashing ? container : NULL;
+}
+
+bool slot_has_trouble(struct plan *plan, const struct slot *slot)
+{
+    const char *trouble = NULL;
+    return slot->pod->unschedulable || slot->failing_container || find_between_crashes(plan, slot, &trouble);
+}
+
 static char *describe_between_crashes(struct plan *plan, const struct slot *slot)
 {
     const char *trouble = NULL;
-    const struct cached_container *container =
-        slot_is_live(slot) ? observed_crash(plan->snapshot->observed, slot->pod, &trouble) : NULL;
-    if (!container)
-        return xstrdup("");
-    int64_t until_us = container->started_us + STEADY_RUN_US;
-    bool is_young = container->state == CONTAINER_RUNNING && plan->snapshot->wall_us < until_us;
-    if (!is_young && container->state != CONTAINER_TERMINATED)
-        return xstrdup("");
-    if (is_young)
-        plan_requeue_at(plan, plan->snapshot->boot_us + until_us - plan->snapshot->wall_us);
-    return describe_crash(slot, container, trouble);
+    const struct cached_container *container = find_between_crashes(plan, slot, &trouble);
+    return container ? describe_crash(slot, container, trouble) : xstrdup("");
 }
 
 char *slot_trouble(struct plan *plan, const struct slot *slot)

@@ -5,25 +5,8 @@
  * creates it on the update revision. resize.c has the writes that can precede the patch. */
 #include "neoset/plan/internal.h"
 
-#include "base/injected_bug.h"
-
 /* Room in the state annotation for the step's key, which the gateway adds. */
 enum { STATE_KEY_ROOM = 256 };
-/* The update continues if Ready has not followed the gate within this time. */
-#define READY_FOLLOWS_US (10 * US_PER_S)
-
-/* A write that takes the pod to the phase `to`. The name is stored in the step's fingerprint. */
-static struct step_request *update_request(const struct plan *plan, const struct slot *slot,
-                                           enum update_phase to, enum step_kind kind, const char *name)
-{
-    bool has_injected_bug = PLANT("write-before-decision") || PLANT("done-pods-moved-again") ||
-                            PLANT("patched-until-proven") || PLANT("terminating-is-deleted-again");
-    PRE(phase_may_follow(slot->phase, to) || has_injected_bug);
-    struct step_request *request = plan_pod_request(plan, kind, slot->pod, "rollout");
-    request->fingerprint = xasprintf("%s/%s", name, plan->next.update_revision);
-    request->lowers_availability = true;
-    return request;
-}
 
 /* --- recreating ----------------------------------------------------------------------------------------- */
 
@@ -31,7 +14,7 @@ static struct step_request *update_request(const struct plan *plan, const struct
 static struct step_request *delete_request(const struct plan *plan, const struct slot *slot)
 {
     if (slot->phase != PHASE_NONE && slot->phase != PHASE_DONE)
-        return update_request(plan, slot, PHASE_RECREATING, STEP_DELETE, "recreate");
+        return plan_update_request(plan, slot, PHASE_RECREATING, WRITE_DELETE);
     struct step_request *request = plan_pod_request(plan, STEP_DELETE, slot->pod, "repair");
     request->fingerprint = xstrdup("repair");
     request->lowers_availability = true;
@@ -59,6 +42,8 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
     }
     request->reason = xasprintf("%s: recreate it%s (%s)", name, count, why);
     int step = plan_emit(plan, request);
+    plan->recreates_pod |=
+        step >= 0 && attempt == 0 && slot->phase != PHASE_NONE && slot->phase != PHASE_DONE;
     if (step >= 0)
         plan_event(plan, step, attempt > 0, attempt ? "Retrying" : "Recreating", slot, "Recreating %s%s: %s.",
                    name, count, why);
@@ -79,34 +64,13 @@ void plan_recreate_overdue(struct plan *plan)
 
 static void close_gate(struct plan *plan, const struct slot *slot)
 {
-    struct step_request *request = update_request(plan, slot, PHASE_LEAVING_SERVICE, STEP_GATE, "drain");
+    struct step_request *request = plan_update_request(plan, slot, PHASE_LEAVING_SERVICE, WRITE_CLOSE_GATE);
     request->subresource = xstrdup("status");
     request->body = body_close_gate(slot->pod, slot_is_verified(slot), plan->update_revision->name,
                                     plan->snapshot->wall_us);
     request->reason = xasprintf("%s: set readiness gate False before the update", slot->pod->name);
     plan_emit(plan, request);
     plan_report(plan, MESSAGE_UPDATING, "%s is being updated.", slot->pod->name);
-}
-
-/* Ready has turned False, and gracePeriodSeconds has passed since. */
-static bool is_out_of_service(struct plan *plan, const struct slot *slot)
-{
-    const struct pod_observation *seen = slot->seen;
-    if (!seen || seen->gate_false_boot_us == NEOSET_NEVER)
-        return false;
-    int64_t until_us = seen->gate_false_boot_us + READY_FOLLOWS_US;
-    if (slot->pod->ready != IS_TRUE) {
-        /* A pod that was not Ready before needs no grace period. */
-        bool served = seen->not_ready_boot_us >= seen->gate_false_boot_us;
-        until_us = served ? MAX(seen->out_of_service_boot_us, seen->gate_false_boot_us) +
-                                plan->spec->grace_period_seconds * US_PER_S
-                          : plan->snapshot->boot_us;
-    }
-    if (plan->snapshot->boot_us >= until_us)
-        return true;
-    plan_requeue_at(plan, until_us);
-    plan_report(plan, MESSAGE_UPDATING, "%s is being updated.", slot->pod->name);
-    return false;
 }
 
 cJSON *plan_patch_body(const struct plan *plan, const struct slot *slot, const struct pod_change *change)
@@ -141,8 +105,7 @@ static void patch(struct plan *plan, const struct slot *slot, const struct pod_c
     bool ends_resize = slot_is_resizing(slot) && diff->image_count == 0;
     CLEANUP_FREE char *text =
         ends_resize ? xstrdup("update its labels after the resize") : template_diff_text(diff);
-    struct step_request *request =
-        update_request(plan, slot, PHASE_VERIFYING, STEP_UPDATE_IN_PLACE, "update");
+    struct step_request *request = plan_update_request(plan, slot, PHASE_VERIFYING, WRITE_PATCH);
     request->body = body;
     request->reason = xasprintf("%s: %s", slot->pod->name, text);
     request->lowers_availability = change->method > CHANGE_METADATA;
@@ -160,15 +123,28 @@ static void patch(struct plan *plan, const struct slot *slot, const struct pod_c
 
 void plan_update_pod(struct plan *plan, const struct slot *slot)
 {
-    CLEANUP_POD_CHANGE struct pod_change change = plan_classify(plan, slot);
-    const struct cached_pod *pod = slot->pod;
-    bool uses_gate = change.leaves_service && pod->has_gate && !plan->spec->no_gate;
-    if (change.method == CHANGE_RECREATE)
-        recreate(plan, slot, change.reasons[0]);
-    else if (plan_stays_in_service(plan, slot, &change))
-        plan_write_before_patch(plan, slot, &change);
-    else if (uses_gate && (pod->gate != IS_FALSE || pod->gate_is_unknown))
+    const struct pod_next *next = plan_next_for(plan, slot);
+    switch (next->write) {
+    case WRITE_NONE:
+        plan_requeue_at(plan, next->again_boot_us);
+        if (!next->stays_in_service && next->again_boot_us != INT64_MAX)
+            plan_report(plan, MESSAGE_UPDATING, "%s is being updated.", slot->pod->name);
+        break;
+    case WRITE_ANNOUNCE:
+        plan_announce(plan, slot);
+        break;
+    case WRITE_RESIZE:
+        if (plan_check_resize(plan, slot, &next->change))
+            plan_send_resize(plan, slot);
+        break;
+    case WRITE_CLOSE_GATE:
         close_gate(plan, slot);
-    else if (!uses_gate || is_out_of_service(plan, slot))
-        (change.resize_count > 0 ? plan_write_before_patch : patch)(plan, slot, &change);
+        break;
+    case WRITE_PATCH:
+        patch(plan, slot, &next->change);
+        break;
+    case WRITE_DELETE:
+        recreate(plan, slot, next->change.reasons[0]);
+        break;
+    }
 }
