@@ -41,6 +41,7 @@ static void read_sources(struct buf *ret)
     glob_t files = {0};
     assert_int_equal(glob("src/*/*.c", 0, NULL, &files), 0);
     assert_int_equal(glob("src/*/*/*.c", GLOB_APPEND, NULL, &files), 0);
+    assert_int_equal(glob("src/*/*/*/*.c", GLOB_APPEND, NULL, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         CLEANUP_FREE char *text = whole_file(files.gl_pathv[i], NULL);
         assert_int_equal(buf_add_text(ret, text), 0);

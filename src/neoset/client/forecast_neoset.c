@@ -82,10 +82,7 @@ void forecast_neoset_volumes(const struct forecast_input *input, struct forecast
     if (plan->set->problem)
         return;
     do {
-        rehearsal_forget(&rehearsal);
-        str_replace(&plan->volumes_text, NULL);
-        json_delete(STEAL(plan->accepted_sizes));
-        plan_volumes(plan);
+        preview_volumes(plan);
         if (!add_expansions(&rehearsal, checked, forecast))
             return;
     } while (rehearsal.decision.step_count > 0);
@@ -152,9 +149,7 @@ struct updates {
     const struct slot *sample;  /* a live pod of the current revision, or NULL */
     struct template_diff diff;  /* from the current revision; only needed without a sample */
     bool has_met_budget;
-    int batch;
-    int room;      /* how many more pods of this batch may leave service */
-    int partition; /* currentPartition during this batch */
+    struct preview_batches batches;
 };
 
 static bool is_outdated(const struct plan *plan, const struct slot *slot)
@@ -172,13 +167,14 @@ static bool passes_dry_runs(struct updates *updates, const struct slot *slot)
     const struct slot *checked = updates->checked;
     if (checked && checked->revision == slot->revision && checked->pod->usage == slot->pod->usage)
         return true;
+    bool is_accepted = false;
     do
-        (void)plan_check_admission(plan, slot);
+        is_accepted = preview_update(plan, slot);
     while (rehearsal_answer(updates->rehearsal));
     /* The result of a resize holds for that pod alone. */
     if (plan_resize_admission(plan, slot).state == ADMISSION_UNCHECKED)
         updates->checked = slot;
-    if (!plan_is_refused(plan))
+    if (is_accepted)
         return true;
     add_message(updates->forecast, FORECAST_REFUSED, slot->pod->name, plan->message);
     return false;
@@ -206,26 +202,11 @@ static struct forecast_row *add_change(struct forecast *forecast, const char *po
     return row;
 }
 
-/* Failing pods and the canary come first. Then currentPartition falls, by maxUnavailable at a time. */
 static void choose_batch(struct updates *updates, const struct slot *slot, bool takes_room,
                          struct forecast_row *row)
 {
-    const struct plan *plan = &updates->rehearsal->plan;
-    const struct neoset_spec *spec = plan->spec;
-    bool is_canary = plan->canary_due && updates->batch == 0;
-    bool goes_alone = !slot->failing && (is_canary || (slot->is_primary && takes_room));
-    bool is_next = updates->batch == 0 || goes_alone || updates->room < (int)takes_room;
-    while (!plan_needs_fix(plan, slot) && !plan_partition_allows(plan, updates->partition, slot) &&
-           updates->partition > spec->partition) {
-        updates->partition = MAX(spec->partition, updates->partition - spec->max_unavailable);
-        is_next = true;
-    }
-    if (is_next) {
-        updates->batch++;
-        updates->room = spec->max_unavailable;
-    }
-    updates->room = goes_alone ? -1 : updates->room - takes_room;
-    row->batch = updates->batch;
+    bool is_canary = preview_add_to_batch(&updates->rehearsal->plan, &updates->batches, slot, takes_room);
+    row->batch = updates->batches.number;
     if (slot->failing || is_canary)
         forecast_note(row, slot->failing ? "failing" : "canary");
 }
@@ -237,8 +218,7 @@ static const char *role_obstacle(const struct plan *plan, const struct slot *slo
     replica.is_primary = false;
     if (!plan_roles_allow(plan, &replica, 0))
         return plan->healthy_primaries == 0 ? "no Ready pod is the primary" : "every pod is the primary";
-    return plan_must_switch_over(plan, slot) && !plan_has_hook(plan, HOOK_BEFORE_UPDATE) ? AWAITS_SWITCHOVER
-                                                                                         : NULL;
+    return plan_awaits_manual_switchover(plan, slot) ? AWAITS_SWITCHOVER : NULL;
 }
 
 /* What surrounds the pod's downtime. Only the first Ready pod meets the PodDisruptionBudget as it is now. */
@@ -309,7 +289,7 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
 {
     const struct plan *plan = &rehearsal->plan;
     struct updates updates = {
-        .rehearsal = rehearsal, .forecast = forecast, .partition = plan->next.current_partition};
+        .rehearsal = rehearsal, .forecast = forecast, .batches.partition = plan->next.current_partition};
     for (size_t i = 0; i < plan->slot_count && !updates.sample; i++)
         if (slot_is_live(&plan->slots[i]) && slot_has_revision(&plan->slots[i], plan->next.current_revision))
             updates.sample = &plan->slots[i];
@@ -317,7 +297,7 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
     for (int i = 0; passes && i < plan->spec->replicas; i++)
         if (goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
-    updates.room = 0;
+    updates.batches.room = 0;
     for (int i = 0; passes && i < plan->spec->replicas; i++)
         if (!goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
@@ -330,10 +310,11 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
 static bool accepts_template(struct rehearsal *rehearsal, struct forecast *forecast)
 {
     struct plan *plan = &rehearsal->plan;
+    bool is_accepted = false;
     do
-        (void)plan_dry_run(plan, plan->update_revision);
+        is_accepted = preview_template(plan);
     while (rehearsal_answer(rehearsal));
-    if (!plan_is_refused(plan))
+    if (is_accepted)
         return true;
     forecast_add(forecast, FORECAST_REFUSED, NULL, "a pod of the new template: %s",
                  observed_dry_run(rehearsal->observed, plan->update_revision->name).message);
@@ -351,7 +332,7 @@ static void check_new_pod(struct rehearsal *rehearsal, struct forecast *forecast
     if (first == forecast->count || (size_t)plan->spec->replicas <= plan->snapshot->pod_count)
         return;
     do
-        (void)plan_new_pod_fits(plan);
+        preview_new_pod(plan);
     while (rehearsal_answer(rehearsal));
     struct dry_run dry_run = observed_dry_run(rehearsal->observed, plan->update_revision->name);
     if (dry_run.message && (dry_run.state == DRY_RUN_REJECTED || strstr(dry_run.message, QUOTA_EXCEEDED))) {

@@ -119,32 +119,6 @@ static bool nothing_in_doubt(void *context)
 
 /* --- the planner ---------------------------------------------------------------------------------------- */
 
-void rehearsal_forget(struct rehearsal *rehearsal)
-{
-    neoset_decision_done(&rehearsal->decision);
-    str_replace(&rehearsal->plan.message, NULL);
-    rehearsal->plan.priority = MESSAGE_NOTHING;
-    plan_forget_next(&rehearsal->plan);
-}
-
-static void classify(struct rehearsal *rehearsal)
-{
-    const struct cached_set *set = rehearsal->set;
-    struct plan *plan = &rehearsal->plan;
-    *plan = (struct plan){
-        .snapshot = &rehearsal->snapshot, .set = set, .spec = &set->spec, .out = &rehearsal->decision};
-    rollout_status_copy(&plan->stored, &set->rollout);
-    rollout_status_copy(&plan->next, &set->rollout);
-    plan_observe(plan);
-    if (set->problem)
-        return;
-    plan_template_revision(plan);
-    plan_departures(plan);
-    plan_progress(plan);
-    plan_phases(plan);
-    rehearsal_forget(rehearsal);
-}
-
 void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input)
 {
     *rehearsal = (struct rehearsal){.input = input, .pool = intern_make(), .observed = observations_make()};
@@ -174,11 +148,11 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
     snapshot->claims = (const struct cached_claim *const *)rehearsal->claims;
     snapshot->revisions = (const struct cached_revision *const *)rehearsal->revisions;
     /* The first reconcile stores the new update revision, and the second acts on it. */
-    classify(rehearsal);
+    preview_begin(&rehearsal->plan, snapshot, &rehearsal->decision);
     rollout_status_done(&rehearsal->set->rollout);
     rollout_status_copy(&rehearsal->set->rollout, &rehearsal->plan.next);
     plan_done(&rehearsal->plan);
-    classify(rehearsal);
+    preview_begin(&rehearsal->plan, snapshot, &rehearsal->decision);
 }
 
 void rehearsal_done(struct rehearsal *rehearsal)
@@ -252,6 +226,6 @@ bool rehearsal_answer(struct rehearsal *rehearsal)
         return false;
     rehearsal->snapshot.can_dry_run =
         decision->dry_run_pod ? answer_template(rehearsal) : answer_check(rehearsal);
-    rehearsal_forget(rehearsal);
+    preview_forget(&rehearsal->plan);
     return true;
 }

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "neoset/client/forecast.h"
-#include "neoset/plan/internal.h"
+#include "neoset/plan/preview.h"
 
 struct rehearsal {
     const struct forecast_input *input;
@@ -26,8 +26,6 @@ void rehearsal_done(struct rehearsal *rehearsal);
 #define CLEANUP_REHEARSAL __attribute__((cleanup(rehearsal_done)))
 
 struct cached_claim *rehearsal_claim(const struct rehearsal *rehearsal, const char *name);
-/* Discards the planner's steps and message. */
-void rehearsal_forget(struct rehearsal *rehearsal);
 /* Sends the dry runs that the planner has asked for. If there were any, discards its decision and returns
  * true: ask it again. Clears snapshot.can_dry_run if one was not possible. */
 bool rehearsal_answer(struct rehearsal *rehearsal);

@@ -25,7 +25,7 @@ static bool has_update_hook(const struct rollout_status *rollout, const struct p
            hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_AFTER_UPDATE);
 }
 
-/* As plan/roles.c describes a pod, from what a client can see. */
+/* As plan/facts/roles.c describes a pod, from what a client can see. */
 static struct ordered_pod describe_pod(const struct set_view *set, const struct rollout_status *rollout,
                                        const struct pod_view *pod)
 {

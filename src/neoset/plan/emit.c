@@ -2,7 +2,7 @@
  *
  * Adds steps, Events, messages, timers and waits to the decision. Every write of a NeoSet passes the checks
  * of plan_emit(). */
-#include "neoset/plan/internal.h"
+#include "neoset/plan/emit.h"
 
 /* For one reconcile. The next one makes the rest. */
 enum { STEPS_MAX = 500, EVENTS_MAX = 64 };
@@ -214,11 +214,6 @@ void plan_report_as(struct plan *plan, enum message_priority priority, const cha
     va_start(args, format);
     report(plan, priority, reason, format, args);
     va_end(args);
-}
-
-bool plan_is_refused(const struct plan *plan)
-{
-    return plan->priority >= MESSAGE_REFUSED;
 }
 
 void plan_fail(struct plan *plan, enum failure failure)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The fingerprints of an update's writes: "<write>/<revision>". Rejections are remembered by them. */
-#include "neoset/plan/internal.h"
+#include "neoset/plan/emit.h"
 
 char *plan_fingerprint(enum pod_write write, const char *revision)
 {

@@ -2,7 +2,7 @@
  *
  * The tasks of one reconcile, in order. A task that must wait does not stop the others: a blocked scale-up
  * must not keep a corrected template from a failing pod. */
-#include "neoset/plan/internal.h"
+#include "neoset/plan/report/report.h"
 
 static const struct {
     void (*run)(struct plan *plan);
@@ -23,16 +23,20 @@ static const struct {
     {plan_deadlines, false},
     {plan_track_resizes, false},
     {plan_update_hooks, false},
-    /* Act. */
+    /* Act. Of messages with one priority the first wins, so some tasks report in between. */
     {plan_recreate_overdue, false},
     {plan_retention, false},
     {plan_volumes, false},
     {plan_create, false},
     {plan_scale_down, false},
     {plan_prefetch_pods, true},
+    {explain_held_pods, false},
     {plan_rollout, false},
+    {explain_unavailable_pods, false},
+    {plan_await_roles, false},
     {plan_reservations, false},
     {plan_hook_pods, false},
+    {explain_hooks, false},
     {plan_open_gates, true},
     {plan_restore_labels, false},
     {plan_trim_history, false},
@@ -44,6 +48,15 @@ static const struct {
     {plan_report_terminating_claims, false},
     {plan_status, true},
 };
+
+void plan_begin(struct plan *plan, const struct neoset_snapshot *snapshot, struct neoset_decision *out)
+{
+    const struct cached_set *set = snapshot->set;
+    *plan = (struct plan){.snapshot = snapshot, .set = set, .spec = &set->spec, .out = out};
+    rollout_status_copy(&plan->stored, &set->rollout);
+    rollout_status_copy(&plan->next, &set->rollout);
+    plan_observe(plan);
+}
 
 void plan_done(struct plan *plan)
 {
@@ -68,10 +81,8 @@ void neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision 
     *ret = (struct neoset_decision){.requeue_boot_us = INT64_MAX};
     if (!snapshot->fresh || !set->uid || !set->version)
         return;
-    struct plan plan = {.snapshot = snapshot, .set = set, .spec = &set->spec, .out = ret};
-    rollout_status_copy(&plan.stored, &set->rollout);
-    rollout_status_copy(&plan.next, &set->rollout);
-    plan_observe(&plan);
+    struct plan plan;
+    plan_begin(&plan, snapshot, ret);
     bool may_decide = !set->deleting && !set->problem && plan_ownership(&plan);
     for (size_t i = 0; i < ARRAY_SIZE(tasks); i++)
         if (may_decide || tasks[i].always)

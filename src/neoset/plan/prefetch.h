@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The name of a prefetch pod. prefetch.c has the part of the planner that runs these pods. */
+ * The name of a prefetch pod. act/prefetch.c has the part of the planner that runs these pods. */
 #pragma once
 
 #include "neoset/model/prefetch_pod.h"

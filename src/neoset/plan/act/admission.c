@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Asks for the dry runs of model/admission.h. A result holds for one generation of the spec, or until a real
+ * write contradicts it. next.c takes the results into account. */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+
+#define RECHECK_US (15 * US_PER_S)
+
+static cJSON *dry_run_pod(const struct plan *plan, const struct cached_revision *revision, int ordinal)
+{
+    CLEANUP_FREE char *name = xasprintf("%s-try", plan->set->name);
+    return body_pod(plan->set, revision->template_text, plan->update_revision->name, ordinal, name);
+}
+
+/* The check to fill in, or NULL if this reconcile has one already. */
+static struct admission_check *begin_check(struct plan *plan, enum admission_kind kind, const char *key)
+{
+    struct admission_check *check = &plan->out->admission;
+    if (check->kind != ADMISSION_NO_CHECK)
+        return NULL;
+    *check = (struct admission_check){.kind = kind, .key = xstrdup(key), .bodies = json_new_array()};
+    return check;
+}
+
+static bool has_result(struct admission admission)
+{
+    return admission.state != ADMISSION_UNCHECKED && admission.state != ADMISSION_FAILING;
+}
+
+bool plan_wait_for_result(struct plan *plan, const struct slot *slot, struct admission admission,
+                          const char *what)
+{
+    if (admission.state == ADMISSION_FAILING)
+        plan_report(plan, plan_retry_priority(plan, admission.since_boot_us, DRY_RUN_GRACE_S),
+                    "%s is not updated: the server-side dry run of its %s did not complete: %s. Check the "
+                    "API server and its admission webhooks for pods.",
+                    slot->pod->name, what, admission.detail);
+    return false;
+}
+
+/* --- images --------------------------------------------------------------------------------------------- */
+
+bool plan_request_images(struct plan *plan)
+{
+    if (!plan->snapshot->can_dry_run || has_result(plan_new_pod_images(plan)))
+        return true;
+    CLEANUP_FREE char *key = admission_images_key(plan->update_revision->name);
+    struct admission_check *check = begin_check(plan, ADMISSION_IMAGES, key);
+    if (check)
+        json_append_item(check->bodies, dry_run_pod(plan, plan->update_revision, plan->spec->start));
+    return false;
+}
+
+bool plan_check_images(struct plan *plan, const struct slot *slot)
+{
+    return plan_request_images(plan) ||
+           plan_wait_for_result(plan, slot, plan_new_pod_images(plan), "new images");
+}
+
+/* --- injection ------------------------------------------------------------------------------------------ */
+
+bool plan_check_injection(struct plan *plan, const struct slot *slot, const struct pod_change *change)
+{
+    bool has_metadata = template_diff_has_metadata(&change->patch);
+    if (!has_metadata && !change->patch.resources)
+        return true;
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot, "injection");
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    if (admission.state == ADMISSION_REJECTED && has_metadata)
+        plan_event(
+            plan, -1, true, "AdmissionNotChecked", NULL,
+            "Labels and annotations are patched without a check of what admission would inject: %s. If they "
+            "control injection: neosetctl restart %s -n %s.",
+            admission.detail, plan->set->name, plan->set->namespace);
+    if (has_result(admission))
+        return true;
+    struct admission_check *check = begin_check(plan, ADMISSION_INJECTION, key);
+    if (check) {
+        cJSON *before = dry_run_pod(plan, slot->revision, slot->ordinal);
+        cJSON *after = dry_run_pod(plan, plan->update_revision, slot->ordinal);
+        admission_level_spec(before, after);
+        json_append_item(check->bodies, json_copy(before));
+        json_append_item(check->bodies, after);
+        json_append_item(check->bodies, before);
+    }
+    return plan_wait_for_result(plan, slot, admission,
+                                has_metadata ? "new labels and annotations" : "new resources");
+}
+
+/* --- patches -------------------------------------------------------------------------------------------- */
+
+cJSON *plan_request_patch(struct plan *plan, enum admission_kind kind, const struct cached_pod *pod,
+                          const char *key, cJSON *body)
+{
+    struct admission_check *check = begin_check(plan, kind, key);
+    if (!check) {
+        json_delete(body);
+        return NULL;
+    }
+    json_append_item(check->bodies, body);
+    check->pod = xstrdup(pod->name);
+    check->images = json_new_object();
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].spec_image)
+            json_set_str(check->images, pod->containers[i].name, pod->containers[i].spec_image);
+    return check->images;
+}
+
+bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change)
+{
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot, "patch");
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    if (admission.state == ADMISSION_SAME)
+        return true;
+    if (admission.state == ADMISSION_REJECTED) {
+        plan_report(plan, MESSAGE_REFUSED,
+                    "%s is not updated: the API server would reject the patch: %s. Change the admission "
+                    "policy, or set spec.updateStrategy.type to Recreate.",
+                    slot->pod->name, admission.detail);
+        plan_requeue_at(plan, admission.since_boot_us + RECHECK_US);
+        plan_deselect_untouched(plan);
+        if (plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US)
+            return false;
+    }
+    cJSON *body = plan_patch_body(plan, slot, change);
+    if (!body) /* update.c recreates the pod */
+        return true;
+    cJSON *images = plan_request_patch(plan, ADMISSION_PATCH, slot->pod, key, body);
+    /* Without a new pod to compare with, admission may rewrite a changed image in any way. */
+    bool is_known = plan_new_pod_images(plan).images != NULL;
+    for (size_t i = 0; images && i < change->patch.image_count; i++) {
+        const struct image_difference *image = &change->patch.images[i];
+        json_remove(images, image->container);
+        if (is_known && !PLANT("only-first-image-patched"))
+            json_set_str(images, image->container, image->to);
+    }
+    /* Selecting the pod need not wait, which saves a status write. Its first write does. */
+    return (slot->phase == PHASE_OUTDATED && admission.state == ADMISSION_UNCHECKED) ||
+           plan_wait_for_result(plan, slot, admission, "patch");
+}
+
+/* Admission may rewrite images at any write, so even a label can restart a pod. */
+bool plan_restarts_nothing(struct plan *plan, const struct slot *slot, const cJSON *patch)
+{
+    if (!plan->snapshot->can_dry_run)
+        return true;
+    CLEANUP_FREE char *key = xasprintf("labels/%s", slot->pod->uid);
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    int64_t until_us = admission.since_boot_us + (admission.state == ADMISSION_SAME ? 1 : 20) * RECHECK_US;
+    if (!has_result(admission) || plan->snapshot->boot_us >= until_us)
+        (void)plan_request_patch(plan, ADMISSION_PATCH, slot->pod, key, json_copy(patch));
+    if (has_result(admission) && admission.state != ADMISSION_SAME) {
+        plan_requeue_at(plan, until_us);
+        plan_report(plan, MESSAGE_HELD,
+                    "the labels of %s are not restored, because admission would %s: %s. The next rollout "
+                    "restores them.",
+                    slot->pod->name,
+                    admission.state == ADMISSION_DIFFERS ? "restart a container" : "reject the patch",
+                    admission.detail);
+    }
+    return admission.state == ADMISSION_SAME && plan->snapshot->boot_us < until_us;
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The `advance` step, which stores plan->next in the status, and the Events of a rollout's milestones. */
+#include "neoset/plan/act/act.h"
+
+#include "base/sha256.h"
+
+static char *describe_selection(const struct plan *plan, const char *from)
+{
+    const struct ordinals *selected = &plan->next.selected;
+    int highest = -1;
+    size_t others = 0;
+    for (size_t i = selected->count; i-- > 0;)
+        if (!ordinals_has(&plan->stored.selected, selected->items[i])) {
+            others += highest >= 0;
+            highest = MAX(highest, selected->items[i]);
+        }
+    if (others > 0)
+        return xasprintf("select %s-%d and %zu more for update from %s", plan->set->name, highest, others,
+                         from);
+    if (highest >= 0)
+        return xasprintf("select %s-%d for update from %s", plan->set->name, highest, from);
+    return xasprintf("%zu pods remain selected for update from %s", selected->count, from);
+}
+
+static char *describe(const struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored, *next = &plan->next;
+    CLEANUP_FREE char *from = revision_text(plan->current_revision, plan->update_revision);
+    CLEANUP_FREE char *to = revision_text(plan->update_revision, plan->current_revision);
+    bool is_rolling = !str_equal(next->current_revision, next->update_revision);
+    bool has_new_current = !str_equal(stored->current_revision, next->current_revision);
+    if (!stored->present)
+        return xasprintf("initial revision: %s", to);
+    if (!str_equal(stored->update_revision, next->update_revision))
+        return xasprintf("roll %s from %s to %s: currentPartition starts at %d", plan->set->name, from, to,
+                         next->current_partition);
+    if (has_new_current && is_rolling)
+        return xasprintf("pods below the partition run %s: it becomes the current revision", from);
+    if (has_new_current || stored->current_was_available != next->current_was_available)
+        return is_rolling ? xasprintf("the pods have started: the rollout to %s continues as usual", to)
+                          : xasprintf("every pod runs %s: it becomes the current revision", to);
+    CLEANUP_FREE char *hook = describe_hook_change(plan);
+    if (hook)
+        return STEAL(hook);
+    if (stored->current_partition != next->current_partition)
+        return xasprintf("currentPartition %d -> %d", stored->current_partition, next->current_partition);
+    if (!ordinals_equal(&stored->done, &next->done))
+        return xasprintf("%zu of %d pods are updated", plan_count_desired(plan, &next->done),
+                         plan->spec->replicas);
+    if (!ordinals_equal(&stored->selected, &next->selected))
+        return describe_selection(plan, from);
+    if (!hook_runs_equal(&stored->hooks, &next->hooks))
+        return xasprintf("%zu hooks remain", next->hooks.count);
+    return xasprintf("collision count %d -> %d", stored->collision_count, next->collision_count);
+}
+
+static void warn_of_dropped_mounts(struct plan *plan, int step)
+{
+    const struct cached_revision *old = plan->current_revision, *new = plan->update_revision;
+    for (size_t i = 0;
+         old && old->template_text && new &&new->template_text &&i < plan->set->claim_template_count; i++) {
+        const char *claim = plan->set->claim_templates[i].name;
+        if (template_mounts(old->template_text, claim) && !template_mounts(new->template_text, claim))
+            plan_event(plan, step, true, "ClaimUnmounted", NULL,
+                       "The new template no longer mounts the claim %s, so updated pods run without that "
+                       "data. If that is a mistake: neosetctl undo %s -n %s.",
+                       claim, plan->set->name, plan->set->namespace);
+    }
+}
+
+static void announce_start(struct plan *plan, int step)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    /* A rollback comes from the update revision that it abandons. */
+    const struct cached_revision *old =
+        str_equal(plan->next.update_revision, plan->next.current_revision)
+            ? revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.update_revision)
+            : plan->current_revision;
+    CLEANUP_FREE char *from = revision_text(old, plan->update_revision);
+    CLEANUP_FREE char *to = revision_text(plan->update_revision, old);
+    if (plan->spec->strategy == NEOSET_ON_DELETE)
+        plan_event(plan, step, false, "RolloutStarted", NULL, "Rolling from %s to %s as you delete pods.",
+                   from, to);
+    else
+        plan_event(plan, step, false, "RolloutStarted", NULL, "Rolling from %s to %s, at most %d at a time.",
+                   from, to, plan->spec->max_unavailable);
+}
+
+static void announce_canary(struct plan *plan, int step, const char *version)
+{
+    int partition = plan->next.current_partition;
+    if (partition > plan->spec->partition || partition < plan->stored.current_partition)
+        plan_event(plan, step, false, "CanaryPassed", NULL,
+                   "The canary pod is available on %s; updating the remaining pods.", version);
+    else
+        plan_event(plan, step, false, "CanaryPassed", NULL,
+                   "The canary pod is available on %s; partition %d holds the others back.", version,
+                   plan->spec->partition);
+}
+
+static void announce(struct plan *plan, int step)
+{
+    const struct rollout_status *stored = &plan->stored, *next = &plan->next;
+    CLEANUP_FREE char *to = revision_text(plan->update_revision, plan->current_revision);
+    if (!stored->present)
+        return;
+    if (!str_equal(stored->update_revision, next->update_revision)) {
+        announce_start(plan, step);
+        warn_of_dropped_mounts(plan, step);
+    } else if (next->current_was_available && str_equal(next->current_revision, next->update_revision)) {
+        if (!stored->current_was_available || !str_equal(stored->current_revision, next->current_revision))
+            plan_event(plan, step, false,
+                       plan_current_was_ever_available(plan) ? "RolloutCompleted" : "Created", NULL,
+                       "All %d pods run %s.", plan->spec->replicas, to);
+    } else if (next->current_was_available && plan->spec->strategy != NEOSET_ON_DELETE &&
+               plan_count_desired(plan, &stored->done) == 0 && plan_count_desired(plan, &next->done) > 0) {
+        announce_canary(plan, step, to);
+    }
+}
+
+/* The same step was applied before, and the API server pruned a field of it. */
+static void report_pruned_field(struct plan *plan, const struct step_request *request, const char *field)
+{
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, request->resource, request->name, STEP_ADVANCE);
+    if (!refusal || !str_equal(refusal->reason, REFUSAL_NOT_KEPT) ||
+        !str_equal(refusal->fingerprint, request->fingerprint))
+        return;
+    plan_report(plan, MESSAGE_REFUSED,
+                "the API server drops status.%s: the NeoSet CRD is older than this controller. Apply "
+                "deploy/crd.yaml of this version.",
+                field);
+    plan_event(plan, -1, true, "StatusNotKept", NULL,
+               "The API server drops status.%s: apply deploy/crd.yaml of this version.", field);
+}
+
+static const char *operation_of(const struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored;
+    bool ends_rollout =
+        stored->present && (!str_equal(stored->current_revision, plan->next.current_revision) ||
+                            plan_count_desired(plan, &stored->selected) > 0);
+    bool starts_rollout =
+        stored->current_was_available && !str_equal(stored->update_revision, plan->next.update_revision);
+    for (size_t i = 0; i < stored->hooks.count; i++)
+        ends_rollout |= stored->hooks.items[i].kind != HOOK_BEFORE_SCALE_DOWN;
+    return plan->active || ends_rollout || starts_rollout ? "rollout" : "scale";
+}
+
+/* The same decision is the same step, whatever the time and the summary that status.c adds later. */
+static char *fingerprint_of(const cJSON *status)
+{
+    CLEANUP_JSON cJSON *decision = json_copy(status);
+    cJSON *run = NULL;
+    cJSON_ArrayForEach (run, json_get(decision, "hooks"))
+        json_remove(run, "since");
+    CLEANUP_FREE char *text = json_print_sorted(decision);
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(text, strlen(text), digest);
+    CLEANUP_FREE char *hex = hex_encode(digest, 16);
+    return xasprintf("advance/%s", hex);
+}
+
+void plan_advance(struct plan *plan)
+{
+    const char *changed = rollout_status_difference(&plan->stored, &plan->next);
+    if (!changed || plan->snapshot->status_write_open)
+        return;
+    struct step_request *request = plan_request(plan, STEP_ADVANCE, KUBE_NEOSET, plan->set->name,
+                                                plan->set->uid, plan->set->version, operation_of(plan));
+    request->subresource = xstrdup("status");
+    request->body = json_new_object();
+    cJSON *status = rollout_status_json(&plan->next);
+    json_add_item(request->body, "status", status);
+    request->fingerprint = fingerprint_of(status);
+    if (plan->next.hooks.count == 0 && plan->stored.hooks.count > 0)
+        json_add_item(status, "hooks", cJSON_CreateNull());
+    request->reason = describe(plan);
+    report_pruned_field(plan, request, changed);
+    int step = plan_emit(plan, request);
+    if (step < 0)
+        return;
+    plan->advance = request;
+    announce(plan, step);
+    announce_hooks(plan, step);
+}

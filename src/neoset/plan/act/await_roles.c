@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Waits for a primary, a replica or a switchover, and says so. */
+#include "neoset/plan/act/act.h"
+
+#define PRIMARY_GRACE_US (60 * US_PER_S)
+
+void plan_await_switchover(struct plan *plan, const struct slot *slot, const char *action)
+{
+    const char *name = slot->pod->name;
+    plan_keep_pod_wait(plan, WAIT_SWITCHOVER, name, 0, "until it is no longer the primary");
+    plan_report_as(
+        plan, MESSAGE_WAITING, NEOSET_AWAITING_SWITCHOVER,
+        "%s is the primary (%s), and is %s once it is not. Switch the database over to another pod.", name,
+        plan->set->primary_text, action);
+    plan_event(plan, -1, false, NEOSET_AWAITING_SWITCHOVER, NULL,
+               "%s is the primary, and is %s after a switchover.", name, action);
+}
+
+/* Labels lag behind the database, so this is normal for a while. */
+static void await_labels(struct plan *plan, const struct slot *next)
+{
+    const char *reason = plan_lacks_replica(plan) ? NEOSET_NO_REPLICA : NEOSET_NO_PRIMARY;
+    if (!plan_await(plan, WAIT_PRIMARY, PRIMARY_GRACE_US, "until there is a primary and a replica")) {
+        plan_report_as(plan, MESSAGE_WAITING, reason,
+                       "%s will be updated once a %s the primary's selector %s.", next->pod->name,
+                       plan_lacks_replica(plan) ? "pod does not match" : "Ready pod matches",
+                       plan->set->primary_text);
+        return;
+    }
+    CLEANUP_FREE char *text =
+        plan_lacks_replica(plan)
+            ? xasprintf("%s is not updated: every pod matches the primary's selector %s. Correct "
+                        "spec.updateStrategy.primary.selector, or the pods' labels.",
+                        next->pod->name, plan->set->primary_text)
+            : xasprintf(
+                  "%s is not updated: no Ready pod matches the primary's selector %s. Check the database "
+                  "and the labels (kubectl get pods -n %s --show-labels), or set "
+                  "spec.updateStrategy.primary.optional to true.",
+                  next->pod->name, plan->set->primary_text, plan->set->namespace);
+    plan_report_as(plan, MESSAGE_BLOCKED, reason, "%s", text);
+    plan_event(plan, -1, true, reason, NULL, "%s", text);
+}
+
+void plan_await_roles(struct plan *plan)
+{
+    if (!plan->may_update || !order_uses_roles(plan->spec) || plan->set->bad_setting)
+        return;
+    const struct slot *next = NULL;
+    for (int i = 0; i < plan->spec->replicas && !plan_is_held_back(plan, plan->order[i]); i++) {
+        const struct slot *slot = plan->order[i];
+        if (!next && !slot->updated && !slot_update_began(slot) && slot_is_healthy(slot))
+            next = slot;
+    }
+    if (!next || !plan_takes_down(plan, next))
+        return;
+    if (plan_lacks_primary(plan) || plan_lacks_replica(plan)) {
+        await_labels(plan, next);
+        return;
+    }
+    plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
+    if (plan_awaits_manual_switchover(plan, next) && !plan_primary_is_early(plan, next) &&
+        plan->disruptions.unavailable == 0)
+        plan_await_switchover(plan, next, "updated");
+    else
+        plan_end_wait(plan, WAIT_SWITCHOVER, KUBE_POD, next->pod->name);
+}

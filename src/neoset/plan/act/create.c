@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Creates missing pods and their PVCs, and deletes pods that have ended so that they are created again. */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+#include "neoset/model/selector.h"
+
+enum { BATCH_MAX = 500 };
+
+/* --- PVCs ----------------------------------------------------------------------------------------------- */
+
+/* Creates the missing PVCs of the ordinal. True if all exist and none is terminating. */
+static bool ensure_claims(struct plan *plan, const struct slot *slot, const char *operation)
+{
+    bool all_exist = true;
+    CLEANUP_FREE char *pod = slot_name(plan, slot);
+    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
+        const struct claim_template *template = &plan->set->claim_templates[i];
+        CLEANUP_FREE char *name = body_claim_name(plan->set, template, slot->ordinal);
+        const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
+        if (claim && claim->deleting) {
+            plan_report(plan, MESSAGE_BLOCKED, "%s cannot be created until the terminating PVC %s is gone.",
+                        pod, name);
+            all_exist = false;
+        }
+        if (claim && !claim->deleting && claim->is_owned_by_its_pod && !slot->pod) {
+            plan_report(plan, MESSAGE_CREATING,
+                        "%s will be created once the garbage collector has deleted the PVC %s, which belongs "
+                        "to its previous pod (whenScaled: Delete).",
+                        pod, name);
+            all_exist = false;
+        }
+        if (claim)
+            continue;
+        all_exist = false;
+        struct step_request *request =
+            plan_request(plan, STEP_CREATE_CLAIM, KUBE_CLAIM, name, NULL, NULL, operation);
+        request->body = body_claim(plan->set, template, slot->ordinal);
+        const char *size = json_str(plan->accepted_sizes, template->name);
+        if (size && !str_equal(size, template->size)) /* a shrink was refused */
+            json_set_str(json_path(request->body, "spec", "resources", "requests", NULL), "storage", size);
+        request->fingerprint = xstrdup("create");
+        request->reason = xasprintf("create PVC %s for %s", name, pod);
+        plan_emit(plan, request);
+    }
+    return all_exist;
+}
+
+/* --- which revision ------------------------------------------------------------------------------------- */
+
+/* The revisions are stored, and not about to change. A template that is rejected, or whose dry run does not
+ * complete, must not hold up repairs. */
+static bool revisions_are_settled(const struct plan *plan)
+{
+    return plan->stored.present && str_equal(plan->stored.update_revision, plan->next.update_revision) &&
+           str_equal(plan->stored.current_revision, plan->next.current_revision) &&
+           (plan->update_revision || plan->dry_run_pending) && plan->current_revision &&
+           (plan->template_revision == plan->update_revision || plan->refused || plan->dry_run_incomplete);
+}
+
+/* --- creating ------------------------------------------------------------------------------------------- */
+
+/* The ordinal had a pod before: the status lists it, or a higher ordinal has an older pod. */
+static bool is_lost(const struct plan *plan, const struct slot *slot)
+{
+    if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
+        ordinals_has(&plan->stored.done, slot->ordinal))
+        return true;
+    for (const struct slot *above = slot + 1; above < plan->slots + plan->slot_count; above++)
+        if (above->is_desired && slot_is_live(above) &&
+            (!slot->pod || above->pod->created_us < slot->pod->created_us))
+            return true;
+    return false;
+}
+
+static bool is_selected(const struct plan *plan, const struct slot *slot)
+{
+    return plan->active && ordinals_has(&plan->stored.selected, slot->ordinal);
+}
+
+const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
+{
+    if (is_selected(plan, slot))
+        return "rollout";
+    return plan->stored.current_was_available && is_lost(plan, slot) ? "repair" : "scale";
+}
+
+static char *fingerprint_of(const char *revision)
+{
+    return xasprintf("create/%s", revision);
+}
+
+/* The first pod of a revision is created with strict field validation. Later ones must not fail where it
+ * succeeded. */
+static bool is_first_of_revision(const struct plan *plan, const struct cached_revision *revision)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_ours(&plan->slots[i]) && str_equal(plan->slots[i].revision_name, revision->name))
+            return false;
+    return !cached_set_was_available_on(plan->set, revision->name);
+}
+
+/* A new NeoSet has failed if its first pod is invalid. */
+static void check_first_pod(struct plan *plan, const struct slot *slot)
+{
+    const struct cached_revision *revision = plan_revision_for(plan, slot);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
+    CLEANUP_FREE char *fingerprint = fingerprint_of(revision->name);
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
+    bool is_refused = refusal && refusal->http != 409 && str_equal(refusal->fingerprint, fingerprint);
+    /* A 403 may only mean that the ServiceAccount does not exist yet, or that a quota is full. */
+    bool is_invalid = is_refused && (refusal->http == 400 || refusal->http == 422);
+    if (is_invalid)
+        plan_note_refusal(plan, refusal->message);
+    if (!refusal)
+        plan_repeat_refusal(plan);
+    else if (is_refused && revision != plan->update_revision)
+        plan_report(plan, MESSAGE_REFUSED,
+                    "partition %d keeps %s on the first template, which the API server rejected (%s): set "
+                    "%s to 0 until the pods are Ready.",
+                    plan->spec->partition, name, refusal->message, plan->spec->partition_path);
+    else if (is_invalid)
+        plan_report(plan, MESSAGE_REFUSED, "the API server rejected %s: %s. Apply a corrected template.",
+                    name, refusal->message);
+}
+
+/* The API server no longer accepts the current revision, perhaps because something that it refers to was
+ * renamed. If it accepts the update revision, the lost pod is selected, like a failing pod. */
+static void select_if_rejected(struct plan *plan, const struct slot *slot, const struct step_request *request)
+{
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, request->name, STEP_CREATE_POD);
+    if (!refusal || refusal->http == 409 || !str_equal(refusal->fingerprint, request->fingerprint) ||
+        !plan->active || !plan->update_revision || plan->template_revision != plan->update_revision ||
+        plan_revision_for(plan, slot) == plan->update_revision)
+        return;
+    const struct neoset_spec *spec = plan->spec;
+    CLEANUP_FREE char *remedy = spec->pause                     ? xstrdup("unset spec.updateStrategy.pause")
+                                : plan_is_held_back(plan, slot) ? xasprintf("lower %s", spec->partition_path)
+                                : !plan_has_room_to_fix(plan, &plan->disruptions)
+                                    ? xstrdup("wait for the updated pods, or raise maxUnavailable")
+                                    : NULL;
+    if (remedy)
+        plan_report(
+            plan, MESSAGE_REFUSED,
+            "the API server rejected %s on the current revision: %s. If the new template fixes that, %s.",
+            request->name, refusal->message, remedy);
+    if (remedy || !plan_new_pod_fits(plan))
+        return;
+    plan_select(plan, slot);
+    plan->disruptions.began_unavailable++;
+}
+
+static void create_pod(struct plan *plan, const struct slot *slot)
+{
+    const char *operation = plan_operation_of(plan, slot);
+    const struct cached_revision *revision = plan_revision_for(plan, slot);
+    if (!ensure_claims(plan, slot, operation) || !revision || !revision->template_text)
+        return;
+    CLEANUP_FREE char *name =
+        PLANT("second-name") ? xasprintf("%s-x%d", plan->set->name, slot->ordinal) : slot_name(plan, slot);
+    struct step_request *request = plan_request(plan, STEP_CREATE_POD, KUBE_POD, name, NULL, NULL, operation);
+    request->body = body_pod(plan->set, revision->template_text, revision->name, slot->ordinal,
+                             PLANT("second-name") ? name : NULL);
+    request->fingerprint = fingerprint_of(revision->name);
+    request->is_strict = is_first_of_revision(plan, revision);
+    request->restores_service = is_selected(plan, slot);
+    request->reason =
+        xasprintf("create %s with %s", name, revision->first_image ? revision->first_image : "its image");
+    if (!slot->open_step)
+        select_if_rejected(plan, slot, request);
+    if (ordinals_has(&plan->next.selected, slot->ordinal) && revision != plan->update_revision &&
+        !plan_is_held_back(plan, slot) && !slot->open_step) {
+        step_request_free(request); /* until the selection is stored */
+        return;
+    }
+    plan_emit(plan, request);
+    plan_report(plan, MESSAGE_CREATING, "%s is being created.", name);
+}
+
+/* Under OrderedReady, every lower ordinal must be available. A lost pod waits only for their minReadySeconds,
+ * and not for pods that are down for their update. A pod that we deleted for its update waits neither for a
+ * failing pod, whose fix waits for this one, nor for a missing pod that is itself waiting. */
+static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const bool *waiting)
+{
+    bool lost = is_lost(plan, slot);
+    bool selected = is_selected(plan, slot);
+    for (const struct slot *below = plan->slots; below < slot; below++) {
+        if (!below->is_desired || below->available || (lost && !selected && below->serving))
+            continue;
+        if (lost && is_selected(plan, below))
+            continue;
+        if (selected && (below->failing || waiting[below - plan->slots]))
+            continue;
+        CLEANUP_FREE char *name = slot_name(plan, slot), *waited = slot_name(plan, below);
+        plan_report(plan, MESSAGE_CREATING, "%s will be created once %s is available.", name, waited);
+        return false;
+    }
+    return true;
+}
+
+/* Batches double: as many pods are created at once as exist. */
+static int batch_size(const struct plan *plan)
+{
+    int live = 0, in_flight = 0;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        live += slot->is_desired && slot_is_live(slot);
+        in_flight += slot->is_desired && !slot->pod && slot->open_step;
+    }
+    return MIN(MAX(live, 1), BATCH_MAX) - in_flight;
+}
+
+static void create_missing(struct plan *plan)
+{
+    bool ordered = plan->spec->management == NEOSET_ORDERED_READY;
+    bool is_halted = false;
+    int left = batch_size(plan);
+    CLEANUP_FREE bool *waiting = xcalloc(plan->slot_count, sizeof(*waiting));
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        if (slot->pod || !plan_keeps_pod(plan, slot))
+            continue;
+        if (slot->ordinal == plan->spec->start && !plan->stored.current_was_available && !plan_has_pods(plan))
+            check_first_pod(plan, slot);
+        /* Above a pod that waits, only pods that we deleted for their update are created. */
+        if (ordered && ((is_halted && !is_selected(plan, slot)) || !lower_pods_allow(plan, slot, waiting))) {
+            is_halted = true;
+            waiting[i] = true;
+            continue;
+        }
+        if (!slot->open_step && left-- <= 0)
+            return;
+        if (!slot->open_step || slot->open_step->in_doubt)
+            create_pod(plan, slot);
+    }
+}
+
+/* --- repairing ------------------------------------------------------------------------------------------ */
+
+/* After an eviction or a node restart. The back-off limits a pod that is evicted again and again. */
+static void replace_ended(struct plan *plan, struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    int64_t after_us = observed_repair_after(plan->snapshot->observed, slot->ordinal);
+    plan_report(plan, MESSAGE_CREATING, "%s terminated (%s) and will be recreated.", pod->name,
+                pod->reason                ? pod->reason
+                : pod->phase == POD_FAILED ? "Failed"
+                                           : "Succeeded");
+    if (after_us > plan->snapshot->boot_us) {
+        plan_requeue_at(plan, after_us);
+        return;
+    }
+    CLEANUP_FREE char *claim = plan_terminating_claim(plan, slot);
+    if (claim) {
+        plan_report(plan, MESSAGE_BLOCKED,
+                    "%s terminated, but is not recreated while its PVC %s is being deleted.", pod->name,
+                    claim);
+        return;
+    }
+    if (plan_pod_owns_claim(plan, slot))
+        return;
+    struct step_request *request = plan_pod_request(plan, STEP_DELETE, pod, "repair");
+    request->fingerprint = xstrdup("repair");
+    request->reason = xasprintf("%s terminated (%s): recreate it", pod->name,
+                                pod->reason ? pod->reason : "no reason given");
+    int step = plan_emit(plan, request);
+    if (step >= 0)
+        plan_event(plan, step, true, "PodEnded", slot, "%s terminated (%s) and will be recreated.", pod->name,
+                   pod->reason ? pod->reason : "no reason given");
+}
+
+static void report_foreign(struct plan *plan, const struct slot *slot)
+{
+    if (slot->pod->owner_uid && plan->set->waits_for_pods) {
+        plan_report(
+            plan, MESSAGE_BLOCKED,
+            "%s belongs to %s, which is being adopted. If `neosetctl adopt` was interrupted, run it again.",
+            slot->pod->name, slot->pod->owner);
+        return;
+    }
+    if (slot->pod->owner_uid)
+        plan_report(
+            plan, MESSAGE_BLOCKED,
+            "the pod %s belongs to %s: remove it from that owner, or choose another name for the NeoSet.",
+            slot->pod->name, slot->pod->owner);
+    else if (!selector_matches_text(plan->set->selector, slot->pod->labels))
+        plan_report(
+            plan, MESSAGE_BLOCKED,
+            "the pod %s has no owner, and its labels do not match the selector. Add the labels to have "
+            "it adopted, or delete it to have it recreated.",
+            slot->pod->name);
+}
+
+/* A pod on a lost node stays terminating. Only a person can know that it has stopped. */
+static void report_terminating(struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    int64_t left_us = pod->deletion_us + TERMINATING_GRACE_US - plan->snapshot->wall_us;
+    /* No watch event will come, because the kubelet is silent. */
+    plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
+    if (pod->deletion_us > 0 && left_us <= 0)
+        plan_report(
+            plan, MESSAGE_BLOCKED,
+            "%s is stuck terminating; if its node %s is permanently lost: kubectl delete pod %s -n %s "
+            "--force.",
+            pod->name, pod->node ? pod->node : "", pod->name, plan->set->namespace);
+    else if (slot->is_desired)
+        plan_report(plan, MESSAGE_CREATING, "%s is terminating and will be recreated.", pod->name);
+}
+
+void plan_create(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        if (slot_is_ours(slot) && slot->pod->deleting)
+            report_terminating(plan, slot);
+        else if (!slot->pod || !plan_keeps_pod(plan, slot))
+            continue;
+        else if (!slot_is_ours(slot))
+            report_foreign(plan, slot);
+        else if (slot->presence == PRESENCE_ENDED)
+            replace_ended(plan, slot);
+        else if (PLANT("unready-pods-replaced") && slot->failing)
+            replace_ended(plan, slot);
+        else if (slot->pod->phase == POD_PENDING)
+            ensure_claims(plan, slot, "repair");
+    }
+    if (revisions_are_settled(plan) && !plan->set->waits_for_pods)
+        create_missing(plan);
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Sets the readiness gate True on every live pod that is neither being updated nor waiting for its kubelet.
+ * This covers new pods, patched pods and abandoned updates.
+ *
+ * The first write after the kubelet has seen a patch also lists the container IDs of that moment. This
+ * witness is one way to verify the update (model/completion.h). */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+
+/* An old kubelet does not report which spec it has seen, so wait for the containers to restart. */
+static bool has_restarted(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->state->container_count; i++) {
+        const struct container_baseline *baseline = &pod->state->containers[i];
+        const struct cached_container *container = cached_pod_container(pod, baseline->name);
+        if (!container || !container->ready ||
+            (baseline->container_id && str_equal(baseline->container_id, container->container_id)))
+            return false;
+    }
+    return true;
+}
+
+static bool waits_for_kubelet(const struct slot *slot)
+{
+    if (slot->resize.restarts && slot->awaits_resize && !slot->completion.seen)
+        return true;
+    if (slot_is_verified(slot) || !slot->pod->state)
+        return false;
+    if (completion_is_old_kubelet(slot->pod))
+        return !has_restarted(slot->pod);
+    return !slot->completion.seen;
+}
+
+/* Until its containers run, a new pod cannot be Ready, and our write would only conflict with the kubelet's.
+ */
+static bool is_starting(const struct cached_pod *pod)
+{
+    if (pod->gate != IS_UNKNOWN)
+        return false;
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].state != CONTAINER_RUNNING)
+            return true;
+    return false;
+}
+
+static void open_gate(struct plan *plan, const struct slot *slot, const char *update)
+{
+    const struct cached_pod *pod = slot->pod;
+    struct step_request *request =
+        plan_pod_request(plan, STEP_GATE, pod, update ? "rollout" : plan_operation_of(plan, slot));
+    request->subresource = xstrdup("status");
+    const struct pod_observation *seen = slot->seen;
+    const cJSON *noted = update && seen && seen->update && seen->update->step == text_hash64(update)
+                             ? seen->update->witness
+                             : NULL;
+    CLEANUP_JSON cJSON *now = noted ? NULL : completion_witness(pod);
+    request->body = body_open_gate(pod, update, noted ? noted : now, plan->snapshot->wall_us);
+    request->fingerprint = xasprintf("open/%s", update ? update : "");
+    request->reason =
+        update ? xasprintf("%s: the kubelet has seen the update; set readiness gate True", pod->name)
+               : xasprintf("%s: set readiness gate True", pod->name);
+    request->restores_service = true;
+    plan_emit(plan, request);
+}
+
+/* The containers have restarted, but an old kubelet's status does not show from which spec. */
+static bool needs_acknowledgement(const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    return slot->completion.ambiguous && completion_is_old_kubelet(pod) && pod->has_gate &&
+           pod->gate == IS_FALSE && pod->state->gate_was_false && !completion_is_acknowledged(pod);
+}
+
+static void request_acknowledgement(struct plan *plan, const struct cached_pod *pod)
+{
+    /* Wait until the kubelet no longer quotes an "Unknown" of an earlier update. */
+    if (pod->gate_is_unknown || pod->kubelet_saw_unknown)
+        return;
+    struct step_request *request = plan_pod_request(plan, STEP_GATE, pod, "rollout");
+    request->subresource = xstrdup("status");
+    request->body = body_unknown_gate(pod, plan->snapshot->wall_us);
+    request->fingerprint = xasprintf("verify/%s", pod->state->step);
+    request->reason =
+        xasprintf("%s: set readiness gate Unknown to check that the kubelet has seen the update", pod->name);
+    request->restores_service = true;
+    plan_emit(plan, request);
+}
+
+void plan_open_gates(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot_is_live(slot) || slot->updating_now || waits_for_kubelet(slot) ||
+            (PLANT("no-upkeep-in-pause") && plan->spec->pause))
+            continue;
+        const struct cached_pod *pod = slot->pod;
+        bool unfinished = pod->state && pod->state->step && !slot_is_verified(slot);
+        bool needs_witness = unfinished && !pod->witnessed;
+        bool is_closed = pod->has_gate && pod->gate != IS_TRUE && !is_starting(pod);
+        is_closed = is_closed && !(PLANT("no-gate-on-new-pod") && pod->gate == IS_UNKNOWN);
+        is_closed = is_closed && !(PLANT("abandoned-drain-stays") && pod->gate == IS_FALSE && !unfinished);
+        is_closed = is_closed || (PLANT("gate-written-again") && pod->has_gate && pod->ready == IS_TRUE);
+        if (unfinished && needs_acknowledgement(slot))
+            request_acknowledgement(plan, pod);
+        else if (needs_witness || is_closed)
+            open_gate(plan, slot, unfinished ? pod->state->step : NULL);
+    }
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What an `advance` step says about the hooks whose state it changes: its reason, and its Events. */
+#include "neoset/plan/act/act.h"
+
+/* The run if this step changes its state, otherwise NULL. */
+static const struct hook_run *changed_run(const struct plan *plan, size_t index)
+{
+    const struct hook_run *run = &plan->next.hooks.items[index];
+    const struct hook_run *old = hook_runs_find(&plan->stored.hooks, run->ordinal, run->kind);
+    return old && old->state == run->state && old->attempt == run->attempt ? NULL : run;
+}
+
+char *describe_hook_change(const struct plan *plan)
+{
+    const struct hook_run *shown = NULL;
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = changed_run(plan, i);
+        shown = run && (!shown || run->state >= shown->state) ? run : shown;
+    }
+    if (!shown)
+        return NULL;
+    CLEANUP_FREE char *title = hook_title(plan, shown);
+    if (shown->state == HOOK_FAILED)
+        return xasprintf("%s failed (attempt %d): %s", title, shown->attempt, shown->failure);
+    if (shown->state == HOOK_RUNNING)
+        return xasprintf("%s begins (attempt %d)", title, shown->attempt);
+    return xasprintf("%s %s", title, shown->state == HOOK_DUE ? "is due" : "succeeded");
+}
+
+void announce_hooks(struct plan *plan, int step)
+{
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = changed_run(plan, i);
+        if (run && run->state == HOOK_SUCCEEDED)
+            plan_event(plan, step, false, "HookSucceeded", NULL, "The %s hook for %s-%d succeeded.",
+                       hook_kind_text(run->kind), plan->set->name, run->ordinal);
+        else if (run && run->state == HOOK_FAILED)
+            plan_event(plan, step, true, NEOSET_HOOK_FAILED, NULL,
+                       "The %s hook for %s-%d failed (attempt %d, pod %s): %s.", hook_kind_text(run->kind),
+                       plan->set->name, run->ordinal, run->attempt, run->pod, run->failure);
+    }
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Restores the identity labels of a pod, because Services select on them, and corrects its revision label. */
+#include "neoset/plan/act/act.h"
+
+static void patch_labels(struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    CLEANUP_JSON cJSON *body = json_new_object();
+    cJSON *labels = json_add_object(json_add_object(body, "metadata"), "labels");
+    json_add_str(labels, NEOSET_REVISION_LABEL, slot->revision_name);
+    body_restore_identity(labels, pod);
+    if (slot->open_step ? !slot->open_step->in_doubt : !plan_restarts_nothing(plan, slot, body))
+        return;
+    struct step_request *request = plan_pod_request(plan, STEP_PATCH, pod, "adopt");
+    request->body = STEAL(body);
+    request->fingerprint = xasprintf("relabel/%s", slot->revision_name);
+    request->reason = pod->lacks_identity
+                          ? xasprintf("%s: restore its name and index labels", pod->name)
+                          : xasprintf("%s has the same template as %s: update its revision label", pod->name,
+                                      slot->revision_name);
+    plan_emit(plan, request);
+}
+
+void plan_restore_labels(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        /* A chosen pod gets its labels with its update. */
+        if (slot_is_live(slot) && !slot->updating_now && slot->revision_name &&
+            (slot->pod->lacks_identity || !str_equal(slot->revision_name, slot->pod->revision)))
+            patch_labels(plan, slot);
+    }
+}

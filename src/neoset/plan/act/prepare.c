@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What precedes a pod's downtime in an update: the reservation, beforeUpdate and the switchover.
+ *
+ * rollout.c chooses a pod that is in PHASE_PREPARING anew in each reconcile. So every check is made again
+ * after a long hook, in the reconcile that takes the pod down. */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+
+/* afterUpdate is stored as due before anything happens that it may have to undo. */
+static bool owe_after_update(struct plan *plan, const struct slot *slot)
+{
+    if (!plan_has_hook(plan, HOOK_AFTER_UPDATE))
+        return true;
+    plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+    const struct hook_run *stored = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    return stored && stored->state == HOOK_DUE;
+}
+
+bool plan_prepare(struct plan *plan, struct slot *slot)
+{
+    if (!plan_is_downtime_next(plan, slot))
+        return true;
+    if (!slot_is_healthy(slot)) /* nothing else may keep a fix from it */
+        return !slot->is_draining && owe_after_update(plan, slot);
+    const struct hook_run *after = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    if ((after && after->state != HOOK_DUE) || plan_hook_backs_off(plan, slot, HOOK_BEFORE_UPDATE) ||
+        !plan_reserve(plan, slot))
+        return false;
+    bool is_prepared = owe_after_update(plan, slot);
+    if (plan_has_hook(plan, HOOK_BEFORE_UPDATE)) {
+        plan_start_hook(plan, slot, HOOK_BEFORE_UPDATE);
+        is_prepared &= plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE) || PLANT("hook-not-awaited");
+    }
+    return is_prepared && !plan_must_switch_over(plan, slot);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reserves each update's disruption in updateStrategy.podDisruptionBudget (model/budget.h), renews the
+ * reservation and releases it. The PodDisruptionBudget is the only record: an entry for a selected pod that
+ * is not done is ours. It is not watched, but read before and after each write. */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+
+#define FRESH_US (2 * US_PER_S)
+#define POLL_FIRST_US (100 * US_PER_MS)
+#define POLL_MOST_US (5 * US_PER_S)
+/* A younger entry of a pod that we have not touched may be that of an eviction under way. */
+#define EVICTION_US (5 * US_PER_S)
+
+/* --- writing -------------------------------------------------------------------------------------------- */
+
+/* Reads the PodDisruptionBudget again if it is older than that. True if it is not. */
+static bool is_read_within(struct plan *plan, int64_t age_us)
+{
+    const struct budget *budget = plan_budget(plan);
+    bool is_fresh = budget && plan->snapshot->boot_us < budget->read_boot_us + age_us;
+    plan->out->read_budget |= !is_fresh;
+    return is_fresh;
+}
+
+static void poll_every(struct plan *plan, int64_t interval_us)
+{
+    if (is_read_within(plan, interval_us))
+        plan_requeue_at(plan, plan_budget(plan)->read_boot_us + interval_us);
+}
+
+/* True while a rejected write backs off. */
+static bool is_rejected(struct plan *plan, const struct slot *slot, enum step_kind kind)
+{
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_BUDGET, plan->set->budget, kind);
+    if (!refusal || refusal->http == 409)
+        return false;
+    plan_report_as(plan, MESSAGE_REFUSED, NEOSET_DISRUPTION_BUDGET,
+                   "the API server rejected step %s for %s on the PodDisruptionBudget %s: %s.%s",
+                   step_kind_info(kind)->text, slot->pod->name, plan->set->budget,
+                   *refusal->message ? refusal->message : "no reason given",
+                   refusal->http == 403 ? " Apply deploy/rbac.yaml of this version." : "");
+    plan_requeue_at(plan, refusal->again_boot_us);
+    return plan->snapshot->boot_us < refusal->again_boot_us;
+}
+
+static void write_entry(struct plan *plan, const struct slot *slot, enum step_kind kind)
+{
+    if (is_rejected(plan, slot, kind) || !is_read_within(plan, FRESH_US))
+        return;
+    const struct budget *budget = plan_budget(plan);
+    const cJSON *metadata = json_get(budget->object, "metadata");
+    const char *pod = slot->pod->name, *version = json_str(metadata, "resourceVersion");
+    struct step_request *request =
+        plan_request(plan, kind, KUBE_BUDGET, budget->name, json_str(metadata, "uid"), version, "rollout");
+    request->subresource = xstrdup("status");
+    request->body = kind == STEP_RESERVE ? budget_reserve_body(budget, pod, plan->snapshot->wall_us)
+                                         : budget_unreserve_body(pod);
+    request->fingerprint = xasprintf("%s/%s/%s", step_kind_info(kind)->text, pod, version ? version : "");
+    const char *verb = kind == STEP_UNRESERVE            ? "release its"
+                       : budget_lists(budget, pod, NULL) ? "renew its"
+                                                         : "reserve a";
+    request->reason = xasprintf("%s: %s disruption in the PodDisruptionBudget %s", pod, verb, budget->name);
+    request->restores_service = kind == STEP_UNRESERVE;
+    plan_emit(plan, request);
+}
+
+/* --- reservations that exist ---------------------------------------------------------------------------- */
+
+/* A pod keeps its reservation while it is not Ready: the disruption controller may not have seen that yet. */
+static bool is_needed(const struct plan *plan, const struct slot *slot)
+{
+    if (slot->wants_reservation || slot->phase == PHASE_LEAVING_SERVICE)
+        return true;
+    const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
+    if (before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED) && !slot->updated)
+        return !plan->spec->pause;
+    if (!slot->updated) /* it may have been patched for an earlier revision */
+        return !slot_is_verified(slot) && !slot->failing && slot->verification != VERIFICATION_TIMED_OUT;
+    if (!slot->settled)
+        return plan->failure == FAILURE_NONE;
+    return plan_owes_after_update(plan, slot) &&
+           hook_run_failures(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE)) < HOOK_FAILURES_REPORTED;
+}
+
+static void keep_or_release(struct plan *plan, const struct slot *slot)
+{
+    int64_t at_us = 0;
+    /* If our writes fail, the entry expires. */
+    poll_every(plan, budget_is_unknown(plan_budget(plan)) ? POLL_MOST_US : RESERVATION_TRUSTED_US);
+    if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us))
+        return;
+    bool is_ahead = at_us > plan->snapshot->wall_us + RESERVATION_RENEW_US;
+    if (is_needed(plan, slot)) {
+        if (is_ahead || plan_has_passed(plan, at_us + RESERVATION_RENEW_US))
+            write_entry(plan, slot, STEP_RESERVE);
+    } else if (slot->updated || is_ahead || plan_has_passed(plan, at_us + EVICTION_US)) {
+        write_entry(plan, slot, STEP_UNRESERVE);
+    }
+}
+
+/* --- new reservations ----------------------------------------------------------------------------------- */
+
+/* The pod that needs one. A wait outlasts the reconciles in which rollout.c chooses no pod. */
+static const struct slot *find_waiting(const struct plan *plan)
+{
+    bool is_waiting =
+        plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, 0, NULL) && !plan->spec->pause;
+    const struct slot *selected = NULL;
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (!slot_is_live(slot) || budget_lists(plan_budget(plan), slot->pod->name, NULL))
+            continue;
+        if (slot->wants_reservation)
+            return slot;
+        if (is_waiting && !selected && slot_awaits_downtime(slot) && slot->available &&
+            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot))
+            selected = slot;
+    }
+    return selected;
+}
+
+static void wait_for_budget(struct plan *plan, const struct slot *slot, const char *obstacle, bool is_lasting)
+{
+    int64_t limit_us = plan->spec->readiness_timeout_seconds * US_PER_S;
+    struct neoset_wait_view view;
+    (void)plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, limit_us, &view);
+    CLEANUP_FREE char *reason =
+        xasprintf("until the PodDisruptionBudget %s allows a disruption", plan->set->budget);
+    bool is_late = plan_await(plan, WAIT_BUDGET, limit_us, reason) || is_lasting;
+    plan_report_as(plan, is_late ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_DISRUPTION_BUDGET,
+                   "%s is not updated: %s", slot->pod->name, obstacle);
+    if (is_late)
+        plan_event(plan, -1, true, NEOSET_DISRUPTION_BUDGET, NULL, "%s is not updated: %s", slot->pod->name,
+                   obstacle);
+    /* The allowance that the previous pod has released is usually back within moments. */
+    poll_every(plan, MIN(MAX(view.spent_us / 2, POLL_FIRST_US), POLL_MOST_US));
+}
+
+/* While the PodDisruptionBudget is being read. */
+static void keep_waiting(struct plan *plan)
+{
+    if (plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, 0, NULL))
+        (void)plan_await(plan, WAIT_BUDGET, plan->spec->readiness_timeout_seconds * US_PER_S, NULL);
+}
+
+/* A hook may have taken minutes. The entry may be gone since, or another pod down. */
+bool plan_reserve(struct plan *plan, struct slot *slot)
+{
+    if (!plan->set->budget || slot->pod->ready != IS_TRUE || PLANT("budget-not-reserved"))
+        return true;
+    slot->wants_reservation = true;
+    int64_t at_us = 0;
+    if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us) || plan_budget_is_being_written(plan) ||
+        llabs(plan->snapshot->wall_us - at_us) >= RESERVATION_TRUSTED_US)
+        return false;
+    bool is_fresh = is_read_within(plan, FRESH_US), is_lasting = false;
+    if (!budget_is_exceeded(plan_budget(plan)))
+        return is_fresh;
+    CLEANUP_FREE char *obstacle = budget_obstacle(plan_budget(plan), slot->pod, &is_lasting);
+    wait_for_budget(plan, slot, obstacle ? obstacle : "too few pods are healthy.", is_lasting);
+    return false;
+}
+
+static void reserve(struct plan *plan, const struct slot *slot)
+{
+    if (!plan_budget(plan)) {
+        plan->out->read_budget = true;
+        (void)is_rejected(plan, slot, STEP_RESERVE);
+        keep_waiting(plan);
+        return;
+    }
+    bool is_lasting = false;
+    CLEANUP_FREE char *obstacle = budget_obstacle(plan_budget(plan), slot->pod, &is_lasting);
+    if (obstacle) {
+        wait_for_budget(plan, slot, obstacle, is_lasting);
+        return;
+    }
+    plan_end_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name);
+    if (slot->wants_reservation)
+        write_entry(plan, slot, STEP_RESERVE);
+}
+
+void plan_reservations(struct plan *plan)
+{
+    if (!plan->set->budget)
+        return;
+    const struct slot *waiting = find_waiting(plan);
+    bool is_used = waiting != NULL;
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        is_used |= plan->order[i]->is_reserved;
+        if (plan->order[i]->is_reserved)
+            keep_or_release(plan, plan->order[i]);
+    }
+    if (waiting)
+        reserve(plan, waiting);
+    if (is_used && plan_budget_is_being_written(
+                       plan)) /* the write may be another NeoSet's, whose outcome we do not get */
+        plan_requeue_at(plan, plan->snapshot->boot_us + POLL_FIRST_US);
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The NeoSet's ControllerRevisions: finds or creates the template's, restores deleted ones that are in use,
+ * and trims the history. */
+#include "neoset/plan/act/act.h"
+
+#include "base/injected_bug.h"
+
+static const char *operation_of(const struct plan *plan)
+{
+    return plan->stored.present && plan->stored.current_was_available ? "rollout" : "scale";
+}
+
+enum { UNSEEN_ATTEMPTS_MAX = 5 };
+
+/* Any client can write a number, so do not overflow. */
+static int64_t number_after(int64_t number)
+{
+    return number == INT64_MAX ? number : number + 1;
+}
+
+/* A hash collision: another object has this name. */
+static bool is_taken(const struct plan *plan, const char *name)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    if (revision_find(snapshot->revisions, snapshot->revision_count, name))
+        return true;
+    const struct refusal *refusal =
+        observed_refusal(snapshot->observed, KUBE_REVISION, name, STEP_CREATE_REVISION);
+    /* 0: the response was lost, and a get found another object under the name. */
+    if (!refusal || (refusal->http != 409 && refusal->http != 0))
+        return false;
+    /* An equal revision that the watch has not delivered yet is no collision, unless it never arrives. */
+    return !str_equal(refusal->reason, REFUSAL_OVERTAKEN) || refusal->count >= UNSEEN_ATTEMPTS_MAX;
+}
+
+/* The revision is invalid, or exceeds a quota. The create is retried, but repairs do not wait for it. */
+static void note_refused(struct plan *plan, const char *name)
+{
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_REVISION, name, STEP_CREATE_REVISION);
+    if (refusal && refusal->http >= 400 && refusal->http != 409 && refusal->http != 429)
+        plan_note_refusal(plan, refusal->message);
+}
+
+static void create_revision(struct plan *plan)
+{
+    CLEANUP_FREE char *name =
+        revision_name(plan->set->name, plan->set->template_digest, plan->stored.collision_count);
+    if (is_taken(plan, name)) {
+        plan->next.collision_count = plan->stored.collision_count + 1;
+        return;
+    }
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    int64_t number = number_after(revision_highest(snapshot->revisions, snapshot->revision_count));
+    struct step_request *request =
+        plan_request(plan, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, NULL, operation_of(plan));
+    request->body = revision_object(plan->set, name, number);
+    request->fingerprint = xasprintf("revision/%s/%lld", plan->set->template_digest, (long long)number);
+    request->reason =
+        xasprintf("the template of %s became revision %lld", plan->set->name, (long long)number);
+    note_refused(plan, name);
+    struct neoset_open_step open = {0};
+    bool is_being_created =
+        snapshot->open_step(snapshot->context, KUBE_REVISION, name, &open) && !open.in_doubt;
+    plan->advance_is_near = plan_emit(plan, request) >= 0 || is_being_created;
+    if (plan->advance_is_near)
+        plan_dry_run_early(plan, name);
+}
+
+static bool is_needed(const struct plan *plan, const char *name)
+{
+    if (str_equal(name, plan->stored.current_revision) || str_equal(name, plan->stored.update_revision))
+        return true;
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_ours(&plan->slots[i]) && str_equal(plan->slots[i].pod->revision, name))
+            return true;
+    return false;
+}
+
+/* Without the revision, pods below the partition would lose their template, and others would be recreated
+ * instead of patched. */
+void plan_restore_revisions(struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    for (size_t i = 0; i < snapshot->lost_count; i++) {
+        const struct cached_revision *lost = snapshot->lost[i];
+        if (!lost || !lost->template_text || !str_equal(lost->owner_uid, plan->set->uid) ||
+            revision_find(snapshot->revisions, snapshot->revision_count, lost->name) ||
+            !is_needed(plan, lost->name))
+            continue;
+        plan->restoring = true;
+        plan->template_revision_pending |= str_equal(lost->template_digest, plan->set->template_digest);
+        struct step_request *request = plan_request(plan, STEP_CREATE_REVISION, KUBE_REVISION, lost->name,
+                                                    NULL, NULL, operation_of(plan));
+        request->body = revision_object_of(plan->set, lost->template_text, lost->name, lost->number);
+        request->fingerprint = xasprintf("restore/%s", lost->name);
+        request->reason = xasprintf("revision %s was deleted while in use: recreate it", lost->name);
+        int step = plan_emit(plan, request);
+        plan_report(plan, MESSAGE_CREATING, "revision %s was deleted while in use and is being recreated.",
+                    lost->name);
+        if (step >= 0)
+            plan_event(plan, step, true, "RevisionRestored", NULL,
+                       "Revision %s was deleted while in use and has been recreated.", lost->name);
+    }
+}
+
+/* After a rollback, the reused revision gets the highest number. */
+static void renumber(struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    int64_t highest = 0;
+    for (size_t i = 0; i < snapshot->revision_count; i++)
+        if (snapshot->revisions[i] != plan->template_revision)
+            highest = MAX(highest, snapshot->revisions[i]->number);
+    int64_t number = number_after(highest);
+    if (plan->template_revision->number >= number && !PLANT("renumbered-each-turn"))
+        return;
+    struct step_request *request =
+        plan_request(plan, STEP_PATCH, KUBE_REVISION, plan->template_revision->name,
+                     plan->template_revision->uid, plan->template_revision->version, operation_of(plan));
+    request->body = json_new_object();
+    json_add_int64(request->body, "revision", number);
+    request->fingerprint = xasprintf("renumber/%lld", (long long)number);
+    request->reason =
+        xasprintf("reuse %s as the newest revision: number %lld -> %lld", plan->template_revision->name,
+                  (long long)plan->template_revision->number, (long long)number);
+    plan_emit(plan, request);
+}
+
+void plan_template_revision(struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    /* Prefer the stored revisions, so that adopting an equal one starts no rollout. */
+    const struct cached_revision *stored =
+        revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.update_revision);
+    if (!revision_matches(stored, plan->set))
+        stored = revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.current_revision);
+    plan->template_revision =
+        revision_matches(stored, plan->set)
+            ? stored
+            : revision_find_equal(snapshot->revisions, snapshot->revision_count, plan->set->template_digest);
+    if (plan->template_revision)
+        renumber(plan);
+    else if (!plan->template_revision_pending)
+        create_revision(plan);
+}
+
+/* --- history -------------------------------------------------------------------------------------------- */
+
+static bool is_used(void *context, const char *name)
+{
+    const struct plan *plan = context;
+    if (str_equal(name, plan->stored.current_revision) || str_equal(name, plan->stored.update_revision) ||
+        str_equal(name, plan->next.current_revision) || str_equal(name, plan->next.update_revision) ||
+        (plan->template_revision && str_equal(name, plan->template_revision->name)))
+        return true;
+    for (size_t i = 0; i < plan->slot_count && !PLANT("history-cuts-used"); i++)
+        /* Whoever owns the pod: it may be adopted in this reconcile. */
+        if (plan->slots[i].pod && str_equal(plan->slots[i].pod->revision, name))
+            return true;
+    return false;
+}
+
+void plan_trim_history(struct plan *plan)
+{
+    if (plan->set->bad_setting) /* it may be the limit */
+        return;
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    /* Without a status, no revision is known to be unused. */
+    if (!plan->stored.present || PLANT("history-never-cut"))
+        return;
+    const struct cached_revision *oldest = revision_to_cut(snapshot->revisions, snapshot->revision_count,
+                                                           plan->spec->history_limit, is_used, plan);
+    if (!oldest)
+        return;
+    struct step_request *request =
+        plan_request(plan, STEP_DELETE, KUBE_REVISION, oldest->name, oldest->uid, oldest->version, "cleanup");
+    request->fingerprint = xstrdup("history");
+    request->reason = xasprintf("revisionHistoryLimit is %d: delete revision %lld", plan->spec->history_limit,
+                                (long long)oldest->number);
+    plan_emit(plan, request);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Deletes the pods that are not among the desired replicas, from the highest ordinal down. */
+#include "neoset/plan/act/act.h"
+
+static void delete_pod(struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    struct step_request *request = plan_pod_request(plan, STEP_DELETE, pod, "scale");
+    request->fingerprint = xstrdup("scale");
+    request->reason = xasprintf("delete %s to scale to %d replicas", pod->name, plan->spec->replicas);
+    plan_emit(plan, request);
+    plan_report(plan, MESSAGE_CREATING, "scaling down: deleting %s.", pod->name);
+}
+
+/* Under OrderedReady, no pod may be terminating, and every lower one must be available. */
+static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
+{
+    CLEANUP_FREE char *victim_name = slot_name(plan, victim);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot_is_ours(slot) && slot->pod->deleting) {
+            plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once %s is gone.",
+                        victim_name, slot->pod->name);
+            return false;
+        }
+        /* Only desired pods count: two failing pods that are scaled away would wait for each other. */
+        if (slot < victim && !slot->available && slot->is_desired) {
+            CLEANUP_FREE char *name = slot_name(plan, slot);
+            plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once %s is available.",
+                        victim_name, name);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool waits_for_update(struct plan *plan, const struct slot *victim)
+{
+    if (!victim->pod || victim->pod->ready != IS_TRUE || plan_has_room_to_scale_down(plan))
+        return false;
+    plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once the updated pods are ready.",
+                victim->pod->name);
+    return true;
+}
+
+/* Hooks of updates and of scale-downs take turns. */
+static bool is_update_hook_running(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->next.hooks.count; i++)
+        if (plan->next.hooks.items[i].kind != HOOK_BEFORE_SCALE_DOWN &&
+            plan->next.hooks.items[i].state == HOOK_RUNNING)
+            return true;
+    return false;
+}
+
+static bool is_its_turn(struct plan *plan, const struct slot *slot)
+{
+    return (plan->spec->management != NEOSET_ORDERED_READY || may_delete_in_order(plan, slot)) &&
+           !waits_for_update(plan, slot);
+}
+
+/* Once the hook has succeeded, the pod is no member of the database any more, and nothing is gained by
+ * waiting. */
+static void remove_with_hook(struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_SCALE_DOWN);
+    if (!plan_keeps_pod(plan, slot)) {
+        if (slot_is_ours(slot) && !slot->pod->deleting && plan_retain_claims(plan, slot))
+            delete_pod(plan, slot);
+    } else if ((run->state == HOOK_DUE || run->state == HOOK_FAILED) && !plan->set->bad_setting &&
+               is_its_turn(plan, slot) && !is_update_hook_running(plan)) {
+        plan_start_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
+        plan->disruptions.departing += run->state == HOOK_RUNNING;
+    }
+}
+
+void plan_scale_down(struct plan *plan)
+{
+    if (plan_has_hook(plan, HOOK_BEFORE_SCALE_DOWN) && plan->spec->replicas > 0) {
+        const struct slot *next = plan_next_departure(plan);
+        if (next)
+            remove_with_hook(plan, next);
+        return;
+    }
+    for (size_t i = plan->slot_count; !plan->set->bad_setting && i-- > 0;) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->is_desired || !slot_is_ours(slot) || slot->pod->deleting)
+            continue;
+        if (plan_keeps_pod(plan, slot))
+            plan_await_switchover(plan, slot, "deleted");
+        else if (is_its_turn(plan, slot) && plan_retain_claims(plan, slot))
+            delete_pod(plan, slot);
+        if (plan->spec->management == NEOSET_ORDERED_READY)
+            return;
+    }
+}

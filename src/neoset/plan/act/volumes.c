@@ -1,0 +1,540 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Expands the PVCs that request less than their claim template, also those of ordinals that were scaled away.
+ * src/volume/decide says which ones, and what prevents it. One PVC of each template goes first, so that an
+ * impossible size affects one volume. An unmet request follows a lowered template. A template below the size
+ * of an existing volume is refused. */
+#include "neoset/plan/act/act.h"
+
+#include "volume/decide/decide.h"
+
+#define FIRST_RESPONSE_US (30 * US_PER_S)
+enum { MESSAGE_MAX = 1000 };
+
+/* The PVCs of one template. */
+struct claims {
+    const struct claim_template *template;
+    size_t requested;                      /* bound PVCs that request at least the template's size */
+    bool driver_responded;                 /* the storage driver has responded to one of them */
+    const struct cached_claim *infeasible; /* one whose size the driver cannot provide */
+    bool retrying;                         /* the driver failed to expand one, and tries again */
+    const struct cached_claim *largest;    /* by provided_size() */
+};
+
+struct volumes {
+    struct plan *plan;
+    struct claims *of;                    /* of each template */
+    size_t count;                         /* PVCs */
+    size_t done;                          /* that are as large as their template says */
+    const struct cached_claim *too_small; /* the first by name whose request must change */
+    const struct cached_claim *waiting;   /* the first by name that is still expanding */
+    const struct cached_claim *retried;   /* the first by name whose expansion the driver retries */
+    const struct cached_claim *excessive; /* the first by name whose unmet request cannot be lowered */
+    const struct claims *shrunk;          /* a template that was lowered below one of its volumes */
+};
+
+/* --- observing ------------------------------------------------------------------------------------------ */
+
+/* The PVC is ours, has no other owner, and is not about to be deleted. */
+static bool is_ours(const struct plan *plan, const struct cached_claim *claim)
+{
+    return !claim->controller_uid && !claim->pod_owner_uid && !claim->deleting &&
+           (!claim->set_owner_uid || str_equal(claim->set_owner_uid, plan->set->uid)) &&
+           plan_owns_claim(plan, claim);
+}
+
+static struct claims *claims_of(const struct volumes *volumes, const char *name, int *ret_ordinal)
+{
+    const struct cached_set *set = volumes->plan->set;
+    const struct claim_template *template = cached_set_claim_template(set, name, ret_ordinal);
+    return template ? &volumes->of[template - set->claim_templates] : NULL;
+}
+
+/* An unbound PVC will get a volume of the right size. An unused file system is resized when a pod mounts it.
+ */
+static bool has_requested_size(const struct plan *plan, const struct cached_claim *claim, int ordinal)
+{
+    bool used = spec_has_ordinal(plan->spec, ordinal);
+    return !str_equal(claim->phase, "Bound") || claim->growth == GROWTH_DONE ||
+           (claim->growth == GROWTH_NODE && !used);
+}
+
+static const struct cached_claim *first_by_name(const struct cached_claim *a, const struct cached_claim *b)
+{
+    return !a || strcmp(b->name, a->name) < 0 ? b : a;
+}
+
+/* A missing or invalid size counts as 0. */
+static int compare_sizes(const char *a, const char *b)
+{
+    struct quantity left = {0}, right = {0};
+    if (a)
+        (void)quantity_parse(a, strlen(a), &left, NULL);
+    if (b)
+        (void)quantity_parse(b, strlen(b), &right, NULL);
+    return quantity_compare(&left, &right);
+}
+
+/* How much of its request the volume has. A driver may provide more than was requested. */
+static const char *provided_size(const struct cached_claim *claim)
+{
+    bool is_met =
+        claim->growth == GROWTH_DONE || claim->growth == GROWTH_NODE || claim->growth == GROWTH_NODE_FAILED;
+    return is_met ? claim->request : claim->capacity;
+}
+
+/* The API server allows a lower request only above the capacity. */
+static bool needs_lowering(const struct cached_claim *claim, const struct claim_template *template)
+{
+    return quantity_compare(&claim->request_value, &template->size_value) > 0 &&
+           str_equal(claim->phase, "Bound") && compare_sizes(provided_size(claim), template->size) < 0;
+}
+
+static void observe_claim(struct volumes *volumes, const struct cached_claim *claim)
+{
+    int ordinal = -1;
+    struct claims *claims = claims_of(volumes, claim->name, &ordinal);
+    if (!claims || !claims->template->size || !is_ours(volumes->plan, claim))
+        return;
+    volumes->count++;
+    bool bound = str_equal(claim->phase, "Bound");
+    if (bound &&
+        (!claims->largest || compare_sizes(provided_size(claim), provided_size(claims->largest)) > 0))
+        claims->largest = claim;
+    if (quantity_compare(&claim->request_value, &claims->template->size_value) < 0) {
+        volumes->too_small = first_by_name(volumes->too_small, claim);
+        return;
+    }
+    claims->requested += bound;
+    if (needs_lowering(claim, claims->template)) {
+        volumes->too_small = first_by_name(volumes->too_small, claim);
+        return;
+    }
+    if (claim->growth != GROWTH_DONE && compare_sizes(claim->capacity, claims->template->size) >= 0) {
+        volumes->excessive = first_by_name(volumes->excessive, claim);
+        volumes->done++;
+        return;
+    }
+    if (growth_holds_others((enum growth)claim->growth)) {
+        claims->retrying = true;
+        volumes->retried = first_by_name(volumes->retried, claim);
+    }
+    claims->driver_responded = claims->driver_responded || (bound && growth_is_answered(claim->growth));
+    if (claim->growth == GROWTH_INFEASIBLE)
+        claims->infeasible = claim;
+    else if (has_requested_size(volumes->plan, claim, ordinal))
+        volumes->done++;
+    else
+        volumes->waiting = first_by_name(volumes->waiting, claim);
+}
+
+/* Only the previously accepted size tells a shrink from a PVC that someone expanded directly. */
+static void accept_sizes(struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    CLEANUP_JSON cJSON *stored = NULL;
+    if (plan->set->accepted_sizes)
+        ENSURE(json_parse(plan->set->accepted_sizes, strlen(plan->set->accepted_sizes), &stored, NULL) == 0);
+    plan->accepted_sizes = json_new_object();
+    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
+        const struct claims *claims = &volumes->of[i];
+        const char *size = claims->template->size;
+        const char *before = json_str(stored, claims->template->name);
+        const char *provided = claims->largest ? provided_size(claims->largest) : NULL;
+        const char *least = compare_sizes(before, provided) < 0 ? before : provided;
+        if (least && claims->largest && compare_sizes(size, least) < 0) {
+            volumes->shrunk = claims;
+            size = least;
+        }
+        if (size)
+            json_set_str(plan->accepted_sizes, claims->template->name, size);
+    }
+}
+
+static bool is_accepted(const struct plan *plan, const struct claim_template *template)
+{
+    return template->size && str_equal(json_str(plan->accepted_sizes, template->name), template->size);
+}
+
+/* --- calling src/volume/decide -------------------------------------------------------------------------- */
+
+static cJSON *named(const char *name, cJSON **ret_metadata)
+{
+    cJSON *object = json_new_object();
+    *ret_metadata = json_add_object(object, "metadata");
+    json_add_str(*ret_metadata, "name", name);
+    return object;
+}
+
+static cJSON *set_json(const struct cached_set *set)
+{
+    cJSON *metadata = NULL;
+    cJSON *object = named(set->name, &metadata);
+    json_add_str(metadata, "namespace", set->namespace);
+    cJSON *templates = json_add_array(json_add_object(object, "spec"), "volumeClaimTemplates");
+    for (size_t i = 0; i < set->claim_template_count; i++) {
+        cJSON *template = NULL;
+        const char *text = set->claim_templates[i].text;
+        if (json_parse(text, strlen(text), &template, NULL) == 0)
+            json_append_item(templates, template);
+    }
+    return object;
+}
+
+static cJSON *claim_json(const struct cached_claim *claim)
+{
+    cJSON *metadata = NULL;
+    cJSON *object = named(claim->name, &metadata);
+    json_add_str(metadata, "uid", claim->uid ? claim->uid : "");
+    json_add_str(metadata, "resourceVersion", claim->version ? claim->version : "");
+    cJSON *spec = json_add_object(object, "spec");
+    if (claim->class)
+        json_add_str(spec, "storageClassName", claim->class);
+    if (claim->request)
+        json_add_str(json_add_object(json_add_object(spec, "resources"), "requests"), "storage",
+                     claim->request);
+    if (claim->phase)
+        json_add_str(json_add_object(object, "status"), "phase", claim->phase);
+    return object;
+}
+
+/* Our pods, with the PVCs that they use. */
+static void add_pods(const struct plan *plan, cJSON *pods)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot_is_ours(slot))
+            continue;
+        cJSON *metadata = NULL;
+        cJSON *pod = named(slot->pod->name, &metadata);
+        cJSON *all = json_add_array(json_add_object(pod, "spec"), "volumes");
+        for (size_t j = 0; j < plan->set->claim_template_count; j++) {
+            CLEANUP_FREE char *name =
+                body_claim_name(plan->set, &plan->set->claim_templates[j], slot->ordinal);
+            cJSON *volume = json_new_object();
+            json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", name);
+            json_append_item(all, volume);
+        }
+        json_append_item(pods, pod);
+    }
+}
+
+/* The controller does not read StorageClasses. The API server rejects what a class does not allow. */
+static void decide(const struct plan *plan, struct volume_decision *ret)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    CLEANUP_JSON cJSON *desired = set_json(plan->set);
+    CLEANUP_JSON cJSON *claims = json_new_array();
+    CLEANUP_JSON cJSON *others = json_new_array();
+    CLEANUP_JSON cJSON *pods = json_new_array();
+    for (size_t i = 0; i < snapshot->claim_count; i++)
+        if (is_ours(plan, snapshot->claims[i]))
+            json_append_item(claims, claim_json(snapshot->claims[i]));
+    for (size_t i = 0; i < snapshot->rival_count; i++)
+        json_append_item(others, set_json(snapshot->rivals[i]));
+    if (snapshot->rival_count > 0)
+        add_pods(plan, pods);
+    volume_decide_claims(
+        &(struct volume_input){.desired = desired, .claims = claims, .others = others, .pods = pods}, ret);
+}
+
+/* --- expanding one PVC, then all ------------------------------------------------------------------------ */
+
+/* The other PVCs wait a while for the driver to respond to the first. */
+static bool waits_for_driver(const struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    bool is_pending = false;
+    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
+        const struct claims *claims = &volumes->of[i];
+        is_pending =
+            is_pending || (claims->requested > 0 && !claims->driver_responded && !claims->infeasible);
+    }
+    struct neoset_wait_view view;
+    bool is_open =
+        plan_find_wait(plan, WAIT_EXPANSION, KUBE_NEOSET, plan->set->name, FIRST_RESPONSE_US, &view);
+    if (!is_pending || !volumes->too_small) {
+        if (is_open)
+            plan_end_wait(plan, WAIT_EXPANSION, KUBE_NEOSET, plan->set->name);
+        return false;
+    }
+    plan_keep_wait(
+        plan, (struct neoset_wait){.action = WAIT_EXPANSION,
+                                   .resource = KUBE_NEOSET,
+                                   .name = plan->set->name,
+                                   .limit_us = FIRST_RESPONSE_US,
+                                   .reason = "until the storage driver responds to the first PVC expansion"});
+    if (!view.expired)
+        plan_requeue_for_wait(plan, &view, FIRST_RESPONSE_US);
+    return !view.expired;
+}
+
+/* "data 2Gi, logs 1Gi": names the operation, so it is the same for all its steps. */
+static char *sizes_text(const struct cached_set *set)
+{
+    struct buf text = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < set->claim_template_count; i++)
+        buf_addf(&text, "%s%s %s", i ? ", " : "", set->claim_templates[i].name,
+                 set->claim_templates[i].size ? set->claim_templates[i].size : "?");
+    return buf_take(&text);
+}
+
+static int expand(struct plan *plan, const struct volume_item *claim)
+{
+    struct step_request *request =
+        plan_request(plan, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name, claim->uid, claim->version, "resize");
+    request->go_to = sizes_text(plan->set);
+    request->body = growth_patch(claim->to);
+    request->fingerprint = xasprintf("grow/%s", claim->to);
+    request->reason =
+        xasprintf("%s: %s -> %s", claim->name, claim->from ? claim->from : "no size", claim->to);
+    return plan_emit(plan, request);
+}
+
+static bool has_open_step(const struct plan *plan, const char *claim)
+{
+    struct neoset_open_step open = {0};
+    return plan->snapshot->open_step(plan->snapshot->context, KUBE_CLAIM, claim, &open);
+}
+
+static void expand_claims(struct volumes *volumes, const struct volume_items *items)
+{
+    struct plan *plan = volumes->plan;
+    bool waits = waits_for_driver(volumes);
+    for (size_t i = 0; i < items->count; i++) {
+        const struct volume_item *item = &items->items[i];
+        int ordinal = -1;
+        struct claims *claims = claims_of(volumes, item->name, &ordinal);
+        if (!claims || claims->infeasible || claims->retrying || !is_accepted(plan, claims->template) ||
+            (claims->requested > 0 && !claims->driver_responded && waits))
+            continue;
+        bool is_first = claims->requested == 0;
+        int step = expand(plan, item);
+        if (!is_first || (step < 0 && !has_open_step(plan, item->name)))
+            continue;
+        claims->requested++;
+        waits = true; /* a later reconcile sees the driver's response */
+        if (step >= 0)
+            plan_event(plan, step, false, "VolumesGrow", NULL,
+                       "Expanding the PVCs of template %s to %s, %s first.", item->template, item->to,
+                       item->name);
+    }
+}
+
+/* Another NeoSet may have a PVC of the same name, unless one of our pods uses it. */
+static bool is_unambiguous(const struct plan *plan, int ordinal)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].ordinal == ordinal && slot_is_ours(&plan->slots[i]))
+            return true;
+    return plan->snapshot->rival_count == 0;
+}
+
+static void lower_claims(const struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    for (size_t i = 0; volumes->too_small && i < plan->snapshot->claim_count; i++) {
+        const struct cached_claim *claim = plan->snapshot->claims[i];
+        int ordinal = -1;
+        const struct claims *claims = claims_of(volumes, claim->name, &ordinal);
+        if (claims && is_ours(plan, claim) && is_accepted(plan, claims->template) &&
+            needs_lowering(claim, claims->template) && is_unambiguous(plan, ordinal))
+            expand(plan, &(struct volume_item){.name = claim->name,
+                                               .uid = claim->uid,
+                                               .version = claim->version,
+                                               .from = claim->request,
+                                               .to = claims->template->size});
+    }
+}
+
+/* --- the condition -------------------------------------------------------------------------------------- */
+
+static const char *reason_of(enum volume_outcome outcome)
+{
+    switch (outcome) {
+    case VOLUME_BAD_INPUT:
+        return "BadSize";
+    case VOLUME_CLAIM_AMBIGUOUS:
+        return "ClaimAmbiguous";
+    case VOLUME_NOT_EXPANDABLE:
+        return "NotExpandable";
+    case VOLUME_NOT_BOUND:
+        return "ClaimNotBound";
+    case VOLUME_NOTHING:
+    case VOLUME_GROW:
+    case VOLUME_TEMPLATE_CHANGED:
+    case VOLUME_SHRINK:
+    case VOLUME_OTHER_IMMUTABLE:
+        break;
+    }
+    return NULL;
+}
+
+static void set_condition(struct plan *plan, const char *reason, enum message_priority priority, char *text)
+{
+    plan->volumes = reason;
+    plan->volumes_text = xasprintf("%.*s.", MESSAGE_MAX, text);
+    plan_report(plan, priority, "%s", plan->volumes_text);
+    free(text);
+}
+
+/* For the journal. Call it after set_condition(). */
+static void set_refused_claim(struct plan *plan, const struct cached_claim *claim)
+{
+    plan->out->refused_claim = claim;
+    plan->out->refused_claim_reason = plan->volumes;
+}
+
+static const struct cached_claim *first_infeasible(const struct volumes *volumes)
+{
+    for (size_t i = 0; i < volumes->plan->set->claim_template_count; i++)
+        if (volumes->of[i].infeasible)
+            return volumes->of[i].infeasible;
+    return NULL;
+}
+
+/* The API server's rejection of the first PVC's expansion, or NULL. */
+static const struct refusal *refusal_of(const struct volumes *volumes)
+{
+    return volumes->too_small ? observed_refusal(volumes->plan->snapshot->observed, KUBE_CLAIM,
+                                                 volumes->too_small->name, STEP_GROW_CLAIM)
+                              : NULL;
+}
+
+static char *expansion_state(const struct cached_claim *claim)
+{
+    return growth_describe((enum growth)claim->growth, claim->resize_error);
+}
+
+static void report_shrink(struct plan *plan, const struct claims *claims)
+{
+    const struct claim_template *template = claims->template;
+    set_condition(
+        plan, "ShrinkRefused", MESSAGE_BLOCKED,
+        xasprintf("claim template %s requests %s, but %s already has %s, and a volume cannot shrink. "
+                  "Request at least %s",
+                  template->name, template->size, claims->largest->name, provided_size(claims->largest),
+                  json_str(plan->accepted_sizes, template->name)));
+    set_refused_claim(plan, claims->largest);
+}
+
+/* Why a PVC that needs no expansion by us is still not known to have its size, or NULL. */
+static const char *unverified_text(const struct cached_claim *claim, const struct claim_template *template)
+{
+    if (!claim || !str_equal(claim->phase, "Bound"))
+        return claim && quantity_compare(&claim->request_value, &template->size_value) > 0
+                   ? "is not Bound, so its request cannot be lowered: delete it to have it recreated"
+                   : "is not Bound";
+    if (quantity_compare(&claim->request_value, &template->size_value) < 0)
+        return "is too small, but is terminating or may belong to another workload";
+    return NULL;
+}
+
+static void report_idle(const struct volumes *volumes, const char *progress)
+{
+    struct plan *plan = volumes->plan;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        for (size_t k = 0; plan->slots[i].is_desired && k < plan->set->claim_template_count; k++) {
+            const struct claim_template *template = &plan->set->claim_templates[k];
+            CLEANUP_FREE char *name = body_claim_name(plan->set, template, plan->slots[i].ordinal);
+            const char *text =
+                unverified_text(plan->snapshot->claim(plan->snapshot->context, name), template);
+            if (text) {
+                set_condition(plan, VOLUMES_UNVERIFIED, MESSAGE_NOTHING, xasprintf("PVC %s %s", name, text));
+                return;
+            }
+        }
+    }
+    const struct cached_claim *claim = volumes->excessive;
+    set_condition(
+        plan, VOLUMES_CONVERGED, MESSAGE_NOTHING,
+        claim
+            ? xasprintf("%s; %s still requests %s, which can only be lowered to more than its capacity of %s",
+                        progress, claim->name, claim->request, claim->capacity)
+            : xstrdup(progress));
+}
+
+static void report_progress(struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    const struct cached_claim *infeasible = first_infeasible(volumes);
+    char *progress = growth_describe_progress(volumes->done, volumes->count);
+    if (infeasible) {
+        plan_event(plan, -1, true, "VolumeGrowthFailed", NULL, "%s requests %s: %s.", infeasible->name,
+                   infeasible->request, growth_text(GROWTH_INFEASIBLE));
+        set_condition(
+            plan, "Infeasible", MESSAGE_BLOCKED,
+            growth_describe_infeasible(
+                plan->set->namespace, infeasible->name, infeasible->request, infeasible->resize_error,
+                "No other PVC of its template is expanded. Lower the request in volumeClaimTemplates"));
+        set_refused_claim(plan, infeasible);
+    } else if (refusal_of(volumes)) {
+        set_condition(plan, "Refused", MESSAGE_NOTHING, /* plan_emit() reports it */
+                      xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
+                                volumes->too_small->name, refusal_of(volumes)->message));
+        set_refused_claim(plan, volumes->too_small);
+    } else if (volumes->too_small && !volumes->retried) {
+        /* The others may be held back for the PVC that went first, so that one is named. */
+        CLEANUP_FREE char *state = volumes->waiting ? expansion_state(volumes->waiting) : NULL;
+        set_condition(plan, "Growing", MESSAGE_CREATING,
+                      state ? xasprintf("%s; %s: %s", progress, volumes->waiting->name, state)
+                            : xasprintf("%s; %s is not expanded yet", progress, volumes->too_small->name));
+    } else if (volumes->waiting) {
+        const struct cached_claim *claim = volumes->retried ? volumes->retried : volumes->waiting;
+        CLEANUP_FREE char *state = expansion_state(claim);
+        set_condition(plan, "Resizing", MESSAGE_CREATING,
+                      xasprintf("%s; %s: %s", progress, claim->name, state));
+    } else {
+        report_idle(volumes, progress);
+    }
+    free(progress);
+}
+
+/* An adopted pod may predate a claim template. Recreating it would discard the data in the volume that the
+ * claim replaces, so that is left to the user. */
+static bool report_unmounted(struct plan *plan)
+{
+    const struct slot *slot = NULL;
+    for (size_t i = plan->slot_count; i-- > 0;) {
+        CLEANUP_FREE char *lacks = plan_unmounted_claim(plan, &plan->slots[i]);
+        if (lacks && plan->slots[i].is_desired)
+            slot = slot_to_advise(slot, &plan->slots[i]);
+    }
+    if (!slot)
+        return false;
+    CLEANUP_FREE char *claim = plan_unmounted_claim(plan, slot), *advice = advise_deletion(plan, slot);
+    /* A rollout may be about to recreate it. */
+    bool needs_user = slot_is_live(slot) && slot->updated && plan->template_revision == plan->update_revision;
+    set_condition(plan, "ClaimNotMounted", needs_user ? MESSAGE_BLOCKED : MESSAGE_NOTHING,
+                  xasprintf("%s was created without the PVC %s. Save the pod's data, then recreate it: %s",
+                            slot->pod->name, claim, advice));
+    return true;
+}
+
+void plan_volumes(struct plan *plan)
+{
+    const struct cached_set *set = plan->set;
+    if (set->claim_template_count == 0 || set->waits_for_pods)
+        return;
+    CLEANUP_FREE struct claims *of = xcalloc(set->claim_template_count, sizeof(*of));
+    struct volumes volumes = {.plan = plan, .of = of};
+    for (size_t i = 0; i < set->claim_template_count; i++)
+        of[i].template = &set->claim_templates[i];
+    for (size_t i = 0; i < plan->snapshot->claim_count; i++)
+        observe_claim(&volumes, plan->snapshot->claims[i]);
+    accept_sizes(&volumes);
+    lower_claims(&volumes);
+    CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
+    if (volumes.too_small)
+        decide(plan, &decision);
+    expand_claims(&volumes, &decision.claims);
+    if (volumes.shrunk)
+        report_shrink(plan, volumes.shrunk);
+    else if (decision.refused.count > 0)
+        set_condition(plan, reason_of(decision.outcome), MESSAGE_BLOCKED, volume_decision_words(&decision));
+    else if (!report_unmounted(plan))
+        report_progress(&volumes);
+    if (!volumes.shrunk && decision.refused.count > 0)
+        set_refused_claim(plan,
+                          plan->snapshot->claim(plan->snapshot->context, decision.refused.items[0].name));
+}

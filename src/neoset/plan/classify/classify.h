@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Where the rollout and each pod stand. These functions change plan->next and the slots, and make no step. */
+#pragma once
+
+#include "neoset/plan/facts/facts.h"
+
+/* deadlines.c */
+void plan_deadlines(struct plan *plan);
+/* Status shows Failed because of this pod. A new leader keeps that until its own deadline has passed. Without
+ * a record in the journal, status.currentUpdatePod must equal shown_pod; NULL trusts only the journal. */
+bool plan_is_shown_failed(const struct plan *plan, const char *pod, const char *shown_pod);
+
+/* departures.c */
+/* Enters beforeScaleDown for the pods that are scaled away, and drops it once they are gone. */
+void plan_departures(struct plan *plan);
+
+/* disruptions.c */
+void plan_count_disruptions(struct plan *plan);
+/* Counts a pod whose update is about to start. */
+void disruptions_add(struct disruptions *down, const struct slot *slot);
+/* The other pods that are down. */
+int disruptions_besides(const struct disruptions *down, const struct slot *slot);
+bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *down, const struct slot *slot);
+bool plan_has_room_to_fix(const struct plan *plan, const struct disruptions *down);
+bool plan_has_room_to_scale_down(struct plan *plan);
+bool slot_is_leaving_service(const struct slot *slot);
+/* The pods that are down for their update, other than those that are still leaving service. */
+int plan_count_further_along(const struct plan *plan);
+/* Waiting will not make the pod serve. */
+bool plan_is_stuck(struct plan *plan, const struct slot *slot);
+/* The pod's last update cannot be verified, and maxUnavailable allows its next one all the same. */
+bool plan_skips_verification(const struct plan *plan, const struct slot *slot);
+/* The pod's update waits neither for it to be available nor for currentPartition. */
+bool plan_needs_fix(const struct plan *plan, const struct slot *slot);
+
+/* dry_run.c */
+/* Decides whether the template revision may become the update revision. */
+void plan_check_template(struct plan *plan);
+/* Starts the dry run while the revision is still being created, which saves a status write. */
+void plan_dry_run_early(struct plan *plan, const char *revision);
+/* The result of the revision's dry run. Reports and repeats one that has not passed. Once per reconcile. */
+enum dry_run_state plan_dry_run(struct plan *plan, const struct cached_revision *revision);
+/* The same for the update revision, without side effects. */
+bool plan_dry_run_passed(const struct plan *plan);
+void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision);
+/* Marks the NeoSet as Failed, in status and history, because its template is rejected. */
+void plan_note_refusal(struct plan *plan, const char *message);
+/* Keeps a rejection that status shows until this controller has its own result. */
+void plan_repeat_refusal(struct plan *plan);
+
+/* hooks.c */
+/* Enters the hook as due, which stops an attempt that runs. */
+void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind);
+/* Starts the next attempt, unless one runs, has succeeded or has failed too recently. */
+void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
+/* Notes the results of attempts. */
+void plan_follow_hooks(struct plan *plan);
+
+/* next.c */
+/* For a live pod. Valid until plan_forget_next(), which must follow a new dry-run result. */
+const struct pod_next *plan_next_for(struct plan *plan, const struct slot *slot);
+/* Its next write or wait takes the pod down, so its hook and reservation come first. */
+bool plan_is_downtime_next(struct plan *plan, const struct slot *slot);
+/* The settings that would avoid its recreation, or NULL; see pod_change_advice(). */
+char *plan_advice(struct plan *plan, const struct slot *slot);
+void plan_forget_next(struct plan *plan);
+/* The pod's update includes downtime. */
+bool plan_takes_down(struct plan *plan, const struct slot *slot);
+
+/* phase.c */
+/* Sets each slot's phase, and the counts. */
+void plan_phases(struct plan *plan);
+
+/* progress.c */
+/* Computes plan->next. */
+void plan_progress(struct plan *plan);
+void plan_select(struct plan *plan, const struct slot *slot);
+/* Deselects the pods that are still untouched, so that a lost one comes back on the current revision. */
+void plan_deselect_untouched(struct plan *plan);
+/* The same for the pods that a change of roles has moved to the end of the order, or behind the partition. */
+void plan_deselect_out_of_turn(struct plan *plan);
+
+/* resize_deadlines.c */
+void plan_track_resizes(struct plan *plan);
+
+/* retry.c */
+void plan_observe_first_start(struct plan *plan);
+/* Counts the pods that are being retried already. Call it before the next three. */
+void plan_count_retries(struct plan *plan);
+/* Why the pod must not be deleted for failing, as a clause; or NULL. */
+const char *plan_why_not_retried(const struct plan *plan, const struct slot *slot);
+/* Marks the pod for recreation if it crashes after a rollback. */
+void plan_retry_rollback(struct plan *plan, struct slot *slot);
+/* The pod missed its deadline: backs off, then marks it for recreation. failure has no full stop. */
+void plan_retry(struct plan *plan, struct slot *slot, const char *failure);
+/* Keeps the count of recreations, also while the pod is missing. True if there was one. */
+bool plan_keep_retries(struct plan *plan, const struct slot *slot);
+/* A leader with another journal has used up the recreations of this pod. */
+bool plan_retries_were_used(const struct plan *plan, const struct slot *slot);
+
+/* update_hooks.c */
+/* Drops the hooks of updates that are over, and starts afterUpdate. */
+void plan_update_hooks(struct plan *plan);

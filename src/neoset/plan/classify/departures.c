@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Enters beforeScaleDown for the pods that are scaled away, and drops it once they are gone. */
+#include "neoset/plan/classify/classify.h"
+
+/* Keeps the status small. Further pods are entered as the list shrinks. */
+enum { DEPARTURES_MAX = 1000 };
+
+static void enter(struct plan *plan, int ordinal)
+{
+    if (!spec_has_ordinal(plan->spec, ordinal) && plan->next.hooks.count < DEPARTURES_MAX &&
+        !hook_runs_find(&plan->next.hooks, ordinal, HOOK_BEFORE_SCALE_DOWN))
+        plan_owe_hook(plan, ordinal, HOOK_BEFORE_SCALE_DOWN);
+}
+
+/* A pod that is missing at that moment is known from the lists in the status. One that takes its PVCs along
+ * is beyond repair. */
+static void enter_all(struct plan *plan)
+{
+    for (size_t i = plan->slot_count; i-- > 0;)
+        if (slot_is_ours(&plan->slots[i]) &&
+            !(plan->slots[i].pod->deleting && plan_pod_owns_claim(plan, &plan->slots[i])))
+            enter(plan, plan->slots[i].ordinal);
+    const struct ordinals *const lists[] = {&plan->stored.done, &plan->stored.selected};
+    for (size_t k = 0; k < ARRAY_SIZE(lists); k++)
+        for (size_t i = lists[k]->count; i-- > 0;)
+            enter(plan, lists[k]->items[i]);
+}
+
+static bool is_over(const struct plan *plan, const struct slot *slot)
+{
+    if (!plan_runs_departure_hook(plan) || (slot->is_desired && !plan_removal_began(plan, slot)))
+        return true;
+    return plan_departure_hook_succeeded(plan, slot) && !slot_is_ours(slot) && !slot->open_step;
+}
+
+void plan_departures(struct plan *plan)
+{
+    if (plan_runs_departure_hook(plan))
+        enter_all(plan);
+    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
+        const struct hook_run *run = &plan->stored.hooks.items[i];
+        if (run->kind == HOOK_BEFORE_SCALE_DOWN && is_over(plan, plan_find_slot(plan, run->ordinal)))
+            hook_runs_remove(&plan->next.hooks, run->ordinal, HOOK_BEFORE_SCALE_DOWN);
+    }
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Counts the pods that are down, and says whether maxUnavailable allows one more. Starting an update,
+ * continuing one and scaling down count differently on purpose; each rule gives its reason. */
+#include "neoset/plan/classify/classify.h"
+
+#include "base/injected_bug.h"
+
+/* A pod that serves and only awaits an invalid hook does not count: it must not keep a fix from the failing
+ * pods. */
+static bool is_down_for_update(const struct plan *plan, const struct slot *slot)
+{
+    bool awaits_invalid_hook = slot->settled && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
+                               plan_owes_after_update(plan, slot);
+    return slot_update_began(slot) && !slot->available && !awaits_invalid_hook;
+}
+
+/* A pod that is stuck terminating, as on a lost node, does not hold up a rollout. */
+static bool is_departing(const struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    return slot->presence == PRESENCE_TERMINATING && pod->node &&
+           plan->snapshot->wall_us < pod->deletion_us + TERMINATING_GRACE_US;
+}
+
+/* A pod that awaits its hook is still a member of the database. If it serves, a hook that has failed does not
+ * hold up a rollout: the new template may be its remedy. */
+static bool is_being_removed(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_SCALE_DOWN);
+    if (!run)
+        return false;
+    return run->state == HOOK_SUCCEEDED ? slot_is_live(slot) : run->state == HOOK_RUNNING || !slot->available;
+}
+
+/* The pod counts as unavailable already, so it needs no further room. */
+bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
+{
+    return slot->verification == VERIFICATION_TIMED_OUT &&
+           plan->disruptions.unavailable <= plan->spec->max_unavailable;
+}
+
+bool plan_is_stuck(struct plan *plan, const struct slot *slot)
+{
+    if (slot_is_live(slot))
+        return slot->pod->unschedulable || slot->failing_container ||
+               (slot->failing && slot_is_verified(slot));
+    if (slot->pod)
+        return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, name, STEP_CREATE_POD);
+    return refusal && refusal->http != 409;
+}
+
+bool slot_is_leaving_service(const struct slot *slot)
+{
+    return slot->phase == PHASE_LEAVING_SERVICE ||
+           (PLANT("patched-until-proven") && slot->phase == PHASE_VERIFYING && slot->pod->gate == IS_FALSE);
+}
+
+void plan_count_disruptions(struct plan *plan)
+{
+    struct disruptions *down = &plan->disruptions;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->is_desired) {
+            down->departing +=
+                (is_departing(plan, slot) || is_being_removed(plan, slot)) && !PLANT("departing-not-counted");
+            continue;
+        }
+        plan->available += slot->available || slot->undisturbed;
+        down->unavailable +=
+            !slot->available && !(PLANT("budget-forgets-terminating") && !slot_is_live(slot));
+        down->began_unavailable += is_down_for_update(plan, slot);
+        down->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
+    }
+}
+
+void disruptions_add(struct disruptions *down, const struct slot *slot)
+{
+    down->unavailable += slot->available;
+    down->began_unavailable += slot->available || !slot_update_began(slot);
+    down->in_progress += !slot_update_began(slot);
+}
+
+int disruptions_besides(const struct disruptions *down, const struct slot *slot)
+{
+    return down->unavailable - !slot->available + down->departing;
+}
+
+/* Every pod that is down counts, whatever the reason. */
+bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *down, const struct slot *slot)
+{
+    return MAX(disruptions_besides(down, slot), down->began_unavailable) < plan->spec->max_unavailable;
+}
+
+/* The pod is down already, so only updates count. They do, so that a bad revision cannot spread. */
+bool plan_has_room_to_fix(const struct plan *plan, const struct disruptions *down)
+{
+    return down->began_unavailable < plan->spec->max_unavailable;
+}
+
+/* A pod that is out of service had its room when it left. Only the updates that are further along count
+ * against it, in case maxUnavailable has fallen since. */
+int plan_count_further_along(const struct plan *plan)
+{
+    int down = 0;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        down += is_down_for_update(plan, plan->order[i]) && !slot_is_leaving_service(plan->order[i]);
+    return down;
+}
+
+/* Only an update that progresses counts. For any other, scaling down may be the remedy, by freeing a node or
+ * a quota. */
+bool plan_has_room_to_scale_down(struct plan *plan)
+{
+    if ((plan->disruptions.began_unavailable == 0 && plan->stored.hooks.count == 0) ||
+        plan->failure != FAILURE_NONE || plan->spec->pause)
+        return true;
+    int down = 0;
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
+        down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
+                !plan_is_stuck(plan, slot);
+    }
+    return down < plan->spec->max_unavailable;
+}
+
+bool plan_needs_fix(const struct plan *plan, const struct slot *slot)
+{
+    return slot->failing || plan_skips_verification(plan, slot);
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The server-side dry run of a new template. Pods are deleted for the update revision, and lost pods may be
+ * created from it, so a template becomes the update revision only after it has passed. Until then no update
+ * starts or continues, and lost pods use the earlier revisions. */
+#include "neoset/plan/classify/classify.h"
+
+#include "base/injected_bug.h"
+
+void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision)
+{
+    if (plan->out->dry_run_pod) {
+        PRE(str_equal(plan->out->dry_run_revision, revision));
+        return;
+    }
+    CLEANUP_FREE char *name = xasprintf("%s-try", plan->set->name);
+    plan->out->dry_run_pod = body_pod(plan->set, template_text, revision, plan->spec->start, name);
+    plan->out->dry_run_revision = xstrdup(revision);
+}
+
+/* A live pod of the revision is as good as a dry run. */
+static struct dry_run result_of(const struct plan *plan, const char *revision)
+{
+    bool is_known = !plan->snapshot->can_dry_run || PLANT("template-not-tried");
+    for (size_t i = 0; i < plan->slot_count && !is_known; i++)
+        is_known = slot_is_live(&plan->slots[i]) && str_equal(plan->slots[i].revision_name, revision);
+    if (is_known)
+        return (struct dry_run){.state = DRY_RUN_ACCEPTED};
+    return observed_dry_run(plan->snapshot->observed, revision);
+}
+
+bool plan_dry_run_passed(const struct plan *plan)
+{
+    return result_of(plan, plan->update_revision->name).state == DRY_RUN_ACCEPTED;
+}
+
+/* --- rejections ----------------------------------------------------------------------------------------- */
+
+void plan_note_refusal(struct plan *plan, const char *message)
+{
+    plan->refused = true;
+    plan_keep_wait(plan, (struct neoset_wait){.action = JOURNAL_WAIT_FAILED,
+                                              .resource = KUBE_NEOSET,
+                                              .name = plan->set->name,
+                                              .reason = message});
+}
+
+void plan_repeat_refusal(struct plan *plan)
+{
+    if (!plan->set->refusal)
+        return;
+    plan_note_refusal(plan, plan->set->refusal);
+    plan_report(plan, MESSAGE_REFUSED, "%s", plan->set->refusal);
+}
+
+static void report_refused(struct plan *plan, const char *revision, const char *message)
+{
+    CLEANUP_FREE char *text = xasprintf("the API server rejected a pod of the new template: %s", message);
+    plan_note_refusal(plan, text);
+    plan_report(plan, MESSAGE_REFUSED, "%s. No pod was changed.", text);
+    plan_event(plan, -1, true, "TemplateRefused", NULL, "The API server rejected a pod of %s: %s.", revision,
+               message);
+}
+
+/* --- checking ------------------------------------------------------------------------------------------- */
+
+enum dry_run_state plan_dry_run(struct plan *plan, const struct cached_revision *revision)
+{
+    struct dry_run dry_run = result_of(plan, revision->name);
+    if (dry_run.state == DRY_RUN_ACCEPTED)
+        return dry_run.state;
+    const char *message = dry_run.message && *dry_run.message ? dry_run.message : "no reason given";
+    if (dry_run.state == DRY_RUN_REJECTED)
+        report_refused(plan, revision->name, message);
+    else
+        plan_repeat_refusal(plan);
+    if (dry_run.state == DRY_RUN_INCOMPLETE)
+        plan_report(
+            plan, plan_retry_priority(plan, dry_run.failing_boot_us, DRY_RUN_GRACE_S),
+            "the server-side dry run of the new template did not complete: %s. No update starts until "
+            "it does. Check the API server and its admission webhooks for pods.",
+            message);
+    /* A rejection is checked again, because the policy may change. */
+    if (dry_run.state == DRY_RUN_REJECTED && dry_run.again_boot_us > plan->snapshot->boot_us)
+        plan_requeue_at(plan, dry_run.again_boot_us);
+    else
+        plan_request_dry_run(plan, revision->template_text, revision->name);
+    return dry_run.state;
+}
+
+/* A new NeoSet needs no dry run: creating its first pod gives the same answer. */
+static bool needs_dry_run(const struct plan *plan)
+{
+    return plan->stored.present && (plan->stored.current_was_available || plan_has_pods(plan) ||
+                                    plan_current_was_ever_available(plan));
+}
+
+void plan_dry_run_early(struct plan *plan, const char *revision)
+{
+    if (needs_dry_run(plan) && result_of(plan, revision).state == DRY_RUN_UNKNOWN)
+        plan_request_dry_run(plan, plan->set->template_text, revision);
+}
+
+void plan_check_template(struct plan *plan)
+{
+    if (!plan->template_revision || str_equal(plan->template_revision->name, plan->stored.update_revision) ||
+        !needs_dry_run(plan) || PLANT("target-before-trial"))
+        return;
+    /* A rollback does not wait, so that lost pods can return. rollout.c still checks before it updates a pod.
+     */
+    if (plan->stored.current_was_available &&
+        str_equal(plan->template_revision->name, plan->stored.current_revision))
+        return;
+    enum dry_run_state state = plan_dry_run(plan, plan->template_revision);
+    plan->dry_run_pending = state != DRY_RUN_ACCEPTED;
+    plan->dry_run_incomplete = state == DRY_RUN_INCOMPLETE;
+    plan->advance_is_near |= state == DRY_RUN_UNKNOWN;
+}

@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Computes the rollout's next status from the stored one: the current and update revisions, which pods are
+ * done, and currentPartition. rollout.c selects further pods, and advance.c stores the result. */
+#include "neoset/plan/classify/classify.h"
+
+#include "base/injected_bug.h"
+
+/* currentPartition of a NeoSet without replicas. It is lowered to replicas - 1 once there are some. */
+enum { PARTITION_CLOSED = INT32_MAX };
+/* Pods that become available within this time are recorded as done in one write. */
+#define DONE_TOGETHER_US (1 * US_PER_S)
+
+static const struct cached_revision *find_revision(const struct plan *plan, const char *name)
+{
+    return revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, name);
+}
+
+/* --- selecting pods ------------------------------------------------------------------------------------- */
+
+void plan_select(struct plan *plan, const struct slot *slot)
+{
+    if (slot->pod && slot->pod->foreign_gate_down && !ordinals_has(&plan->stored.selected, slot->ordinal))
+        ordinals_add(&plan->next.gated, slot->ordinal);
+    ordinals_add(&plan->next.selected, slot->ordinal);
+}
+
+/* The pod runs the current revision, and no update of it is under way. A pod that is being rolled back, or
+ * that is ready but not available yet, stays selected so that the rollout waits for it. */
+static bool is_untouched(const struct plan *plan, const struct slot *slot)
+{
+    const char *current = plan->next.current_revision;
+    if (!plan->next.current_was_available || !slot_has_revision(slot, current) || slot->open_step ||
+        slot->updating_now || slot->has_update_hook || slot->is_reserved ||
+        plan_awaits_foreign_gate(plan, slot))
+        return false;
+    return slot->available || (slot_is_verified(slot) && !slot->ready && slot->pod->gate != IS_FALSE &&
+                               !str_equal(plan->stored.update_revision, current));
+}
+
+void plan_deselect_untouched(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (is_untouched(plan, &plan->slots[i]))
+            ordinals_remove(&plan->next.selected, plan->slots[i].ordinal);
+}
+
+void plan_deselect_out_of_turn(struct plan *plan)
+{
+    for (size_t i = 0; plan->spec->has_primary && i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (ordinals_has(&plan->next.selected, slot->ordinal) && !slot->updated && is_untouched(plan, slot) &&
+            (plan_primary_is_early(plan, slot) || plan_is_held_back(plan, slot)))
+            ordinals_remove(&plan->next.selected, slot->ordinal);
+    }
+}
+
+/* --- the current revision ------------------------------------------------------------------------------- */
+
+/* The API server cannot update every revision, so the current one may have to stay an orphan. */
+static const struct cached_revision *find_current(const struct plan *plan)
+{
+    const char *name = plan->next.current_revision;
+    const struct cached_revision *owned = find_revision(plan, name);
+    return owned ? owned : revision_find(plan->snapshot->orphans, plan->snapshot->orphan_count, name);
+}
+
+/* The revision of the lowest ordinal that has one, or NULL. A terminating orphan is never adopted, but it
+ * still shows what its ordinal ran. */
+static const struct cached_revision *lowest_revision(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->revision && (slot_is_ours(slot) || (slot->pod->deleting && slot->revision->owner_uid)))
+            return slot->revision;
+    }
+    return NULL;
+}
+
+/* With a primary, the partition holds pods at any ordinals. Returns the revision of an outdated primary, or
+ * of other outdated pods if they fill the partition, or NULL. */
+static const struct cached_revision *held_revision(const struct plan *plan)
+{
+    if (!order_uses_roles(plan->spec) || plan->spec->partition == 0)
+        return NULL;
+    const struct cached_revision *first = NULL;
+    int count = 0;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->is_desired || !slot_is_ours(slot) || !slot->revision ||
+            str_equal(slot->revision->template_digest, plan->set->template_digest))
+            continue;
+        if (slot->is_primary)
+            return slot->revision;
+        first = first ? first : slot->revision;
+        count++;
+    }
+    return count >= MIN(plan->spec->partition, plan->spec->replicas - 1) ? first : NULL;
+}
+
+static const struct cached_revision *guess_current(const struct plan *plan)
+{
+    const struct cached_revision *held = held_revision(plan);
+    if (held)
+        return held;
+    const struct cached_revision *lowest = lowest_revision(plan);
+    return lowest && !str_equal(lowest->template_digest, plan->set->template_digest)
+               ? lowest
+               : plan->template_revision;
+}
+
+/* Pods with an unfinished update must be waited for, and a lost pod of a newer revision must not go back. */
+static void select_from_earlier_rollout(struct plan *plan, const struct cached_revision *current)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        bool is_newer = slot->revision && slot->revision->number > current->number &&
+                        !str_equal(slot->revision->template_digest, current->template_digest);
+        if (slot_is_ours(slot) && (is_newer || slot_is_resizing(slot) ||
+                                   (slot->pod->state && slot->pod->state->step && !slot->completion.done)))
+            plan_select(plan, slot);
+    }
+}
+
+/* Chooses a current revision if status names none, or one that was deleted and cannot be restored. */
+static void ensure_current(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    if ((next->current_revision && find_current(plan)) || plan->restoring)
+        return;
+    bool is_lost = next->current_revision != NULL;
+    const struct cached_revision *current =
+        is_lost ? find_revision(plan, next->update_revision) : guess_current(plan);
+    if (!current && !plan->dry_run_pending)
+        current = plan->template_revision;
+    if (!current)
+        return;
+    if (is_lost) {
+        plan_event(plan, -1, true, "StableRevisionLost", NULL,
+                   "The current revision %s was deleted; using %s instead.", next->current_revision,
+                   current->name);
+    } else {
+        next->current_was_available = lowest_revision(plan) != NULL;
+        select_from_earlier_rollout(plan, current);
+    }
+    str_replace(&next->current_revision, current->name);
+}
+
+/* The first status may predate the adoption, if the pods still had another owner. What they run below the
+ * partition is the current revision, not the template that the NeoSet was created with. */
+static void correct_first_current(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    if (!plan->stored.present || next->current_was_available ||
+        !str_equal(next->current_revision, next->update_revision) || plan_current_was_ever_available(plan))
+        return;
+    for (int i = plan->spec->replicas; i-- > 0 && plan_is_held_back(plan, plan->order[i]);) {
+        const struct slot *slot = plan->order[i];
+        if (!slot_is_ours(slot) || !slot->revision || !slot->revision_name)
+            continue;
+        if (!ordinals_has(&next->selected, slot->ordinal))
+            str_replace(&next->current_revision, slot->revision_name);
+        return;
+    }
+}
+
+/* --- the end and the start of a rollout ----------------------------------------------------------------- */
+
+static bool is_complete(const struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (!plan->order[i]->available || !slot_has_revision(plan->order[i], plan->next.update_revision))
+            return false;
+    return plan->spec->replicas > 0;
+}
+
+static void finish_if_complete(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    if (!next->update_revision || !find_revision(plan, next->update_revision) || !is_complete(plan))
+        return;
+    str_replace(&next->current_revision, next->update_revision);
+    next->current_was_available = true;
+    /* An unfinished pod that is being scaled away stays selected: if replicas rises, it must be verified. */
+    for (size_t i = next->selected.count; i-- > 0;) {
+        int ordinal = next->selected.items[i];
+        if (spec_has_ordinal(plan->spec, ordinal) || ordinals_has(&next->done, ordinal))
+            ordinals_remove(&next->selected, ordinal);
+    }
+}
+
+/* No rollout is in progress, and there is no pod for a canary to protect. */
+static bool is_stopped(const struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored;
+    return stored->present && str_equal(stored->current_revision, stored->update_revision) &&
+           plan_count_desired(plan, &stored->selected) == 0 &&
+           (plan->spec->replicas == 0 || plan->snapshot->pod_count == 0);
+}
+
+/* A partition can keep a NeoSet that was upgraded while stopped from ever completing. Once the pods that
+ * started on the new template are available (all pods, if none did), the rest is an ordinary rollout. */
+static void end_cold_start(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    if (next->current_was_available || !plan_current_was_ever_available(plan) || plan->spec->replicas == 0 ||
+        str_equal(next->current_revision, next->update_revision))
+        return;
+    bool all_are_held = plan_is_held_back(plan, plan->order[0]);
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (!plan->order[i]->available && (all_are_held || !plan_is_held_back(plan, plan->order[i])))
+            return;
+    next->current_was_available = true;
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_ours(&plan->slots[i]) && !slot_has_revision(&plan->slots[i], next->current_revision))
+            plan_select(plan, &plan->slots[i]);
+}
+
+/* A new revision starts with one canary pod, a rollback with a whole batch, and a new NeoSet with all. */
+static int first_partition(const struct plan *plan, const char *revision)
+{
+    const struct neoset_spec *spec = plan->spec;
+    if (!plan->next.current_was_available || PLANT("no-canary"))
+        return spec->partition;
+    if (str_equal(revision, plan->next.current_revision))
+        return MAX(spec->partition, spec->replicas - spec->max_unavailable);
+    return spec->replicas > 0 ? spec->replicas - 1 : PARTITION_CLOSED;
+}
+
+static void start_if_template_changed(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    if (!plan->template_revision || plan->dry_run_pending ||
+        str_equal(next->update_revision, plan->template_revision->name))
+        return;
+    plan_deselect_untouched(plan);
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_live(&plan->slots[i]) && plan->slots[i].pod->ready == IS_TRUE)
+            ordinals_remove(&next->gated, plan->slots[i].ordinal);
+    if (is_stopped(plan))
+        next->current_was_available = false; /* it starts like a new NeoSet */
+    next->current_partition = first_partition(plan, plan->template_revision->name);
+    ordinals_done(&next->done);
+    str_replace(&next->update_revision, plan->template_revision->name);
+    next->present = true;
+}
+
+/* --- done pods ------------------------------------------------------------------------------------------ */
+
+/* A pod that awaits beforeScaleDown is repaired, on the revision that it had. */
+static bool has_pod(const struct plan *plan, int ordinal)
+{
+    const struct slot *slot = plan_find_slot(plan, ordinal);
+    return (slot && slot_is_ours(slot)) || hook_runs_find(&plan->next.hooks, ordinal, HOOK_BEFORE_SCALE_DOWN);
+}
+
+/* A selected ordinal stays in the lists until its pod is gone, because replicas may rise again. */
+static void drop_scaled_away(const struct plan *plan, struct ordinals *list)
+{
+    for (size_t i = list->count; i-- > 0;) {
+        int ordinal = list->items[i];
+        if (!spec_has_ordinal(plan->spec, ordinal) &&
+            !(ordinals_has(&plan->next.selected, ordinal) && has_pod(plan, ordinal)))
+            ordinals_remove(list, ordinal);
+    }
+}
+
+/* A pod that came back on another revision, because partition was raised, is no longer done. */
+static void note_done(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->is_desired || !slot_is_ours(slot))
+            continue;
+        if (!slot_has_revision(slot, plan->next.update_revision))
+            ordinals_remove(&plan->next.done, slot->ordinal);
+        else if (slot->available)
+            ordinals_add(&plan->next.done, slot->ordinal);
+    }
+}
+
+static bool only_more_are_done(const struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored;
+    struct rollout_status without = plan->next;
+    without.done = stored->done;
+    for (size_t i = 0; i < stored->done.count; i++)
+        if (!ordinals_has(&plan->next.done, stored->done.items[i]))
+            return false;
+    return plan->next.done.count > stored->done.count && rollout_status_equal(stored, &without);
+}
+
+/* Another pod is being updated, or is starting on the update revision. */
+static bool is_another_coming(const struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (!ordinals_has(&plan->next.done, slot->ordinal) &&
+            (slot_has_revision(slot, plan->next.update_revision) ||
+             ordinals_has(&plan->next.selected, slot->ordinal)))
+            return true;
+    }
+    return false;
+}
+
+/* Saves status writes. It delays no update: only the canary or a whole batch lets further pods start. */
+static void delay_done(struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored;
+    struct rollout_status *next = &plan->next;
+    if (plan_count_desired(plan, &stored->done) == 0 || !only_more_are_done(plan) || !is_another_coming(plan))
+        return;
+    /* This very write may be in doubt. The gateway would cancel it if the plan no longer asked for it. */
+    if (plan_is_advancing(plan))
+        return;
+    int64_t until_us = INT64_MAX;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!ordinals_has(&next->done, slot->ordinal) || ordinals_has(&stored->done, slot->ordinal))
+            continue;
+        /* Without the gate, a restarted controller might be unable to verify the pod again. */
+        if (!plan_uses_gate(plan, slot))
+            return;
+        until_us = MIN(until_us, slot->available_boot_us + DONE_TOGETHER_US);
+    }
+    if (until_us <= plan->snapshot->boot_us)
+        return;
+    ordinals_done(&next->done);
+    ordinals_copy(&next->done, &stored->done);
+    plan->advance_is_near = true;
+    plan_requeue_at(plan, until_us);
+}
+
+/* --- currentPartition ----------------------------------------------------------------------------------- */
+
+/* At least one pod is done, and every pod that this partition allows is available on the update revision. */
+static bool batch_is_available(const struct plan *plan, int partition)
+{
+    if (plan->spec->replicas == 0 || plan_count_desired(plan, &plan->next.done) == 0)
+        return PLANT("stage-falls-over-nothing") && plan->spec->replicas > 0;
+    for (int i = 0; partition_allows(plan->spec, partition, i); i++) {
+        const struct slot *slot = plan->order[i];
+        if (!(slot->available && slot_has_revision(slot, plan->next.update_revision)) &&
+            !(PLANT("stage-falls-over-missing") && !slot->pod))
+            return false;
+    }
+    return true;
+}
+
+/* It falls by maxUnavailable after each batch, down to spec's partition, and never rises. */
+static void lower_partition(struct plan *plan)
+{
+    const struct neoset_spec *spec = plan->spec;
+    int *current = &plan->next.current_partition;
+    if (!plan->next.current_was_available)
+        *current = MIN(*current, spec->partition);
+    if (spec->replicas > 0)
+        *current = MIN(*current, spec->replicas - 1);
+    while (*current > plan->partition && batch_is_available(plan, *current))
+        *current = MAX(plan->partition, *current - spec->max_unavailable);
+}
+
+/* Outside a rollout, a change of spec's partition needs no write. */
+static void keep_partition_if_idle(struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored;
+    const char *update = plan->next.update_revision;
+    if (stored->present && stored->current_was_available && str_equal(stored->update_revision, update) &&
+        str_equal(stored->current_revision, update) && plan_count_desired(plan, &stored->selected) == 0 &&
+        is_complete(plan))
+        plan->next.current_partition = stored->current_partition;
+}
+
+/* --- the task ------------------------------------------------------------------------------------------- */
+
+static void set_image(char **field, const struct cached_revision *revision)
+{
+    /* An empty image is stored as "", and read back as NULL. */
+    if (revision && revision->first_image)
+        str_replace(field, *revision->first_image ? revision->first_image : NULL);
+}
+
+static bool is_active(const struct plan *plan)
+{
+    const struct rollout_status *next = &plan->next;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (slot_is_ours(plan->order[i]) && !slot_has_revision(plan->order[i], next->update_revision))
+            return true;
+    /* A rollback, and the rollout of an adopted StatefulSet, last until their selected pods are done. */
+    bool has_selected = plan_count_desired(plan, &next->selected) > 0;
+    if (!next->current_was_available)
+        return has_selected && !plan->complete;
+    return has_selected || !str_equal(next->current_revision, next->update_revision);
+}
+
+void plan_progress(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    ensure_current(plan);
+    correct_first_current(plan);
+    /* The previous rollout may complete in the reconcile that starts the next one. */
+    finish_if_complete(plan);
+    end_cold_start(plan);
+    start_if_template_changed(plan);
+    /* Both depend on the revisions. */
+    plan_order(plan);
+    plan_withhold_availability(plan);
+    if (plan->spec->pause || plan->refused || plan->dry_run_incomplete)
+        plan_deselect_untouched(plan);
+    if (next->present) {
+        note_done(plan);
+        lower_partition(plan);
+        finish_if_complete(plan);
+        keep_partition_if_idle(plan);
+    }
+    drop_scaled_away(plan, &next->done);
+    drop_scaled_away(plan, &next->selected);
+    /* A decision that cannot be stored is not made. */
+    if (!rollout_status_equal(&plan->stored, next) && plan_journal_is_full(plan)) {
+        rollout_status_done(next);
+        rollout_status_copy(next, &plan->stored);
+    }
+    plan->current_revision = find_current(plan);
+    plan->update_revision = find_revision(plan, next->update_revision);
+    set_image(&next->current_image, plan->current_revision);
+    set_image(&next->target_image, plan->update_revision);
+    delay_done(plan);
+    plan->complete = next->present && is_complete(plan);
+    plan->active = next->present && is_active(plan);
+    plan->canary_due = plan_awaits_canary(plan, next) && !PLANT("no-canary");
+}

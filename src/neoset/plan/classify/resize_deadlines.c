@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Keeps the journal's wait for each pending resize open, and ends it. */
+#include "neoset/plan/classify/classify.h"
+
+void plan_track_resizes(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        /* Only the wait's time says that such a resize is done, so it stays open until the patch. */
+        if (slot->resize.state == RESIZE_VERIFIED && slot->resize.lacks_only_cpu_limit)
+            plan_keep_pod_wait(plan, WAIT_RESIZE, slot->pod->name, plan_resize_limit_us(plan, slot), NULL);
+        else if (slot->resize.state == RESIZE_VERIFIED ||
+                 (slot->updated && plan_find_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name, 0, NULL)))
+            plan_end_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name);
+        if (!slot->awaits_resize)
+            continue;
+        plan_keep_wait(plan, (struct neoset_wait){.action = WAIT_RESIZE,
+                                                  .resource = KUBE_POD,
+                                                  .name = slot->pod->name,
+                                                  .limit_us = plan_resize_limit_us(plan, slot),
+                                                  .reason = "until its new CPU and memory are in force",
+                                                  .held = plan->spec->pause});
+        plan->waited_for = plan->waited_for ? plan->waited_for : slot;
+        plan_report(plan, MESSAGE_UPDATING, "%s is being resized: %s.", slot->pod->name, slot->resize.why);
+    }
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * An updated pod that misses its deadline is recreated up to RETRIES_MAX times, with back-off. The journal
+ * counts the attempts (model/waits.h). The count ends when the pod is done, the update revision changes or
+ * the NeoSet is paused.
+ *
+ * A pod that crashes after a rollback is recreated once. At most maxUnavailable pods are retried at a time,
+ * in either way. */
+#include "neoset/plan/classify/classify.h"
+
+/* After its deadline, a crash is still blamed on the rollback for this long. The kubelet's back-off can delay
+ * the container's first start by five minutes. */
+#define ROLLBACK_BLAMED_US (600 * US_PER_S)
+
+static const char backoff_reason[] = "back-off before recreating the pod";
+
+static int64_t backoff_us(int used)
+{
+    return (10 * US_PER_S) << MIN(used, RETRIES_MAX - 1);
+}
+
+static int retries_used(const struct plan *plan, const char *pod)
+{
+    int used = RETRIES_MAX;
+    while (used > 0 && !plan_find_wait(plan, wait_retried(used), KUBE_POD, pod, 0, NULL))
+        used--;
+    return used;
+}
+
+/* Status does not say which pod it was, so this holds for every recreated pod that our journal lacks. */
+bool plan_retries_were_used(const struct plan *plan, const struct slot *slot)
+{
+    if (!plan->snapshot->has_waits && !plan->snapshot->is_first_reconcile)
+        return false;
+    CLEANUP_FREE char *pod = slot_name(plan, slot);
+    if (plan_find_wait(plan, WAIT_RETRIES_USED, KUBE_POD, pod, 0, NULL))
+        return true;
+    return plan->snapshot->is_first_reconcile && plan->set->failed_pod && plan->set->retries_exhausted &&
+           slot->updated && !slot->pod->state && !plan_find_wait(plan, WAIT_READY, KUBE_POD, pod, 0, NULL) &&
+           retries_used(plan, pod) == 0;
+}
+
+bool plan_keep_retries(struct plan *plan, const struct slot *slot)
+{
+    bool were_used = plan_retries_were_used(plan, slot);
+    if (!(plan->snapshot->has_waits || were_used) ||
+        !str_equal(plan->stored.update_revision, plan->next.update_revision))
+        return false;
+    CLEANUP_FREE char *pod = slot_name(plan, slot);
+    if (were_used) {
+        plan_keep_pod_wait(plan, WAIT_RETRIES_USED, pod, 0, "an earlier leader used up the recreations");
+        return true;
+    }
+    int used = retries_used(plan, pod);
+    bool is_backing_off = plan_find_wait(plan, WAIT_RETRY, KUBE_POD, pod, 0, NULL);
+    if (is_backing_off && slot_is_live(slot))
+        plan_keep_pod_wait(plan, WAIT_RETRY, pod, backoff_us(used), backoff_reason);
+    else if (is_backing_off) /* the pod is gone, so this attempt was made */
+        used = MIN(used + 1, RETRIES_MAX);
+    if (used > 0)
+        plan_keep_pod_wait(plan, wait_retried(used), pod, 0, "counts recreations of the pod");
+    return used > 0;
+}
+
+/* --- which pods may be deleted -------------------------------------------------------------------------- */
+
+/* The status of a NeoSet that found its pods assumes that they worked. After a restore from a backup, their
+ * volumes may still be filling. */
+void plan_observe_first_start(struct plan *plan)
+{
+    bool has_found_pods = !plan->stored.present && plan_has_pods(plan);
+    if (!has_found_pods && !plan->set->retries_suspended)
+        return;
+    plan->retries_suspended = plan->spec->replicas == 0 && plan->set->retries_suspended;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        plan->retries_suspended |= !slot_is_healthy(plan->order[i]);
+}
+
+const char *plan_why_not_retried(const struct plan *plan, const struct slot *slot)
+{
+    if (plan->retries_suspended || !plan_current_was_ever_available(plan))
+        return "the NeoSet has never been fully available";
+    CLEANUP_FREE char *unmounted = plan_unmounted_claim(plan, slot);
+    return unmounted ? "it does not keep its data on its PVC" : NULL;
+}
+
+static bool has_room(struct plan *plan, struct slot *slot)
+{
+    if (!slot->is_retried && plan->retried < plan->spec->max_unavailable) {
+        slot->is_retried = true;
+        plan->retried++;
+    }
+    return slot->is_retried;
+}
+
+/* The pod is being recreated, and has neither served again nor used up its time. */
+static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_for_lower_pod)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!pod)
+        return (slot->phase == PHASE_RECREATING || !waits_for_lower_pod) && !plan_is_stuck(plan, slot);
+    if (!slot->updated || slot->serving || slot->presence == PRESENCE_ENDED)
+        return false;
+    if (pod->deleting)
+        return !plan_is_stuck(plan, slot);
+    return !pod->state && !plan_has_passed(plan, pod->created_us + wait_ready_limit_us(plan->spec, pod));
+}
+
+void plan_count_retries(struct plan *plan)
+{
+    bool waits = false;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        slot->is_retried = slot->is_desired && is_returning(plan, slot, waits);
+        plan->retried += slot->is_retried;
+        waits |= plan->spec->management == NEOSET_ORDERED_READY && slot->is_desired && !slot->serving;
+    }
+    for (int i = 0; plan->snapshot->has_waits && i < plan->spec->replicas; i++) {
+        struct slot *slot = plan->order[i];
+        if (slot_awaits_availability(slot) && retries_used(plan, slot->pod->name) > 0)
+            (void)has_room(plan, slot);
+    }
+}
+
+/* --- after a rollback ----------------------------------------------------------------------------------- */
+
+/* A program may start only in a new pod, for example if it uses up what an init container has prepared. The
+ * new pod has no update annotation, so this happens once. */
+void plan_retry_rollback(struct plan *plan, struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!slot_is_live(slot) || !slot->updated || !pod->state || !pod->state->is_rollback ||
+        pod->ready == IS_TRUE || slot->recreate_because || plan->spec->pause ||
+        plan_is_held_back(plan, slot) || plan->snapshot->is_stopping || !plan->update_revision ||
+        plan->template_revision != plan->update_revision ||
+        !str_equal(plan->stored.update_revision, plan->next.update_revision))
+        return;
+    bool is_unfinished = slot_awaits_availability(slot);
+    int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
+    const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
+    /* A pod that has served since can start there, so one exit proves nothing. */
+    if (!exited || !(is_unfinished ||
+                     (plan->snapshot->wall_us < until_us && str_equal(exited->reason, "CrashLoopBackOff"))))
+        return;
+    CLEANUP_FREE char *terminating = plan_terminating_claim(plan, slot);
+    if (!terminating && !plan_why_not_retried(plan, slot) && has_room(plan, slot))
+        slot->recreate_because = xasprintf(
+            "container %s exited again after the rollback, and may start only in a new pod", exited->name);
+}
+
+/* --- after a missed deadline ---------------------------------------------------------------------------- */
+
+/* Each patched container runs again after a rollback, and is only not ready. A new pod would interrupt its
+ * crash recovery. */
+static bool may_be_recovering(const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    if (!pod->state || !pod->state->is_rollback || !slot->completion.seen || cached_pod_probes_ready(pod))
+        return false;
+    for (size_t i = 0; i < pod->state->container_count; i++) {
+        const struct cached_container *container = cached_pod_container(pod, pod->state->containers[i].name);
+        if (!container || container->state != CONTAINER_RUNNING || completion_is_previous(pod, container))
+            return false;
+    }
+    return true;
+}
+
+void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
+{
+    const char *name = slot->pod->name;
+    int used = retries_used(plan, name);
+    if (plan->spec->strategy == NEOSET_ON_DELETE) {
+        plan_report(plan, MESSAGE_FAILED, "%s. Apply a corrected template, then delete the pod.", failure);
+        return;
+    }
+    /* A new pod would run the same containers as one whose patch was verified. */
+    if ((slot->pod->state && slot_is_verified(slot)) || plan_is_held_back(plan, slot)) {
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. No other pod is updated until it is available, or another template is applied.",
+                    failure);
+        return;
+    }
+    const char *why_not =
+        may_be_recovering(slot) ? "it may be in crash recovery" : plan_why_not_retried(plan, slot);
+    if (why_not) {
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. The pod is not recreated, because %s. For details: kubectl describe pod %s -n %s.",
+                    failure, why_not, name, plan->set->namespace);
+        return;
+    }
+    if (used == RETRIES_MAX || plan_retries_were_used(plan, slot)) {
+        plan_fail(plan, FAILURE_FINAL);
+        plan->retries_exhausted = true;
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. " NEOSET_RETRIES_EXHAUSTED_TEXT ". Apply a corrected template or roll back "
+                    "(neosetctl undo %s -n %s). To retry, set spec.updateStrategy.pause to true, then false.",
+                    failure, plan->set->name, plan->set->namespace);
+        return;
+    }
+    if (!has_room(plan, slot)) {
+        plan_report(plan, MESSAGE_FAILED,
+                    "%s. The pod is not recreated while maxUnavailable other pods are being recreated.",
+                    failure);
+        return;
+    }
+    plan_report(
+        plan, MESSAGE_FAILED,
+        "%s. The pod will be recreated after %lld s (attempt %d of %d); no other pod is updated meanwhile.",
+        failure, (long long)(backoff_us(used) / US_PER_S), used + 1, RETRIES_MAX);
+    struct neoset_wait_view view;
+    if (!plan_find_wait(plan, WAIT_RETRY, KUBE_POD, name, backoff_us(used), &view))
+        plan_keep_pod_wait(plan, WAIT_RETRY, name, backoff_us(used), backoff_reason);
+    if (!view.expired) {
+        plan_requeue_at(plan, plan->snapshot->boot_us + MAX(backoff_us(used) - view.spent_us, US_PER_S));
+        return;
+    }
+    slot->recreate_because = xstrdup(failure);
+    slot->recreate_attempt = used + 1;
+}

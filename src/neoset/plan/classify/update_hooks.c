@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Drops the hooks of updates that are over or called off, and starts afterUpdate once its pod has settled. */
+#include "neoset/plan/classify/classify.h"
+
+/* What beforeUpdate has found or done is trusted this long. */
+#define RESULT_VALID_US (300 * US_PER_S)
+
+static bool awaits_update(const struct slot *slot)
+{
+    return slot_is_live(slot) && (!slot->updated || slot->recreate_because);
+}
+
+/* True if its result has expired. */
+static bool follow_before(struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
+    if (!run)
+        return false;
+    bool has_expired = run->state == HOOK_SUCCEEDED && slot->phase != PHASE_LEAVING_SERVICE &&
+                       plan_hook_state_lasted(plan, run, RESULT_VALID_US);
+    if (has_expired || !awaits_update(slot) || !str_equal(run->revision, plan->next.update_revision) ||
+        (run->state != HOOK_RUNNING && plan_is_called_off(plan, slot)))
+        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
+    return has_expired;
+}
+
+static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)) {
+        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    } else if (!run) {
+        /* A selected pod that is evicted comes back updated. */
+        if (slot->phase == PHASE_RECREATING && !ordinals_has(&plan->next.done, slot->ordinal) &&
+            plan->spec->strategy != NEOSET_ON_DELETE)
+            plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+    } else if (!str_equal(run->revision, plan->next.update_revision)) {
+        /* A primary goes last, and its hook may never pass on the abandoned revision. */
+        if (slot_has_revision(slot, run->revision) && plan_primary_is_early(plan, slot))
+            hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+        else
+            plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+    } else if (slot->settled && !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
+               (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
+                plan_is_called_off(plan, slot))) {
+        plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);
+    }
+}
+
+void plan_update_hooks(struct plan *plan)
+{
+    bool has_after = plan_has_hook(plan, HOOK_AFTER_UPDATE);
+    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
+        const struct hook_run *run = &plan->stored.hooks.items[i];
+        if (run->kind != HOOK_BEFORE_SCALE_DOWN && !spec_has_ordinal(plan->spec, run->ordinal))
+            hook_runs_remove(&plan->next.hooks, run->ordinal, run->kind);
+    }
+    for (int i = 0; (has_after || plan->next.hooks.count > 0) && i < plan->spec->replicas; i++) {
+        bool has_expired = follow_before(plan, plan->order[i]);
+        if (has_after)
+            follow_after(plan, plan->order[i], has_expired);
+    }
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The results of the dry runs of model/admission.h. act/admission.c and act/resize.c ask for them. */
+#include "neoset/plan/facts/facts.h"
+
+#define REJECTED_FOR_US (900 * US_PER_S)
+
+char *plan_admission_key(const struct plan *plan, const struct slot *slot, const char *check)
+{
+    return xasprintf("%s/%s/%s", check, slot->revision->name, plan->update_revision->name);
+}
+
+/* Such a pod shows that admission does not rewrite images. */
+static bool has_pod_with_template_images(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot_is_live(slot) && slot->revision &&
+            !cached_pod_find_other_image(slot->pod, slot->revision->images))
+            return true;
+    }
+    return false;
+}
+
+/* A full quota or a broken webhook for creates must not stop an update in place without need. */
+struct admission plan_new_pod_images(const struct plan *plan)
+{
+    CLEANUP_FREE char *key = admission_images_key(plan->update_revision->name);
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    if ((admission.state == ADMISSION_REJECTED || admission.state == ADMISSION_FAILING) &&
+        has_pod_with_template_images(plan))
+        return (struct admission){.state = ADMISSION_SAME, .images = plan->update_revision->images};
+    return admission;
+}
+
+/* The result depends on the pod's node and on what a quota has left, so pods do not share it. */
+char *plan_resize_admission_key(const struct plan *plan, const struct slot *slot)
+{
+    return xasprintf("resize/%s/%s", slot->pod->uid, plan->update_revision->name);
+}
+
+struct admission plan_resize_admission(const struct plan *plan, const struct slot *slot)
+{
+    /* A recent rejection of the real resize outweighs the dry run. */
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, slot->pod->name, STEP_RESIZE_POD);
+    if (refusal &&
+        (refusal->http == 400 || refusal->http == 403 || refusal->http == 404 || refusal->http == 422) &&
+        plan_is_for_update(plan, refusal, WRITE_RESIZE) && !admission_exceeds_limit(refusal->message) &&
+        plan->snapshot->boot_us < refusal->again_boot_us + REJECTED_FOR_US)
+        return (struct admission){.state = ADMISSION_INVALID, .detail = refusal->message};
+    CLEANUP_FREE char *key = plan_resize_admission_key(plan, slot);
+    return observed_admission(plan->snapshot->observed, key);
+}

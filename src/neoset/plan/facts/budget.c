@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What this controller last read of updateStrategy.podDisruptionBudget. */
+#include "neoset/plan/facts/facts.h"
+
+const struct budget *plan_budget(const struct plan *plan)
+{
+    return observed_budget(plan->snapshot->observed, plan->set->budget);
+}
+
+bool plan_budget_is_being_written(const struct plan *plan)
+{
+    struct neoset_open_step open;
+    return plan->snapshot->open_step(plan->snapshot->context, KUBE_BUDGET, plan->set->budget, &open);
+}
+
+bool budget_is_unknown(const struct budget *budget)
+{
+    return !budget || (budget->error && budget->http != 403 && budget->http != 404);
+}
+
+bool plan_may_be_reserved(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->budget && slot->is_desired && slot_is_live(slot) &&
+           ordinals_has(&plan->stored.selected, slot->ordinal) &&
+           !ordinals_has(&plan->stored.done, slot->ordinal) &&
+           (budget_is_unknown(plan_budget(plan)) || budget_lists(plan_budget(plan), slot->pod->name, NULL) ||
+            plan_budget_is_being_written(plan));
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Whether a pod that is scaled away must stay for now: for beforeScaleDown, under AfterSwitchover for the
+ * move of the primary, or because of a bad setting. Until then it is repaired if lost, and does not own its
+ * PVCs. */
+#include "neoset/plan/facts/facts.h"
+
+bool plan_runs_departure_hook(const struct plan *plan)
+{
+    return plan_has_hook(plan, HOOK_BEFORE_SCALE_DOWN) && plan->spec->replicas > 0;
+}
+
+bool plan_removal_began(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
+    return run && (run->state == HOOK_RUNNING || run->has_started);
+}
+
+/* Also in the reconcile that drops the entry, or the pod would be created again. */
+bool plan_departure_hook_succeeded(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *stored = plan_stored_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
+    const struct hook_run *next = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_SCALE_DOWN);
+    return stored && stored->state == HOOK_SUCCEEDED && (!next || next->state == HOOK_SUCCEEDED);
+}
+
+bool plan_keeps_pod(const struct plan *plan, const struct slot *slot)
+{
+    bool may_be_primary = plan->spec->awaits_switchover && !plan->set->primary && slot_is_healthy(slot);
+    if (plan_must_switch_over(plan, slot) || may_be_primary)
+        return true;
+    if (slot->is_desired)
+        return !plan_departure_hook_succeeded(plan, slot);
+    return (plan_runs_departure_hook(plan) || (plan->set->bad_setting && slot->pod)) &&
+           !plan_departure_hook_succeeded(plan, slot);
+}
+
+const struct slot *plan_next_departure(const struct plan *plan)
+{
+    const struct slot *next = NULL;
+    for (size_t i = 0; plan_runs_departure_hook(plan) && i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = &plan->next.hooks.items[i];
+        const struct slot *slot = plan_find_slot(plan, run->ordinal);
+        if (run->kind != HOOK_BEFORE_SCALE_DOWN)
+            continue;
+        if (slot && plan_removal_began(plan, slot))
+            return slot;
+        next = slot;
+    }
+    return next;
+}

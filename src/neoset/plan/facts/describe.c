@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Phrases about one pod or revision, for messages and Events. No decision depends on this file. */
+#include "neoset/plan/facts/facts.h"
+
+/* For this long, an update that goes well keeps one message: each new one costs a status write. */
+#define DETAILS_AFTER_US (30 * US_PER_S)
+
+char *revision_text(const struct cached_revision *revision, const struct cached_revision *other)
+{
+    if (!revision)
+        return xstrdup("");
+    bool same = other && other != revision && str_equal(revision->first_image, other->first_image);
+    return xstrdup(revision->first_image && !same ? revision->first_image : revision->name);
+}
+
+char *advise_deletion(const struct plan *plan, const struct slot *slot)
+{
+    bool serves_as_primary = slot->is_primary && slot_is_healthy(slot) && plan->replica_count > 0;
+    return xasprintf("kubectl delete pod %s -n %s%s", slot->pod->name, plan->set->namespace,
+                     serves_as_primary ? " (it is the primary, so switch over first)" : "");
+}
+
+void explain_unverifiable(struct plan *plan, const struct slot *slot)
+{
+    CLEANUP_FREE char *advice = advise_deletion(plan, slot);
+    plan_report(plan, slot->verification == VERIFICATION_TIMED_OUT ? MESSAGE_BLOCKED : MESSAGE_UPDATING,
+                "the last update of %s cannot be verified, and more pods are unavailable than maxUnavailable "
+                "allows. Raise maxUnavailable, or recreate the pod: %s.",
+                slot->pod->name, advice);
+}
+
+/* A gate cannot be added to a pod, so an adopted pod has none. */
+char *explain_update(const struct plan *plan, const struct slot *slot)
+{
+    bool is_unexpected = !slot->pod->has_gate && !plan->spec->no_gate;
+    return xasprintf("%s is being updated%s", slot->pod->name,
+                     is_unexpected ? " while receiving traffic: it lacks the readiness gate " NEOSET_GATE
+                                   : "");
+}
+
+char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late)
+{
+    const char *name = slot->pod->name;
+    CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
+    if (slot->pod->unschedulable)
+        return xasprintf("%s is not running: %s", name, trouble);
+    if (*trouble)
+        return xasprintf("%s is failing after its update: %s", name, trouble);
+    int64_t left_us = slot_updated_at_us(slot) + DETAILS_AFTER_US - plan->snapshot->wall_us;
+    if (!is_late && left_us > 0) {
+        plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
+        return explain_update(plan, slot);
+    }
+    if (slot->phase == PHASE_VERIFYING && slot->completion.waiting == COMPLETION_KUBELET)
+        return xasprintf("%s is patched; its kubelet has not seen it yet", name);
+    if (slot->phase == PHASE_VERIFYING)
+        return xasprintf("%s is patched; its container %s is not %s", name, slot->completion.container,
+                         slot->completion.waiting == COMPLETION_CONTAINER
+                             ? "ready on the new image yet"
+                             : "yet verified to run the new image");
+    if (!slot->ready && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
+        return xasprintf("%s is updated but not Ready: " GATE_ADVICE, name);
+    if (!slot->ready)
+        return xasprintf("%s is updated but not ready", name);
+    if (slot->settled)
+        return explain_update(plan, slot);
+    return xasprintf("%s is ready, but not yet for long enough to count as available", name);
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The slots, and questions about them. Nothing here makes a step or changes plan->next. */
+#pragma once
+
+#include "neoset/plan/emit.h"
+
+/* admission.c */
+/* The key of an admission check. All pods of one revision share it. */
+char *plan_admission_key(const struct plan *plan, const struct slot *slot, const char *check);
+/* The images of a new pod of the update revision. */
+struct admission plan_new_pod_images(const struct plan *plan);
+struct admission plan_resize_admission(const struct plan *plan, const struct slot *slot);
+char *plan_resize_admission_key(const struct plan *plan, const struct slot *slot);
+
+/* budget.c */
+bool plan_may_be_reserved(const struct plan *plan, const struct slot *slot);
+/* NULL until it has been read. */
+const struct budget *plan_budget(const struct plan *plan);
+bool plan_budget_is_being_written(const struct plan *plan);
+bool budget_is_unknown(const struct budget *budget);
+
+/* claims.c */
+/* Our pod mounts the PVC, and it has our labels; or one of the two holds, and no other workload uses it. */
+bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim);
+/* The name of a PVC that the pod was created without, or NULL. Its data may be in an emptyDir instead. */
+char *plan_unmounted_claim(const struct plan *plan, const struct slot *slot);
+/* After a scale-down was taken back, a desired pod must not be deleted until this is false. */
+bool plan_pod_owns_claim(const struct plan *plan, const struct slot *slot);
+
+/* departures.c */
+/* The ordinal is to have a pod for now, even if it is not desired. */
+bool plan_keeps_pod(const struct plan *plan, const struct slot *slot);
+/* beforeScaleDown may have changed the database, so the pod is deleted even if it is desired again. */
+bool plan_removal_began(const struct plan *plan, const struct slot *slot);
+/* The pod whose turn it is under beforeScaleDown, or NULL. */
+const struct slot *plan_next_departure(const struct plan *plan);
+bool plan_runs_departure_hook(const struct plan *plan);
+bool plan_departure_hook_succeeded(const struct plan *plan, const struct slot *slot);
+
+/* describe.c */
+/* The revision's first image; or its name, if the other revision has the same image. */
+char *revision_text(const struct cached_revision *revision, const struct cached_revision *other);
+#define GATE_ADVICE                                                                                          \
+    "another controller's readiness gate is not True. If that is normal (a gate for the leader only), set "  \
+    "spec.updateStrategy.inPlaceUpdateStrategy.readiness to Containers"
+/* "db-1 is being updated", with a warning if the pod still gets traffic. */
+char *explain_update(const struct plan *plan, const struct slot *slot);
+/* The command that deletes the pod, with a warning if it is the primary. */
+char *advise_deletion(const struct plan *plan, const struct slot *slot);
+void explain_unverifiable(struct plan *plan, const struct slot *slot);
+/* What an updated pod waits for, without a full stop. */
+char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
+
+/* hooks.c */
+/* Also for an invalid hook, which is owed but does not start. */
+bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
+/* NULL if the status has no such run, or the spec no such hook. */
+const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot,
+                                        enum hook_kind kind);
+/* The success is stored, and still holds. */
+bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum hook_kind kind);
+bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
+/* Also true if the clock was set back past the start of that state. */
+bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
+const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name);
+/* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
+char *hook_pod_obstacle(const struct cached_pod *pod);
+/* "the afterUpdate hook for db-1". */
+char *hook_title(const struct plan *plan, const struct hook_run *run);
+
+/* observe.c */
+void plan_observe(struct plan *plan);
+/* The pod was Ready before its update, and another controller's readiness gate now holds it. */
+bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
+
+/* preparation.c */
+/* The outdated pod has a hook or is resizing, and goes before all other healthy pods. */
+bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
+/* Its beforeUpdate has succeeded, and it is no longer Ready. */
+bool plan_is_drained(const struct plan *plan, const struct slot *slot);
+/* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
+bool plan_hooks_hold_rollout(const struct plan *plan);
+/* A pod's update was called off, and its hook or reservation has yet to end. */
+bool plan_is_calling_off(const struct plan *plan);
+bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
+/* Sets `available` from `settled` and plan->next. */
+void plan_withhold_availability(struct plan *plan);
+/* The pod's update will not happen soon. */
+bool plan_is_called_off(const struct plan *plan, const struct slot *slot);
+
+/* questions.c */
+char *slot_name(const struct plan *plan, const struct slot *slot);
+/* NULL if the ordinal is not desired and has no pod. */
+const struct slot *plan_find_slot(const struct plan *plan, int ordinal);
+size_t plan_count_desired(const struct plan *plan, const struct ordinals *list);
+/* spec's partition excludes the pod from the rollout. */
+bool plan_is_held_back(const struct plan *plan, const struct slot *slot);
+/* An invalid or unknown setting may be what protects this pod, so it is not taken down. That holds for every
+ * pod that serves, or would with an open readiness gate. */
+bool plan_holds_pod(const struct plan *plan, const struct slot *slot);
+/* Both this currentPartition and spec's partition allow the pod's update. A pod whose hook is owed does
+ * not wait for currentPartition. */
+bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot);
+/* In this status, a new revision is being rolled out and no pod is done yet. */
+bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *rollout);
+/* The NeoSet controls at least one pod. */
+bool plan_has_pods(const struct plan *plan);
+/* All pods were available on the current revision once, perhaps before the NeoSet was scaled to zero. */
+bool plan_current_was_ever_available(const struct plan *plan);
+/* A step on the NeoSet itself is in flight or in doubt. */
+bool plan_is_advancing(const struct plan *plan);
+/* Updates of this pod close its readiness gate, or its last one did. */
+bool plan_uses_gate(const struct plan *plan, const struct slot *slot);
+/* The name of a terminating PVC of this ordinal, or NULL. */
+char *plan_terminating_claim(const struct plan *plan, const struct slot *slot);
+/* The template is not the update revision yet. observedGeneration is current already, so the old pods must
+ * not count as updated. */
+bool plan_template_is_new(const struct plan *plan);
+bool plan_update_revision_is_outdated(const struct plan *plan);
+/* A rollout is in progress, and its revision is that of the template. */
+bool plan_is_rolling_out(const struct plan *plan);
+/* The revision that a missing pod is created with. */
+const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot);
+
+/* resize.c */
+void plan_observe_resize(struct plan *plan, struct slot *slot);
+int64_t plan_resize_limit_us(const struct plan *plan, const struct slot *slot);
+
+/* roles.c */
+void plan_observe_roles(struct plan *plan);
+/* Sets the positions from the roles and plan->next. */
+void plan_order(struct plan *plan);
+/* Under AfterSwitchover, the pod may not be taken down while it has the primary's label. */
+bool plan_must_switch_over(const struct plan *plan, const struct slot *slot);
+/* The pod is a primary, and a replica that the partition allows is outdated. */
+bool plan_primary_is_early(const struct plan *plan, const struct slot *slot);
+/* Roles allow the pod to be prepared and taken down while that many other pods are unavailable. */
+bool plan_roles_allow(const struct plan *plan, const struct slot *slot, int others_down);
+bool plan_lacks_primary(const struct plan *plan);
+bool plan_lacks_replica(const struct plan *plan);
+bool plan_awaits_manual_switchover(const struct plan *plan, const struct slot *slot);
+
+/* trouble.c */
+/* The pod cannot be scheduled, or a container cannot start or keeps exiting. */
+bool slot_has_trouble(struct plan *plan, const struct slot *slot);
+/* Why the pod's container does not run, or "". */
+char *slot_trouble(struct plan *plan, const struct slot *slot);

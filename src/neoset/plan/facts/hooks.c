@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Questions about the hooks in status.hooks and their pods. classify/hooks.c has the states. */
+#include "neoset/plan/facts/facts.h"
+
+#include "neoset/model/kubelet_reason.h"
+
+#define RETRY_FIRST_US (10 * US_PER_S)
+#define RETRY_MOST_US (300 * US_PER_S)
+/* Another controller replica may have stored a time, and its clock may be this far ahead. */
+#define CLOCK_SKEW_US (60 * US_PER_S)
+
+bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
+{
+    return plan->set->hooks[kind].digest != NULL;
+}
+
+const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot, enum hook_kind kind)
+{
+    return plan_has_hook(plan, kind) ? hook_runs_find(&plan->stored.hooks, slot->ordinal, kind) : NULL;
+}
+
+bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum hook_kind kind)
+{
+    const struct hook_run *stored = plan_stored_hook(plan, slot, kind);
+    return stored && stored->state == HOOK_SUCCEEDED &&
+           hook_run_equal(stored, hook_runs_find(&plan->next.hooks, slot->ordinal, kind));
+}
+
+const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < plan->snapshot->hook_pod_count; i++) {
+        const struct cached_pod *pod = plan->snapshot->hook_pods[i];
+        if (str_equal(pod->name, name) && str_equal(pod->owner_uid, plan->set->uid))
+            return pod;
+    }
+    return NULL;
+}
+
+bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us)
+{
+    return run->since_us > plan->snapshot->wall_us + CLOCK_SKEW_US ||
+           plan_has_passed(plan, run->since_us + duration_us);
+}
+
+bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
+    return run && run->state == HOOK_FAILED &&
+           !plan_hook_state_lasted(plan, run,
+                                   refusals_backoff_us(RETRY_FIRST_US, RETRY_MOST_US, run->attempt));
+}
+
+char *hook_pod_obstacle(const struct cached_pod *pod)
+{
+    if (pod->unschedulable)
+        return xasprintf("cannot be scheduled%s%.*s", *pod->unschedulable ? ": " : "",
+                         (int)strlen(pod->unschedulable) - str_ends_with(pod->unschedulable, "."),
+                         pod->unschedulable);
+    const char *reason = pod->trouble ? pod->trouble->reason : NULL;
+    if (kubelet_reason_is_pull(reason))
+        return xasprintf("cannot pull its image (%s)", reason);
+    return kubelet_reason_is_error(reason) ? xasprintf("cannot be started (%s)", reason) : NULL;
+}
+
+char *hook_title(const struct plan *plan, const struct hook_run *run)
+{
+    return xasprintf("the %s hook for %s-%d", hook_kind_text(run->kind), plan->set->name, run->ordinal);
+}

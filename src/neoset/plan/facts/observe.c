@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Builds the slots: which pods exist, and whether each is verified, ready, available or failing. Reads only
+ * the stored status, and decides nothing. */
+#include "neoset/plan/facts/facts.h"
+
+#include "base/injected_bug.h"
+#include "neoset/model/kubelet_reason.h"
+
+enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
+/* The kubelet, too, forgets the crashes of a container that has run this long. */
+#define CRASHES_FORGOTTEN_US (600 * US_PER_S)
+
+/* --- verified ------------------------------------------------------------------------------------------- */
+
+/* The stored status shows that the pod has been available on its revision: it is done, or it never left a
+ * current revision that was fully available. A pod that is scaled away is in neither list, so the lists say
+ * nothing about it. */
+static bool status_shows_available(const struct plan *plan, const struct slot *slot)
+{
+    const struct rollout_status *stored = &plan->stored;
+    return (str_equal(slot->revision_name, stored->update_revision) &&
+            ordinals_has(&stored->done, slot->ordinal)) ||
+           (stored->current_was_available && str_equal(slot->revision_name, stored->current_revision) &&
+            slot->is_desired && !ordinals_has(&stored->selected, slot->ordinal));
+}
+
+static bool was_seen_verified(const struct slot *slot)
+{
+    const struct in_place_state *state = slot->pod->state;
+    return slot->seen && state && state->step && slot->seen->verified_step == text_hash64(state->step);
+}
+
+/* If a pod without our gate crashes during its update, nothing may be left that could verify the update. */
+static bool verification_timed_out(struct plan *plan, const struct slot *slot)
+{
+    if (slot_is_verified(slot) || !slot->ready || slot->pod->ready != IS_TRUE || !slot->seen ||
+        slot->seen->ready_boot_us == NEOSET_NEVER || !slot->seen->update ||
+        slot->completion.waiting == COMPLETION_STARTUP)
+        return false;
+    int64_t since_us = MAX(slot->seen->ready_boot_us, slot->seen->update->since_boot_us);
+    int64_t at_us = since_us + plan->spec->readiness_timeout_seconds * US_PER_S;
+    plan_requeue_at(plan, at_us);
+    return plan->snapshot->boot_us >= at_us;
+}
+
+/* --- ready and available -------------------------------------------------------------------------------- */
+
+bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
+{
+    /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
+    return plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS &&
+           slot->pod->foreign_gate_down && ordinals_has(&plan->stored.selected, slot->ordinal) &&
+           !ordinals_has(&plan->stored.gated, slot->ordinal);
+}
+
+/* Ready containers are not enough: traffic follows the Ready condition, and the containers of a lost node
+ * stay ready forever. Only another controller's gate excuses a False condition. */
+static bool is_ready(const struct plan *plan, const struct cached_pod *pod)
+{
+    if (plan->spec->readiness == NEOSET_READY)
+        return pod->ready == IS_TRUE;
+    return cached_pod_probes_ready(pod) && (pod->ready == IS_TRUE || pod->foreign_gate_down);
+}
+
+/* Restarts since the last in-place update, or since the pod's creation, that the update did not cause. */
+static int count_crashes(const struct cached_pod *pod)
+{
+    int restarts = cached_pod_restarts(pod);
+    if (!pod->state)
+        return restarts;
+    restarts -= pod->state->restarts;
+    for (size_t i = 0; i < pod->state->container_count; i++) {
+        const struct container_baseline *baseline = &pod->state->containers[i];
+        const struct cached_container *container = cached_pod_container(pod, baseline->name);
+        if (container && !str_equal(container->container_id, baseline->container_id))
+            restarts--;
+    }
+    return MAX(restarts, 0);
+}
+
+static bool has_started_recently(const struct plan *plan, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].started_us == 0 ||
+            plan->snapshot->wall_us - pod->containers[i].started_us < CRASHES_FORGOTTEN_US)
+            return true;
+    return false;
+}
+
+/* How long the pod must stay ready: minReadySeconds, or longer for the canary and after crashes. */
+static int64_t min_ready_us(const struct plan *plan, const struct slot *slot)
+{
+    int64_t seconds = PLANT("window-forgets-min-ready") ? 0 : plan->spec->min_ready_seconds;
+    const struct rollout_status *stored = &plan->stored;
+    if (plan_awaits_canary(plan, stored) && str_equal(slot->revision_name, stored->update_revision))
+        seconds = MAX(seconds, CANARY_WINDOW_S);
+    int crashes = count_crashes(slot->pod);
+    if (crashes > 0 && has_started_recently(plan, slot->pod))
+        seconds = MAX(seconds, MIN(RESTART_WINDOW_S << MIN(crashes, 8), RESTART_WINDOW_MAX_S));
+    return seconds * US_PER_S;
+}
+
+/* Since when the pod is ready, on our clock. */
+static int64_t ready_since_us(const struct plan *plan, const struct slot *slot, bool and_verified)
+{
+    const struct pod_observation *seen = slot->seen;
+    if (!seen)
+        return plan->snapshot->boot_us;
+    int64_t since = seen->ready_boot_us;
+    if (plan->spec->readiness != NEOSET_READY)
+        since = slot->pod->ready == IS_TRUE ? MAX(seen->probes_boot_us, seen->ready_boot_us)
+                                            : seen->probes_boot_us;
+    /* A controller restart does not start the wait again for a pod that is done. */
+    if (and_verified && was_seen_verified(slot) && !status_shows_available(plan, slot))
+        since = MAX(since, seen->verified_boot_us);
+    return since == NEOSET_NEVER ? plan->snapshot->boot_us : since;
+}
+
+static void observe_availability(struct plan *plan, struct slot *slot)
+{
+    slot->available_boot_us = INT64_MAX;
+    if (!slot->ready || slot_is_being_taken_down(slot) ||
+        (slot->resize.restarts && slot->resize.state == RESIZE_PENDING) ||
+        (slot->pod->has_gate && slot->pod->gate != IS_TRUE && !PLANT("drained-counts-as-available")))
+        return;
+    int64_t restart_us = observed_restart_until(plan->snapshot->observed, slot->pod);
+    if (plan->snapshot->boot_us < restart_us) {
+        plan_requeue_at(plan, restart_us);
+        return;
+    }
+    const struct in_place_state *state = slot->pod->state;
+    slot->undisturbed = state && state->container_count == 0 && !state->gate_was_false &&
+                        plan->snapshot->boot_us >=
+                            ready_since_us(plan, slot, false) + plan->spec->min_ready_seconds * US_PER_S;
+    if (!slot_is_verified(slot))
+        return;
+    int64_t since_us = ready_since_us(plan, slot, !state || !state->is_announcement);
+    int64_t serving_us = since_us + plan->spec->min_ready_seconds * US_PER_S;
+    slot->available_boot_us = since_us + min_ready_us(plan, slot);
+    /* The pod was Ready at first sight, but its timestamp is ahead of our clock. Trust the status. */
+    if (slot->seen && slot->seen->ready_boot_us == slot->seen->seen_boot_us &&
+        status_shows_available(plan, slot))
+        slot->available_boot_us = slot->seen->seen_boot_us;
+    slot->available = slot->settled = plan->snapshot->boot_us >= slot->available_boot_us;
+    slot->serving = slot->available || plan->snapshot->boot_us >= serving_us;
+    plan_requeue_at(plan, slot->serving ? slot->available_boot_us : serving_us);
+}
+
+/* --- failing -------------------------------------------------------------------------------------------- */
+
+/* The pod has a former update revision, and never became ready on it. */
+static bool has_abandoned_revision(const struct plan *plan, const struct slot *slot)
+{
+    const struct rollout_status *stored = &plan->stored;
+    bool started_without_pods = !stored->current_was_available && plan_current_was_ever_available(plan);
+    if (!stored->present || !(started_without_pods || ordinals_has(&stored->selected, slot->ordinal)) ||
+        str_equal(slot->revision_name, stored->update_revision) ||
+        str_equal(slot->revision_name, stored->current_revision))
+        return false;
+    if (plan_awaits_foreign_gate(plan, slot) && slot->pod->gate != IS_FALSE)
+        return true;
+    bool was_ready = slot->seen && slot->seen->not_ready_boot_us > slot->seen->seen_boot_us;
+    return !was_ready && !cached_pod_probes_ready(slot->pod);
+}
+
+/* The hook's timeout applies only once its pod exists. */
+static bool is_before_update_running(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
+    return run && run->state == HOOK_RUNNING && plan_find_hook_pod(plan, run->pod);
+}
+
+/* A pod that is not Ready is failing if a container waits with an error, if its update is unfinished or
+ * abandoned, or after readinessTimeoutSeconds. */
+static void observe_failure(struct plan *plan, struct slot *slot)
+{
+    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE)
+        return;
+    for (size_t i = 0; i < slot->pod->container_count; i++) {
+        const struct cached_container *container = &slot->pod->containers[i];
+        if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
+            slot->failing_container = container;
+    }
+    slot->is_draining = !slot->failing_container && is_before_update_running(plan, slot);
+    if (slot->is_draining)
+        return;
+    slot->failing = slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot);
+    if (slot->failing || !slot->seen || slot->seen->not_ready_boot_us == NEOSET_NEVER)
+        return;
+    int64_t at_us = slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S;
+    slot->failing = plan->snapshot->boot_us >= at_us;
+    plan_requeue_at(plan, at_us);
+}
+
+/* --- slots ---------------------------------------------------------------------------------------------- */
+
+static enum presence presence_of(const struct plan *plan, const struct cached_pod *pod)
+{
+    if (!str_equal(pod->owner_uid, plan->set->uid))
+        return PRESENCE_FOREIGN;
+    if (pod->deleting && !PLANT("terminating-is-deleted-again"))
+        return PRESENCE_TERMINATING;
+    return pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED ? PRESENCE_ENDED : PRESENCE_LIVE;
+}
+
+/* A pod whose revision has the same template as the update or current revision needs only a new label. */
+static void observe_revision(const struct plan *plan, struct slot *slot)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    const char *name = slot->revision_name = slot->pod->revision;
+    slot->revision = revision_find(snapshot->revisions, snapshot->revision_count, name);
+    if (!slot->revision) /* it is not adopted yet, or cannot be */
+        slot->revision = revision_find(snapshot->orphans, snapshot->orphan_count, name);
+    const struct cached_revision *known[] = {plan->update_revision, plan->current_revision};
+    if (cached_pod_is_resizing(slot->pod)) /* it may match no revision, whatever its label says */
+        slot->revision_name = NULL;
+    if (!slot->revision || !slot->revision_name || str_equal(name, plan->stored.update_revision) ||
+        str_equal(name, plan->stored.current_revision))
+        return;
+    for (size_t i = ARRAY_SIZE(known); i-- > 0;)
+        if (known[i] && str_equal(known[i]->template_digest, slot->revision->template_digest))
+            slot->revision_name = known[i]->name;
+}
+
+static void observe_pod(struct plan *plan, struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    slot->presence = presence_of(plan, pod);
+    plan->has_foreign_pods |= slot->presence == PRESENCE_FOREIGN;
+    slot->seen = observed_pod(plan->snapshot->observed, pod->ordinal, pod->uid);
+    observe_revision(plan, slot);
+    completion_check(pod, slot->seen, plan->snapshot->boot_us, &slot->completion);
+    plan_requeue_at(plan, slot->completion.again_boot_us);
+    plan_observe_resize(plan, slot);
+    if (slot_is_live(slot) && (slot->completion.done || pod->gate_says_verified || was_seen_verified(slot) ||
+                               status_shows_available(plan, slot)))
+        slot->verification = VERIFICATION_DONE;
+    slot->ready = slot_is_live(slot) && !plan_awaits_foreign_gate(plan, slot) && is_ready(plan, pod);
+    if (verification_timed_out(plan, slot))
+        slot->verification = VERIFICATION_TIMED_OUT;
+    observe_availability(plan, slot);
+    observe_failure(plan, slot);
+    slot->is_reserved = plan_may_be_reserved(plan, slot);
+}
+
+static void add_slot(struct plan *plan, int ordinal, const struct cached_pod *pod)
+{
+    struct slot *slot = &plan->slots[plan->slot_count++];
+    *slot = (struct slot){.ordinal = ordinal,
+                          .is_desired = spec_has_ordinal(plan->spec, ordinal),
+                          .position = update_position(plan->spec, ordinal),
+                          .pod = pod};
+    slot->has_update_hook =
+        plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE) || plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    if (slot->is_desired)
+        plan->order[slot->position] = slot;
+    CLEANUP_FREE char *missing = pod ? NULL : slot_name(plan, slot);
+    if (plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, pod ? pod->name : missing,
+                                  &slot->open_step_storage)) {
+        slot->open_step = &slot->open_step_storage;
+        plan->pod_write_open = true;
+    }
+    if (pod)
+        observe_pod(plan, slot);
+    slot->is_under_way = slot->has_update_hook || slot_is_resizing(slot);
+}
+
+static int by_ordinal(const void *a, const void *b)
+{
+    const struct cached_pod *left = *(const struct cached_pod *const *)a;
+    const struct cached_pod *right = *(const struct cached_pod *const *)b;
+    return (left->ordinal > right->ordinal) - (left->ordinal < right->ordinal);
+}
+
+/* The cache delivers them sorted, so check before sorting. */
+static void sort_pods(const struct cached_pod **pods, size_t count)
+{
+    for (size_t i = 1; i < count; i++) {
+        if (pods[i - 1]->ordinal <= pods[i]->ordinal)
+            continue;
+        qsort(pods, count, sizeof(pods[0]), by_ordinal);
+        return;
+    }
+}
+
+/* The lowest ordinal from this one on that is desired or awaits beforeScaleDown, or INT64_MAX. */
+static int64_t first_expected(const struct plan *plan, int64_t from)
+{
+    if (spec_has_ordinal(plan->spec, from))
+        return from;
+    int64_t first = from < plan->spec->start && plan->spec->replicas > 0 ? plan->spec->start : INT64_MAX;
+    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
+        const struct hook_run *run = &plan->stored.hooks.items[i];
+        if (run->kind == HOOK_BEFORE_SCALE_DOWN && run->ordinal >= from)
+            return MIN(first, (int64_t)run->ordinal);
+    }
+    return first;
+}
+
+void plan_observe(struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    plan->update_revision =
+        revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.update_revision);
+    plan->current_revision =
+        revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.current_revision);
+    plan->pod_write_open = snapshot->availability_in_doubt(snapshot->context);
+    plan->slots =
+        xreallocarray(NULL, snapshot->pod_count + (size_t)plan->spec->replicas + plan->stored.hooks.count,
+                      sizeof(*plan->slots));
+    plan->order = xcalloc((size_t)plan->spec->replicas, sizeof(struct slot *));
+    CLEANUP_FREE const struct cached_pod **pods =
+        xcalloc(snapshot->pod_count, sizeof(const struct cached_pod *));
+    size_t count = 0;
+    for (size_t i = 0; i < snapshot->pod_count; i++)
+        if (snapshot->pods[i]->ordinal >= 0)
+            pods[count++] = snapshot->pods[i];
+    sort_pods(pods, count);
+    int64_t next = 0;
+    for (size_t i = 0; i <= count; i++) {
+        int64_t end = i < count ? pods[i]->ordinal : INT64_MAX;
+        for (; (next = first_expected(plan, next)) < end; next++)
+            add_slot(plan, (int)next, NULL);
+        if (i == count)
+            break;
+        add_slot(plan, pods[i]->ordinal, pods[i]);
+        next = end + 1;
+    }
+    plan->partition = plan->spec->partition;
+    plan_observe_roles(plan);
+    plan_order(plan);
+    plan_withhold_availability(plan);
+}

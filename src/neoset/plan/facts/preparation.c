@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Questions about what surrounds a pod's downtime: its hooks and its reservation. act/prepare.c starts them.
+ */
+#include "neoset/plan/facts/facts.h"
+
+bool plan_is_called_off(const struct plan *plan, const struct slot *slot)
+{
+    return !slot_update_began(slot) &&
+           (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) || plan_holds_pod(plan, slot));
+}
+
+bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
+{
+    return slot->is_under_way && !slot->updated && !slot_update_began(slot) &&
+           !plan_is_called_off(plan, slot);
+}
+
+bool plan_is_drained(const struct plan *plan, const struct slot *slot)
+{
+    return slot_is_live(slot) && !slot_is_healthy(slot) &&
+           plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
+}
+
+/* Such a pod stays selected until then, so it takes up the partition. Its afterUpdate may also move the
+ * primary, which would call off the next update in turn. */
+bool plan_is_calling_off(const struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        /* While the PodDisruptionBudget cannot be read, the next pod reports that. */
+        bool awaits_release =
+            slot->is_reserved &&
+            budget_lists(observed_budget(plan->snapshot->observed, plan->set->budget), slot->pod->name, NULL);
+        if ((slot->has_update_hook || awaits_release) && slot->settled && !slot->updated &&
+            ordinals_has(&plan->next.selected, slot->ordinal) && plan_is_called_off(plan, slot))
+            return true;
+    }
+    return false;
+}
+
+bool plan_hooks_hold_rollout(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = &plan->next.hooks.items[i];
+        const struct slot *slot = plan_find_slot(plan, run->ordinal);
+        if (run->kind == HOOK_BEFORE_SCALE_DOWN || !slot)
+            continue;
+        if (hook_run_failures(run) >= HOOK_FAILURES_REPORTED ||
+            (run->kind == HOOK_BEFORE_UPDATE && run->state == HOOK_RUNNING && !slot->updating_now))
+            return true;
+    }
+    return false;
+}
+
+bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    return run && run->state != HOOK_SUCCEEDED &&
+           (run->state != HOOK_DUE || slot_has_revision(slot, plan->next.update_revision));
+}
+
+void plan_withhold_availability(struct plan *plan)
+{
+    for (size_t i = 0; (plan->stored.hooks.count > 0 || plan->set->budget) && i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        bool awaits_release = slot->is_reserved && slot_has_revision(slot, plan->next.update_revision);
+        slot->available = slot->settled && !awaits_release && !plan_owes_after_update(plan, slot) &&
+                          !(slot->is_desired && plan_removal_began(plan, slot));
+    }
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Questions about the NeoSet, its stored status and its slots. None of them changes the plan. */
+#include "neoset/plan/facts/facts.h"
+
+#include "base/injected_bug.h"
+
+char *slot_name(const struct plan *plan, const struct slot *slot)
+{
+    return body_pod_name(plan->set, slot->ordinal);
+}
+
+static int compare_ordinal(const void *ordinal, const void *slot)
+{
+    int left = *(const int *)ordinal, right = ((const struct slot *)slot)->ordinal;
+    return (left > right) - (left < right);
+}
+
+const struct slot *plan_find_slot(const struct plan *plan, int ordinal)
+{
+    return bsearch(&ordinal, plan->slots, plan->slot_count, sizeof(*plan->slots), compare_ordinal);
+}
+
+size_t plan_count_desired(const struct plan *plan, const struct ordinals *list)
+{
+    return ordinals_count(list, plan->spec->start, plan->spec->start + plan->spec->replicas);
+}
+
+bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot)
+{
+    int partition = slot->is_under_way ? plan->partition : MAX(plan->partition, current_partition);
+    return partition_allows(plan->spec, partition, slot->position);
+}
+
+bool plan_is_held_back(const struct plan *plan, const struct slot *slot)
+{
+    return !partition_allows(plan->spec, plan->partition, slot->position);
+}
+
+bool plan_holds_pod(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->bad_setting && slot_is_live(slot) &&
+           (slot_is_healthy(slot) || (!slot->failing && cached_pod_probes_ready(slot->pod)));
+}
+
+bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *rollout)
+{
+    return rollout->present && rollout->current_was_available &&
+           !str_equal(rollout->current_revision, rollout->update_revision) &&
+           plan_count_desired(plan, &rollout->done) == 0;
+}
+
+bool plan_has_pods(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_ours(&plan->slots[i]))
+            return true;
+    return false;
+}
+
+bool plan_current_was_ever_available(const struct plan *plan)
+{
+    return plan->stored.current_revision &&
+           cached_set_was_available_on(plan->set, plan->stored.current_revision);
+}
+
+bool plan_is_advancing(const struct plan *plan)
+{
+    struct neoset_open_step open;
+    return plan->snapshot->open_step(plan->snapshot->context, KUBE_NEOSET, plan->set->name, &open);
+}
+
+bool plan_uses_gate(const struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    return pod->has_gate && (!plan->spec->no_gate || (pod->state && pod->state->gate_was_false));
+}
+
+char *plan_terminating_claim(const struct plan *plan, const struct slot *slot)
+{
+    for (size_t i = 0; i < plan->set->claim_template_count; i++) {
+        CLEANUP_FREE char *name = body_claim_name(plan->set, &plan->set->claim_templates[i], slot->ordinal);
+        const struct cached_claim *claim = plan->snapshot->claim(plan->snapshot->context, name);
+        if (claim && claim->deleting)
+            return STEAL(name);
+    }
+    return NULL;
+}
+
+bool plan_update_revision_is_outdated(const struct plan *plan)
+{
+    return plan->next.present &&
+           (!plan->template_revision || plan->template_revision != plan->update_revision);
+}
+
+bool plan_template_is_new(const struct plan *plan)
+{
+    return plan_update_revision_is_outdated(plan) && !plan->template_revision_pending &&
+           !plan->set->problem && !plan->set->deleting;
+}
+
+bool plan_is_rolling_out(const struct plan *plan)
+{
+    return plan->active && plan->update_revision && plan->template_revision == plan->update_revision;
+}
+
+/* A pod gets the update revision if it was selected, or if the current revision was never fully available.
+ * The partition overrides both. */
+const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot)
+{
+    if (plan->spec->strategy == NEOSET_ON_DELETE)
+        return plan->update_revision;
+    if (slot->is_desired && plan_is_held_back(plan, slot) && !PLANT("created-on-target-below-fence"))
+        return plan->current_revision;
+    bool is_updated = !plan->stored.current_was_available || PLANT("created-on-unproven-target") ||
+                      ordinals_has(&plan->stored.selected, slot->ordinal);
+    return is_updated ? plan->update_revision : plan->current_revision;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Whether a pod's resize is pending, in force or has failed. act/resize.c has the order of the writes. */
+#include "neoset/plan/facts/facts.h"
+
+/* By then a kubelet that enforces CPU limits has reported the new one, or that it is still at work. */
+#define CPU_LIMIT_REPORTED_US (10 * US_PER_S)
+
+int64_t plan_resize_limit_us(const struct plan *plan, const struct slot *slot)
+{
+    int64_t stopped = slot->resize.restarts ? slot->pod->state->resize_count : 0;
+    return (plan->spec->readiness_timeout_seconds + stopped * slot->pod->grace_seconds) * US_PER_S;
+}
+
+void plan_observe_resize(struct plan *plan, struct slot *slot)
+{
+    slot->resize = resize_check(slot->pod, slot->seen, plan->snapshot->boot_us);
+    slot->awaits_resize = slot->resize.state == RESIZE_PENDING && slot_is_live(slot);
+    if (!slot->awaits_resize)
+        return;
+    plan_requeue_at(plan, slot->resize.again_boot_us);
+    struct neoset_wait_view view;
+    (void)plan_find_wait(plan, WAIT_RESIZE, KUBE_POD, slot->pod->name, plan_resize_limit_us(plan, slot),
+                         &view);
+    bool may_be_done = slot->resize.lacks_only_cpu_limit && slot->pod->resize == POD_RESIZE_NONE;
+    if ((may_be_done && view.spent_us >= CPU_LIMIT_REPORTED_US) ||
+        (slot->resize.lacks_only_cpu_limit && view.expired)) {
+        slot->resize.state = RESIZE_VERIFIED;
+        slot->awaits_resize = false;
+    } else if (view.expired) {
+        slot->resize.state = RESIZE_FAILED;
+    } else if (!plan->spec->pause) {
+        plan_requeue_for_wait(plan, &view,
+                              may_be_done ? CPU_LIMIT_REPORTED_US : plan_resize_limit_us(plan, slot));
+    }
+}

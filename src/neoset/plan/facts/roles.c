@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * updateStrategy.primary: the order of the pods, and when a role keeps a healthy pod from being taken down.
+ * Roles are read from the labels in each reconcile and never stored. A pod write that races with a change of
+ * its label fails on the resourceVersion. */
+#include "neoset/plan/facts/facts.h"
+
+#include "base/injected_bug.h"
+
+void plan_observe_roles(struct plan *plan)
+{
+    for (size_t i = 0; plan->spec->has_primary && i < plan->slot_count; i++) {
+        struct slot *slot = &plan->slots[i];
+        slot->is_primary = slot_is_live(slot) && cached_set_is_primary(plan->set, slot->pod);
+        plan->healthy_primaries += slot->is_primary && slot_is_healthy(slot);
+        plan->replica_count += slot_is_ours(slot) && !slot->is_primary;
+    }
+}
+
+static struct ordered_pod describe_pod(const struct plan *plan, const struct slot *slot)
+{
+    bool is_selected = ordinals_has(&plan->next.selected, slot->ordinal);
+    bool is_down = slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
+    bool is_coming = is_selected && !slot_is_live(slot);
+    /* A pod whose revision was deleted may never have left it. */
+    bool runs_another = (is_selected || slot->revision) && slot_is_ours(slot) &&
+                        !slot_has_revision(slot, plan->next.current_revision);
+    return (struct ordered_pod){
+        .is_primary = slot->is_primary && !PLANT("primary-not-last"),
+        .is_failing = slot->failing && !slot_is_healthy(slot),
+        .is_updated = slot_has_revision(slot, plan->next.update_revision),
+        .is_under_way = is_coming || (is_selected && is_down) || slot->is_under_way,
+        .has_left = is_coming || runs_another ||
+                    (is_selected && str_equal(plan->next.current_revision, plan->next.update_revision)),
+    };
+}
+
+void plan_order(struct plan *plan)
+{
+    const struct neoset_spec *spec = plan->spec;
+    if (!order_uses_roles(spec) || spec->replicas == 0)
+        return;
+    struct slot *first = plan->slots;
+    while (!first->is_desired)
+        first++;
+    CLEANUP_FREE struct ordered_pod *pods = xcalloc((size_t)spec->replicas, sizeof(*pods));
+    for (int i = 0; i < spec->replicas; i++)
+        pods[i] = describe_pod(plan, &first[i]);
+    plan->partition = order_by_role(spec, !plan->next.current_was_available, pods);
+    for (int i = 0; i < spec->replicas; i++) {
+        first[i].position = pods[i].position;
+        plan->order[pods[i].position] = &first[i];
+    }
+}
+
+/* --- who may go ----------------------------------------------------------------------------------------- */
+
+/* A pod that left service while it was a replica, or as the last one, is not Ready any more. */
+static bool is_acting_primary(const struct slot *slot)
+{
+    return slot->is_primary && (slot_is_healthy(slot) || !slot->failing ||
+                                (slot->phase == PHASE_LEAVING_SERVICE && cached_pod_probes_ready(slot->pod)));
+}
+
+bool plan_must_switch_over(const struct plan *plan, const struct slot *slot)
+{
+    return plan->spec->awaits_switchover && plan->spec->replicas > (slot->is_desired ? 1 : 0) &&
+           is_acting_primary(slot) && !PLANT("primary-not-last");
+}
+
+bool plan_primary_is_early(const struct plan *plan, const struct slot *slot)
+{
+    if (!order_uses_roles(plan->spec) || !is_acting_primary(slot) || PLANT("primary-not-last"))
+        return false;
+    for (int i = 0; i < plan->spec->replicas && !plan_is_held_back(plan, plan->order[i]); i++)
+        if (!plan->order[i]->updated && !is_acting_primary(plan->order[i]))
+            return true;
+    return false;
+}
+
+bool plan_lacks_primary(const struct plan *plan)
+{
+    return plan->healthy_primaries == 0 && !plan->spec->primary_is_optional;
+}
+
+/* The selector tells nothing apart. */
+bool plan_lacks_replica(const struct plan *plan)
+{
+    return plan->spec->replicas > 1 && plan->healthy_primaries >= plan->spec->replicas &&
+           plan->replica_count == 0;
+}
+
+bool plan_awaits_manual_switchover(const struct plan *plan, const struct slot *slot)
+{
+    return plan_must_switch_over(plan, slot) && !plan_has_hook(plan, HOOK_BEFORE_UPDATE);
+}
+
+bool plan_roles_allow(const struct plan *plan, const struct slot *slot, int others_down)
+{
+    if (!order_uses_roles(plan->spec))
+        return true;
+    if (!slot_is_healthy(slot))
+        return !plan_must_switch_over(plan, slot) && !plan_primary_is_early(plan, slot);
+    if (plan_lacks_primary(plan) || plan_lacks_replica(plan))
+        return false;
+    return !slot->is_primary || (others_down == 0 && !plan_primary_is_early(plan, slot) &&
+                                 !plan_awaits_manual_switchover(plan, slot));
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Describes a failing container for the status and for Events. */
+#include "base/redact.h"
+#include "neoset/model/kubelet_reason.h"
+#include "neoset/plan/facts/facts.h"
+
+#define STEADY_RUN_US (30 * US_PER_S)
+
+/* Returns "40s" for "back-off 40s", or "". The caller frees it. */
+static char *backoff_time(const char *trouble)
+{
+    static const char prefix[] = "back-off ";
+    const char *at = trouble ? strstr(trouble, prefix) : NULL;
+    if (!at)
+        return xstrdup("");
+    at += strlen(prefix);
+    bool is_time = *at >= '0' && *at <= '9';
+    return is_time ? xstrndup(at, strcspn(at, " ")) : xstrdup("");
+}
+
+/* Returns the start of trouble, such as "exit code 3, OOMKilled", or "". The caller frees it. */
+static char *exit_text(const char *trouble)
+{
+    if (!trouble || !str_starts_with(trouble, "exit code"))
+        return xstrdup("");
+    return xstrndup(trouble, strcspn(trouble, ";"));
+}
+
+static char *describe_crash(const struct slot *slot, const struct cached_container *container,
+                            const char *trouble)
+{
+    CLEANUP_FREE char *time = backoff_time(trouble);
+    CLEANUP_FREE char *ended = exit_text(trouble);
+    if (!slot_is_verified(slot) && completion_is_previous(slot->pod, container))
+        return xasprintf("the kubelet waits%s%s before it starts container %s with the new image, because "
+                         "the previous container kept exiting (CrashLoopBackOff)",
+                         *time ? " up to " : "", time, container->name);
+    return xasprintf(
+        "container %s keeps exiting%s%s%s; the kubelet waits%s%s before restarting it (CrashLoopBackOff)",
+        container->name, *ended ? " (" : "", ended, *ended ? ")" : "", *time ? " up to " : "", time);
+}
+
+/* In a crash loop a container alternates between running, terminated and waiting. It counts as crashing until
+ * it has run for STEADY_RUN_US. *ret_trouble is what it reported in its last back-off. */
+static const struct cached_container *find_between_crashes(struct plan *plan, const struct slot *slot,
+                                                           const char **ret_trouble)
+{
+    const struct cached_container *container =
+        slot_is_live(slot) ? observed_crash(plan->snapshot->observed, slot->pod, ret_trouble) : NULL;
+    bool is_crashing = container && (container->state == CONTAINER_TERMINATED ||
+                                     (container->state == CONTAINER_RUNNING &&
+                                      !plan_has_passed(plan, container->started_us + STEADY_RUN_US)));
+    return is_crashing ? container : NULL;
+}
+
+bool slot_has_trouble(struct plan *plan, const struct slot *slot)
+{
+    const char *trouble = NULL;
+    return slot->pod->unschedulable || slot->failing_container || find_between_crashes(plan, slot, &trouble);
+}
+
+static char *describe_between_crashes(struct plan *plan, const struct slot *slot)
+{
+    const char *trouble = NULL;
+    const struct cached_container *container = find_between_crashes(plan, slot, &trouble);
+    return container ? describe_crash(slot, container, trouble) : xstrdup("");
+}
+
+char *slot_trouble(struct plan *plan, const struct slot *slot)
+{
+    const char *scheduler = slot->pod->unschedulable;
+    if (scheduler)
+        return xasprintf("it cannot be scheduled%s%.*s", *scheduler ? ": " : "",
+                         (int)strlen(scheduler) - str_ends_with(scheduler, "."), scheduler);
+    const struct cached_container *container = slot->failing_container;
+    if (!container)
+        return describe_between_crashes(plan, slot);
+    CLEANUP_FREE char *image = redact_image(container->spec_image ? container->spec_image : "its image");
+    const char *detail = container->trouble ? container->trouble : "";
+    if (kubelet_reason_is_pull(container->reason))
+        return xasprintf("%s of container %s cannot be pulled (%s)%s%s", image, container->name,
+                         container->reason, *detail ? ": " : "", detail);
+    if (str_equal(container->reason, "CrashLoopBackOff"))
+        return describe_crash(slot, container, container->trouble);
+    return xasprintf("container %s cannot be started (%s)%s%s", container->name, container->reason,
+                     *detail ? ": " : "", detail);
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Messages about pods that a rollout holds back or waits for. No decision depends on this file. */
+#include "neoset/plan/report/report.h"
+
+/* " (db-3 runs db:2)" if a pod that the partition holds back lacks the current revision, otherwise "". */
+static char *odd_held_pods(const struct plan *plan)
+{
+    const struct slot *first = NULL;
+    int others = 0;
+    for (int i = plan->spec->replicas; i-- > 0 && plan_is_held_back(plan, plan->order[i]);) {
+        const struct slot *slot = plan->order[i];
+        if (!slot_is_ours(slot) || str_equal(slot->revision_name, plan->next.current_revision))
+            continue;
+        others += first != NULL;
+        first = first ? first : slot;
+    }
+    if (!first)
+        return xstrdup("");
+    CLEANUP_FREE char *version = revision_text(first->revision, plan->current_revision);
+    CLEANUP_FREE char *more =
+        others > 0 ? xasprintf(", and %d more are not on the current revision", others) : xstrdup("");
+    return xasprintf(" (%s runs %s%s)", first->pod->name, *version ? version : "an unknown revision", more);
+}
+
+static void explain_on_delete(struct plan *plan)
+{
+    int outdated = 0;
+    const struct slot *failing = NULL;
+    for (int i = plan->spec->replicas; i-- > 0;) {
+        const struct slot *slot = plan->order[i];
+        outdated += slot_is_live(slot) && !slot->updated;
+        if (!slot->updated && slot->failing && !slot->ready)
+            failing = slot_to_advise(failing, slot);
+    }
+    CLEANUP_FREE char *advice = failing ? advise_deletion(plan, failing) : NULL;
+    if (failing)
+        plan_report(plan, MESSAGE_BLOCKED,
+                    "%s is not ready, and the update strategy is OnDelete. To update it: %s.",
+                    failing->pod->name, advice);
+    if (outdated > 0)
+        plan_report(plan, MESSAGE_HELD,
+                    "%d pod%s not updated yet. The update strategy is OnDelete: delete a pod to update it%s.",
+                    outdated, outdated == 1 ? " is" : "s are",
+                    plan->spec->has_primary && outdated > 1 ? ", and the primary last" : "");
+}
+
+void explain_held_pods(struct plan *plan)
+{
+    const struct neoset_spec *spec = plan->spec;
+    if (!plan_is_rolling_out(plan))
+        return;
+    if (spec->strategy == NEOSET_ON_DELETE) {
+        explain_on_delete(plan);
+        return;
+    }
+    int held = 0;
+    for (int i = spec->replicas; i-- > 0 && plan_is_held_back(plan, plan->order[i]);)
+        held += slot_is_ours(plan->order[i]) && !plan->order[i]->updated;
+    CLEANUP_FREE char *odd = odd_held_pods(plan);
+    if (held > 0)
+        plan_report(plan, MESSAGE_HELD, "%d pod%s held back by partition %d%s: lower %s to continue.%s", held,
+                    held == 1 ? " is" : "s are", spec->partition, odd, spec->partition_path,
+                    spec->has_nested_partition ? " It overrides spec.updateStrategy.partition." : "");
+}
+
+/* Outdated pods that use up maxUnavailable. */
+void explain_unavailable_pods(struct plan *plan)
+{
+    if (!plan->may_update)
+        return;
+    if (plan->disruptions.departing > 0)
+        plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (slot->available || slot->updated || !slot_is_live(slot))
+            continue;
+        CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
+        if (slot->verification == VERIFICATION_TIMED_OUT && !plan_skips_verification(plan, slot) &&
+            !*trouble) {
+            explain_unverifiable(plan, slot);
+            continue;
+        }
+        if (slot->failing && plan_is_held_back(plan, slot))
+            plan_report(plan, MESSAGE_BLOCKED,
+                        "%s is not ready%s%s. Partition %d excludes the pod from the update; if the new "
+                        "template fixes it, lower %s.",
+                        slot->pod->name, *trouble ? ": " : "", trouble, plan->spec->partition,
+                        plan->spec->partition_path);
+        const char *why =
+            *trouble || slot_is_verified(slot) ? trouble : "its last update is not verified yet";
+        plan_report(plan, MESSAGE_UPDATING, "waiting for %s to be available%s%s.", slot->pod->name,
+                    *why ? ": " : "", why);
+    }
+}
+
+/* Pods that fail outside a rollout, or after they were done. */
+void explain_failing_pods(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        const char *crash = NULL;
+        if (slot->is_desired && slot_is_live(slot) && slot->pod->unschedulable && !slot->failing) {
+            CLEANUP_FREE char *why = slot_trouble(plan, slot);
+            plan_report(plan, MESSAGE_RETRYING, "%s is not running: %s.", slot->pod->name, why);
+        }
+        if (!slot->is_desired || !slot_is_live(slot) ||
+            (plan->active && !ordinals_has(&plan->next.done, slot->ordinal)) ||
+            (!slot->failing && !observed_crash(plan->snapshot->observed, slot->pod, &crash)))
+            continue;
+        CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
+        /* The pod may be ready by the readiness setting although a gate keeps it from being Ready. */
+        if ((!slot->failing || slot->ready) && !*trouble)
+            continue;
+        if (!*trouble && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
+            plan_report(plan, MESSAGE_BLOCKED, "%s is not ready: " GATE_ADVICE ".", slot->pod->name);
+        /* The message stays the same in the ready moments between two crashes. */
+        const struct cached_container *container = slot->failing_container;
+        bool crashes = *trouble && !slot->pod->unschedulable &&
+                       (!container || str_equal(container->reason, "CrashLoopBackOff"));
+        /* A new pod may crash until a dependency is up. It has until its deadline. */
+        bool has_deadline =
+            !plan->next.current_was_available && slot->updated && *trouble && !slot->pod->unschedulable;
+        plan_report(plan, has_deadline ? MESSAGE_UPDATING : MESSAGE_BLOCKED,
+                    "%s %s%s%s. For details: kubectl describe pod %s -n %s.", slot->pod->name,
+                    crashes ? "is crash-looping" : "is not ready", *trouble ? ": " : "", trouble,
+                    slot->pod->name, plan->set->namespace);
+    }
+}

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Messages and journal entries about hooks. They hold exit codes, never a hook's output. */
+#include "neoset/plan/report/report.h"
+
+#include "neoset/model/hook_pod.h"
+
+/* A hook that leaves the primary in place has not succeeded yet. */
+static int failures_of(const struct plan *plan, const struct slot *slot, const struct hook_run *run)
+{
+    bool is_pending =
+        run->state == HOOK_SUCCEEDED && run->kind != HOOK_AFTER_UPDATE && plan_must_switch_over(plan, slot);
+    return is_pending ? run->attempt - 1 : hook_run_failures(run);
+}
+
+bool plan_hook_has_failed(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = &plan->next.hooks.items[i];
+        const struct slot *slot = plan_find_slot(plan, run->ordinal);
+        if (slot && failures_of(plan, slot, run) >= HOOK_FAILURES_REPORTED)
+            return true;
+    }
+    return false;
+}
+
+/* After a scale-down was taken back, a hook that succeeds removes a member that is wanted again. */
+static char *advise_on_failure(const struct plan *plan, const struct hook_run *run)
+{
+    if (run->kind != HOOK_BEFORE_SCALE_DOWN || !spec_has_ordinal(plan->spec, run->ordinal))
+        return xasprintf("It is retried until it succeeds; fix the cause, or change or remove spec.hooks.%s.",
+                         hook_kind_text(run->kind));
+    return xasprintf(
+        "%s-%d is wanted again, but the hook has started, so it is retried; if it succeeds, the pod "
+        "is removed and created again. To keep the pod, check that it is still a member of the "
+        "database, remove spec.hooks.beforeScaleDown until this message is gone, and add it back.",
+        plan->set->name, run->ordinal);
+}
+
+static void explain_failure(struct plan *plan, const struct hook_run *run, int failures)
+{
+    CLEANUP_FREE char *title = hook_title(plan, run);
+    const struct cached_pod *pod = plan_find_hook_pod(plan, run->failed_pod);
+    CLEANUP_FREE char *logs =
+        pod && !pod->deleting && hook_pod_has_stopped(pod)
+            ? xasprintf(" For its output, run: kubectl logs %s -n %s", pod->name, plan->set->namespace)
+            : xstrdup("");
+    CLEANUP_FREE char *advice = advise_on_failure(plan, run);
+    bool is_late = failures >= HOOK_FAILURES_REPORTED && !plan->spec->pause;
+    plan_report_as(plan, is_late ? MESSAGE_FAILED : MESSAGE_RETRYING,
+                   is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK, "%s failed (attempt %d): %s. %s%s",
+                   title, failures, run->failure ? run->failure : "no reason given", advice, logs);
+}
+
+static void explain_running(struct plan *plan, const struct hook_run *run)
+{
+    CLEANUP_FREE char *title = hook_title(plan, run);
+    const struct cached_pod *pod = plan_find_hook_pod(plan, run->pod);
+    CLEANUP_FREE char *obstacle = pod ? hook_pod_obstacle(pod) : NULL;
+    const struct cached_container *container = pod ? hook_pod_container(pod) : NULL;
+    if (obstacle)
+        plan_report_as(
+            plan, MESSAGE_RETRYING, NEOSET_RUNNING_HOOK,
+            "%s has not started: its pod %s. Correct spec.hooks.%s, or see kubectl describe pod %s -n %s.",
+            title, obstacle, hook_kind_text(run->kind), run->pod, plan->set->namespace);
+    else if (!container || container->state == CONTAINER_UNKNOWN || container->state == CONTAINER_WAITING)
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s has not started yet in pod %s.", title,
+                       run->pod);
+    else
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.", title,
+                       run->pod);
+}
+
+/* The journal shows each attempt as a wait. */
+static void record(struct plan *plan, const struct hook_run *stored)
+{
+    const struct hook_run *next = hook_runs_find(&plan->next.hooks, stored->ordinal, stored->kind);
+    CLEANUP_FREE char *title = hook_title(plan, stored);
+    CLEANUP_FREE char *reason = xasprintf("until %s has ended", title);
+    if (stored->state == HOOK_RUNNING)
+        plan_keep_pod_wait(plan, WAIT_HOOK, stored->pod,
+                           plan->set->hooks[stored->kind].timeout_seconds * US_PER_S, reason);
+    else if (stored->state == HOOK_SUCCEEDED || (next && next->state == HOOK_SUCCEEDED))
+        plan_end_wait(plan, WAIT_HOOK, KUBE_POD, stored->pod ? stored->pod : "");
+}
+
+void explain_hooks(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->stored.hooks.count; i++)
+        record(plan, &plan->stored.hooks.items[i]);
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = &plan->next.hooks.items[i];
+        const struct slot *slot = plan_find_slot(plan, run->ordinal);
+        int failures = slot ? failures_of(plan, slot, run) : 0;
+        if (failures > 0)
+            explain_failure(plan, run, failures);
+        else if (run->state == HOOK_RUNNING)
+            explain_running(plan, run);
+        else if (run->state == HOOK_SUCCEEDED && run->kind != HOOK_AFTER_UPDATE && slot &&
+                 plan_must_switch_over(plan, slot))
+            plan_report_as(plan, MESSAGE_WAITING, NEOSET_AWAITING_SWITCHOVER,
+                           "the %s hook has succeeded; waiting for %s to lose the primary's label.",
+                           hook_kind_text(run->kind), slot->pod->name);
+    }
+}

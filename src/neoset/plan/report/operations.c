@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Decides which of the NeoSet's operations in the journal are over. The first step of one begins it. */
+#include "neoset/plan/report/report.h"
+
+/* An operation that got a step in this reconcile stays open. */
+static void end_operation(struct plan *plan, const char *kind, const char *outcome, const char *reason)
+{
+    struct neoset_decision *out = plan->out;
+    for (size_t i = 0; i < out->step_count; i++)
+        if (str_equal(out->steps[i]->operation_kind, kind))
+            return;
+    APPEND(out->ends, out->end_count,
+           (struct neoset_operation_end){.kind = kind, .outcome = outcome, .reason = xstrdup(reason)});
+}
+
+static bool has_extra_pods(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (!plan->slots[i].is_desired && (slot_is_ours(&plan->slots[i]) || !plan->slots[i].pod))
+            return true;
+    return false;
+}
+
+static void end_rollout(struct plan *plan)
+{
+    /* While the template's revision is being created and checked, its rollout is only beginning. */
+    bool is_over = !plan->active && plan->complete && plan->template_revision && !plan->dry_run_pending;
+    if (is_over && plan_find_wait(plan, JOURNAL_WAIT_FAILED, KUBE_NEOSET, plan->set->name, 0, NULL))
+        end_operation(plan, "rollout", "failed", "the API server rejected the template, and it was reverted");
+    else if (is_over)
+        end_operation(plan, "rollout", "completed", "every pod runs the update revision and is available");
+    /* If the pod recovers after all, the rest is a new operation. */
+    if (plan->failure == FAILURE_FINAL && plan->template_revision == plan->update_revision)
+        end_operation(plan, "rollout", "failed",
+                      plan->message ? plan->message : "a pod did not become ready");
+}
+
+void plan_end_operations(struct plan *plan)
+{
+    const struct rollout_status *stored = &plan->stored, *next = &plan->next;
+    if (stored->present && !str_equal(stored->update_revision, next->update_revision)) {
+        /* The first step of the next rollout would end the previous one as superseded. */
+        if (str_equal(next->current_revision, stored->update_revision) &&
+            !str_equal(stored->current_revision, stored->update_revision))
+            APPEND(plan->out->ends, plan->out->end_count,
+                   (struct neoset_operation_end){.kind = "rollout",
+                                                 .outcome = "completed",
+                                                 .reason = xstrdup("every pod runs the update revision"),
+                                                 .before_steps = true});
+        return;
+    }
+    if (!rollout_status_equal(stored, next) || plan->pod_write_open || plan->snapshot->journal_is_full)
+        return;
+    end_rollout(plan);
+    if ((plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan)) {
+        end_operation(plan, "scale", "completed", "all desired replicas are available");
+        end_operation(plan, "repair", "completed", "every pod is available");
+    }
+    end_operation(plan, "cleanup", "completed", "nothing is left to clean up");
+    end_operation(plan, "adopt", "completed", "all matching pods and revisions are adopted");
+    if (str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED))
+        end_operation(plan, "resize", "completed", "every PVC has the requested size");
+    end_operation(plan, "settings", "completed", "the PVCs have their owner references and annotations");
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Messages, conditions and the status. No decision depends on them. */
+#pragma once
+
+#include "neoset/plan/act/act.h"
+
+/* conditions.c */
+/* Keeps a rejected pod write in the status while its retry is in flight. */
+void plan_keep_rejection(struct plan *plan);
+cJSON *plan_conditions(struct plan *plan);
+
+/* drift.c */
+void plan_report_edited_pods(struct plan *plan);
+void plan_report_terminating_claims(struct plan *plan);
+
+/* explain.c */
+void explain_held_pods(struct plan *plan);
+void explain_unavailable_pods(struct plan *plan);
+void explain_failing_pods(struct plan *plan);
+
+/* explain_hooks.c */
+void explain_hooks(struct plan *plan);
+/* HOOK_FAILURES_REPORTED attempts of one hook have failed in a row. */
+bool plan_hook_has_failed(const struct plan *plan);
+
+/* operations.c */
+void plan_end_operations(struct plan *plan);
+
+/* status.c */
+void plan_status(struct plan *plan);

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The status summary for people and autoscalers: counts, phase, message and conditions. It joins the
+ * `advance` step if there is one, so that it never contradicts the stored decision. */
+#include "neoset/plan/report/report.h"
+
+#include "base/injected_bug.h"
+
+#define OPEN_STEP_POLL_US (15 * US_PER_S)
+
+struct counts {
+    int replicas;
+    int ready;
+    int updated;
+    int updated_ready;
+    int updated_available;
+};
+
+static struct counts count(const struct plan *plan)
+{
+    struct counts counts = {0};
+    bool is_new = plan_template_is_new(plan);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot_is_ours(slot))
+            continue;
+        bool ready = (slot->pod->ready == IS_TRUE || PLANT("status-ahead")) && !slot->pod->deleting;
+        bool updated = slot->updated && slot_is_verified(slot) && !is_new;
+        counts.replicas++;
+        counts.ready += ready;
+        counts.updated += updated;
+        counts.updated_ready += updated && ready;
+        counts.updated_available += updated && slot->available;
+    }
+    return counts;
+}
+
+/* --- phase and message ---------------------------------------------------------------------------------- */
+
+/* No pod is done yet, or the partition allows only the canary. */
+static bool is_canary(const struct plan *plan)
+{
+    const struct rollout_status *next = &plan->next;
+    if (!next->current_was_available || str_equal(next->current_revision, next->update_revision) ||
+        plan->spec->strategy == NEOSET_ON_DELETE)
+        return false;
+    int partition = plan->spec->partition;
+    return plan_count_desired(plan, &next->done) == 0 ||
+           (partition > 0 && partition >= plan->spec->replicas - 1);
+}
+
+static const char *status_phase_of(const struct plan *plan)
+{
+    if (cached_set_invalid(plan->set))
+        return "Failed";
+    if (plan->spec->pause)
+        return "Paused";
+    if (plan->failure != FAILURE_NONE || plan->refused ||
+        (plan_hook_has_failed(plan) && !plan_template_is_new(plan)))
+        return "Failed";
+    /* The rollout of a changed template is about to begin. */
+    if (plan_update_revision_is_outdated(plan))
+        return "Canary";
+    if (plan->active)
+        return is_canary(plan) ? "Canary" : "RollingOut";
+    /* The first revision is no rollout. */
+    return plan->next.current_was_available && plan->update_revision && plan->update_revision->number > 1
+               ? "Completed"
+               : "Idle";
+}
+
+static void report_in_doubt(struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    if (snapshot->parked)
+        plan_report(plan, MESSAGE_IN_DOUBT, "%s. For details: neoset-audit in-doubt.", snapshot->parked);
+    else if (plan->pod_write_open || plan_is_advancing(plan)) /* no event tells when a step is parked */
+        plan_requeue_at(plan, snapshot->boot_us + OPEN_STEP_POLL_US);
+}
+
+/* Repairs continue, so what keeps one from succeeding must still be told. */
+static void report_bad_setting(struct plan *plan)
+{
+    CLEANUP_FREE char *other =
+        plan->priority >= MESSAGE_BLOCKED ? xasprintf(" Also: %s", plan->message) : NULL;
+    plan_report(plan, MESSAGE_INVALID,
+                "invalid spec: %s Meanwhile no healthy pod is updated or scaled away.%s",
+                plan->set->bad_setting, other ? other : "");
+}
+
+static void report_overall_state(struct plan *plan)
+{
+    report_in_doubt(plan);
+    plan_keep_rejection(plan);
+    explain_failing_pods(plan);
+    if (plan->spec->ignored_field && plan->set->observed_generation != plan->set->generation)
+        plan_event(
+            plan, -1, true, "FieldIgnored", NULL,
+            "spec.updateStrategy.%s is ignored: change or remove spec.updateStrategy.rollingUpdate.%s.",
+            plan->spec->ignored_field, plan->spec->ignored_field);
+    if (plan->set->problem)
+        plan_report(plan, MESSAGE_INVALID, "invalid spec: %s", plan->set->problem);
+    if (plan->set->bad_setting)
+        report_bad_setting(plan);
+    if (plan->set->deleting)
+        plan_report(plan, MESSAGE_INVALID, "the NeoSet is being deleted.");
+    if (plan->spec->pause && !plan->set->waits_for_pods)
+        plan_report(plan, MESSAGE_PAUSED, "paused: set spec.updateStrategy.pause to false to allow updates.");
+    CLEANUP_FREE char *version = revision_text(plan->update_revision, plan->current_revision);
+    if (plan->spec->replicas == 0)
+        plan_report(plan, MESSAGE_STEADY, "scaled to zero (replicas is 0).");
+    else if (plan_template_is_new(plan))
+        plan_report(
+            plan, MESSAGE_STEADY,
+            "the template changed: creating its revision and checking it with a server-side dry run.");
+    else if (plan->complete && !plan->active)
+        plan_report(plan, MESSAGE_STEADY, "all %d pods run %s.", plan->spec->replicas, version);
+    else
+        plan_report(plan, MESSAGE_STEADY, "%d of %d pods are available.", plan->available,
+                    plan->spec->replicas);
+}
+
+/* --- the fields ----------------------------------------------------------------------------------------- */
+
+/* When a pod was last patched or recreated for an update, or "". */
+static void last_update(const struct plan *plan, char text[static TIME_TEXT_SIZE])
+{
+    int64_t at_us = 0;
+    if (plan->set->last_update && time_parse_rfc3339(plan->set->last_update, &at_us, NULL) < 0)
+        at_us = 0;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot_is_ours(slot))
+            continue;
+        if (slot->pod->state)
+            at_us = MAX(at_us, slot->pod->state->at_us);
+        else if (slot_update_began(slot) && slot->updated)
+            at_us = MAX(at_us, slot->pod->created_us);
+    }
+    text[0] = '\0';
+    if (at_us > 0)
+        time_format_seconds(at_us, text);
+}
+
+static int by_newest(const void *a, const void *b)
+{
+    const struct cached_revision *const *left = a, *const *right = b;
+    if ((*left)->number != (*right)->number)
+        return (*left)->number > (*right)->number ? -1 : 1;
+    return strcmp((*left)->name, (*right)->name);
+}
+
+/* The revisions that `undo` may return to, newest first. The field never causes a write of its own, so a CRD
+ * that prunes it causes no loop. Nothing is missed: a new generation is written between any two completed
+ * rollouts. */
+static void add_available_revisions(const struct plan *plan, cJSON *status)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    /* The rollout status that is stored once this write is. */
+    const struct rollout_status *stored = plan->advance ? &plan->next : &plan->stored;
+    CLEANUP_JSON cJSON *old = NULL;
+    if (plan->set->available_revisions)
+        ENSURE(json_parse(plan->set->available_revisions, strlen(plan->set->available_revisions), &old,
+                          NULL) == 0);
+    CLEANUP_FREE const struct cached_revision **available =
+        xcalloc(snapshot->revision_count + 1, sizeof(*available));
+    size_t count = 0;
+    for (size_t i = 0; i < snapshot->revision_count; i++) {
+        const struct cached_revision *revision = snapshot->revisions[i];
+        bool is_current =
+            stored->current_was_available && str_equal(revision->name, stored->current_revision);
+        is_current = (is_current && !PLANT("stable-is-not-named")) ||
+                     (PLANT("target-is-named") && str_equal(revision->name, stored->update_revision));
+        if (!revision->deleting && (is_current || json_has_str(old, revision->name)))
+            available[count++] = revision;
+    }
+    qsort(available, count, sizeof(*available), by_newest);
+    cJSON *array = json_add_array(status, "provenRevisionNames");
+    for (size_t i = 0; i < MIN(count, (size_t)AVAILABLE_REVISIONS_MAX); i++)
+        json_append_str(array, available[i]->name);
+}
+
+static void add_primaries(const struct plan *plan, cJSON *status)
+{
+    enum { PRIMARIES_MAX = 16 };
+    cJSON *names = json_add_array(status, "primaryPods");
+    for (size_t i = 0, count = 0; i < plan->slot_count && count < PRIMARIES_MAX; i++)
+        if (plan->slots[i].is_primary) {
+            json_append_str(names, plan->slots[i].pod->name);
+            count++;
+        }
+}
+
+static void add_summary(struct plan *plan, cJSON *status)
+{
+    struct counts counts = count(plan);
+    json_add_int64(status, "observedGeneration", plan->set->generation);
+    json_add_int64(status, "replicas", counts.replicas);
+    json_add_int64(status, "readyReplicas", counts.ready);
+    json_add_int64(status, "availableReplicas", plan->available);
+    json_add_int64(status, "updatedReplicas", counts.updated);
+    json_add_int64(status, "updatedReadyReplicas", counts.updated_ready);
+    json_add_int64(status, "updatedAvailableReplicas", counts.updated_available);
+    json_add_int64(status, "expectedUpdatedReplicas", MAX(plan->spec->replicas - plan->spec->partition, 0));
+    json_add_int64(status, "effectiveMaxUnavailable", plan->spec->max_unavailable);
+    json_add_str(status, "phase", plan->status_phase);
+    json_add_int64(status, "currentRevision", plan->update_revision ? plan->update_revision->number : 0);
+    json_add_str(status, "currentUpdatePod", plan->waited_for ? plan->waited_for->pod->name : "");
+    char at[TIME_TEXT_SIZE];
+    last_update(plan, at);
+    if (*at)
+        json_add_str(status, "lastUpdateTime", at);
+    json_add_str(status, "labelSelector", plan->set->selector_text ? plan->set->selector_text : "");
+    if (plan->spec->has_primary)
+        add_primaries(plan, status);
+    json_add_str(status, "message", plan->message ? plan->message : "");
+    json_add_item(status, "conditions", plan_conditions(plan));
+}
+
+/* The summary may have caused the rejection, so the step is then retried without it. */
+static bool advance_was_rejected(const struct plan *plan)
+{
+    const struct step_request *advance = plan->advance;
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, advance->resource, advance->name, advance->kind);
+    return refusal && str_equal(refusal->fingerprint, advance->fingerprint);
+}
+
+static void write_status(struct plan *plan, const cJSON *summary)
+{
+    const struct step_request *advance = plan->advance;
+    if (advance && advance_was_rejected(plan))
+        return;
+    if (!advance) {
+        plan->out->status_patch = json_new_object();
+        (void)json_add_object(plan->out->status_patch, "status");
+    }
+    cJSON *status = json_get(advance ? advance->body : plan->out->status_patch, "status");
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, summary)
+        json_add_item(status, member->string, json_copy(member));
+    if (plan->set->shows_primaries && !plan->spec->has_primary)
+        json_add_item(status, "primaryPods", cJSON_CreateNull());
+    add_available_revisions(plan, status);
+    json_add_int64(status, "retriesExhaustedGeneration", plan->retries_exhausted ? plan->set->generation : 0);
+    /* It changes only with the generation or a condition, so it needs no write of its own either. */
+    if (plan->accepted_sizes)
+        json_add_item(status, "acceptedStorage", json_copy(plan->accepted_sizes));
+}
+
+void plan_status(struct plan *plan)
+{
+    plan->status_phase = status_phase_of(plan);
+    report_overall_state(plan);
+    CLEANUP_JSON cJSON *summary = json_new_object();
+    add_summary(plan, summary);
+    CLEANUP_FREE char *text = neoset_summary_text(summary);
+    bool has_changed = !str_equal(text, plan->set->summary) || PLANT("status-written-each-turn");
+    has_changed |= plan->set->has_retries_field && plan->set->retries_exhausted != plan->retries_exhausted;
+    if (plan->advance || (has_changed && !plan->advance_is_near))
+        write_status(plan, summary);
+    if (plan->out->status_patch)
+        plan->out->summary = STEAL(text);
+    json_add_str(summary, "currentImage", plan->next.current_image ? plan->next.current_image : "");
+    json_add_str(summary, "targetImage", plan->next.target_image ? plan->next.target_image : "");
+    json_add_int64(summary, "currentPartition", plan->next.current_partition);
+    plan->out->status = STEAL(summary);
+}
