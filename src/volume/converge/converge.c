@@ -222,7 +222,7 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     converge->snapshot = snapshot;
     json_delete(converge->own_claims);
     converge->own_claims = volume_own_claims(snapshot->set, snapshot->claims, snapshot->pods, NULL);
-    free(STEAL(converge->asks_about)); /* the look may tell that it got on */
+    free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
     converge_choose(converge);
 }
 

@@ -119,7 +119,7 @@ def protection:
         | with_entries(select(.value != $old[.key]))) as $new
     | select($new != {}) | {metadata: {uid, resourceVersion, annotations: $new}} | tojson;
 
-# Guarded by what was read: a claim that changed meanwhile is not touched.
+# The uid and resourceVersion are preconditions, so a PVC that changed since it was read is not patched.
 def patch($wanted):
     {metadata: (.metadata | {uid, resourceVersion}), spec: {resources: {requests: {storage: $wanted}}}} | tojson;
 
@@ -233,9 +233,9 @@ def judge($live; $all):
 
 # account  NAME SENTENCE: the summary of each StatefulSet
 # refused, fault, unbound, infeasible, retrying  SENTENCE: what prevents the resize
-# claim    NAME FROM TO and patches to the same size, the target, one byte more
+# claim    NAME FROM TO and three patches: to the current size, to the new size, and to one byte more
 # protect  NAME PATCH
-# set      NAME UID GENERATION; gone NAME UID: it is being deleted already
+# set      NAME UID GENERATION; gone NAME UID: the StatefulSet is already terminating
 ($ENV.RESIZE_DECLARED | fromjson) as $declared
 | [range($declared | length) as $i | $declared[$i] | {name, live: $lives[$i]} + judge($lives[$i]; $claims[0].items)]
 | (.[] | "StatefulSet \(.name): " as $who | (.says[] | ["account", $who + .]),
