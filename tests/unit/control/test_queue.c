@@ -166,7 +166,8 @@ static void keys_wait_for_room(void **state)
     loop_wake(handled.loop, "a");
     loop_wake(handled.loop, "b");
     loop_wake(handled.loop, "c");
-    env_sim_run_for(journal.env, US_PER_S);
+    /* Long enough for the journal to empty its WAL, which takes a timer of its own. */
+    env_sim_run_for(journal.env, 120 * US_PER_S);
     assert_string_equal(handled.order, "a b ");
     assert_int_equal(loop_waiting(handled.loop), 1);
     /* Nothing runs idle meanwhile, and another wake does not let it pass. */
