@@ -260,8 +260,9 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     if (like && !is_held_back && !plan->spec->pause && !passes_dry_runs(updates, like))
         return false;
     CLEANUP_FREE char *name = slot_name(plan, slot);
-    CLEANUP_POD_CHANGE struct pod_change of_templates =
-        like ? (struct pod_change){0} : classify_templates(updates);
+    CLEANUP_POD_CHANGE struct pod_change of_templates = {0};
+    if (!like)
+        of_templates = classify_templates(updates);
     const struct pod_change *change = like ? &plan_next_for(plan, like)->change : &of_templates;
     struct forecast_row *row = add_change(updates->forecast, name, change);
     if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
