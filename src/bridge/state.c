@@ -4,7 +4,7 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/client/view.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 #include "release/view/view.h"
 
 #include <inttypes.h>

@@ -4,8 +4,8 @@
  * message) chooses which. Whatever an object looks like, a fact is made or refused; nothing else happens. */
 #include "modes.h"
 
-#include "neoset/model/completion.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/completion.h"
 
 typedef void fuzz_mode(struct intern *pool, const cJSON *object, const char *text);
 

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/revision.h"
 #include "neoset/plan/plan.h"
 
 enum { FAKE_PODS_MAX = 64 };

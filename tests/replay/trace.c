@@ -2,7 +2,7 @@
 #include "trace.h"
 
 #include "base/time_text.h"
-#include "neoset/model/resize.h"
+#include "neoset/model/rules/resize.h"
 
 #include <math.h>
 

@@ -4,7 +4,7 @@
  * tests. */
 #pragma once
 
-#include "neoset/model/completion.h"
+#include "neoset/model/rules/completion.h"
 
 enum { TRACE_PATCHES_MAX = 64 };
 

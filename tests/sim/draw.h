@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/alloc.h"
-#include "neoset/model/hook_status.h"
+#include "neoset/model/cache/hook_status.h"
 
 enum { SETS_MAX = 2, OPERATIONS_MAX = 48, TEXT_MAX = 160, POD_ORDINALS_MAX = 16 };
 enum { TEMPLATES_MAX = 3, USERS_MAX = 2 };

@@ -4,7 +4,7 @@
 #include "judge_parts.h"
 
 #include "kubesim/model.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #include <stdio.h>
 

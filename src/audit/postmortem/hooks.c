@@ -4,7 +4,7 @@
  * for. */
 #include "audit/postmortem/incident.h"
 
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 static int compare_hook_pods(const void *a, const void *b)
 {

@@ -3,7 +3,7 @@
  * Collects what went wrong, from troubles, waits, steps and outcomes, into one list. */
 #include "audit/postmortem/phrases.h"
 
-#include "neoset/model/waits.h"
+#include "neoset/model/observed/waits.h"
 
 /* A shorter wait for a role or a PodDisruptionBudget is a normal part of a rollout. */
 #define LONG_WAIT_US (60 * US_PER_S)

@@ -8,7 +8,7 @@
 #include "cmd/neosetctl/write.h"
 #include "control/change.h"
 #include "kube/object.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 enum { TEXT_MAX = 1 << 16, ARGUMENT_BYTES_MAX = 1000 };
 

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "control/gateway/unjournaled.h"
-#include "neoset/model/budget.h"
-#include "neoset/model/template.h"
+#include "neoset/model/observed/budget.h"
+#include "neoset/model/rules/template.h"
 
 /* X(NAME, text). UNCHECKED is for an object that the user may not read. */
 #define FORECAST_ACTIONS(X)                                                                                  \

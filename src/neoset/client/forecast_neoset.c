@@ -3,7 +3,7 @@
  * Asks the planner about each pod and PVC of a NeoSet, and words its answers as rows. */
 #include "neoset/client/rehearsal.h"
 
-#include "neoset/model/quota.h"
+#include "neoset/model/rules/quota.h"
 
 /* The planner's message, without its full stop. */
 static void add_message(struct forecast *forecast, enum forecast_action action, const char *target,

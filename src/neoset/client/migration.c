@@ -4,9 +4,9 @@
 #include "base/buf.h"
 #include "kube/manifest.h"
 #include "kube/object.h"
-#include "neoset/model/defaults.h"
-#include "neoset/model/object.h"
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/revision.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/defaults.h"
 #include "volume/backup.h"
 
 #include <inttypes.h>

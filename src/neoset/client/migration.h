@@ -4,7 +4,7 @@
  * volume/backup.h and volume/pods_settled.h. No I/O. The caller frees the returned strings and trees. */
 #pragma once
 
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #define MIGRATION_LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 #define MIGRATION_HELM_POLICY "helm.sh/resource-policy"

@@ -4,7 +4,7 @@
 #include "neoset/client/view.h"
 
 #include "neoset/client/view_database.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 static const struct pod_view *first_trouble(const struct pod_views *pods)
 {

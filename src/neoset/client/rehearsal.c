@@ -2,7 +2,7 @@
 #include "neoset/client/rehearsal.h"
 
 #include "neoset/controller/dry_runs.h"
-#include "neoset/model/selector.h"
+#include "neoset/model/rules/selector.h"
 
 /* The pods count as first seen this long ago, so that the planner does not wait for a quota to catch up. */
 #define SEEN_AGO_US (60 * US_PER_S)

@@ -2,7 +2,7 @@
 #include "neoset/client/undo.h"
 
 #include "kube/object.h"
-#include "neoset/model/change.h"
+#include "neoset/model/rules/change.h"
 
 #include <inttypes.h>
 

@@ -4,8 +4,8 @@
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/client/view_database.h"
-#include "neoset/model/selector.h"
-#include "neoset/model/waits.h"
+#include "neoset/model/observed/waits.h"
+#include "neoset/model/rules/selector.h"
 #include "volume/backup.h"
 
 #include <inttypes.h>

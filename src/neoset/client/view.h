@@ -4,7 +4,7 @@
  * borrowed from the objects. The caller frees each `char *` that a function returns. */
 #pragma once
 
-#include "neoset/model/spec.h"
+#include "neoset/model/cache/spec.h"
 
 struct set_view {
     const char *namespace;

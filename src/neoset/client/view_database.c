@@ -2,9 +2,9 @@
 #include "neoset/client/view_database.h"
 
 #include "kube/object.h"
-#include "neoset/model/object_read.h"
-#include "neoset/model/order.h"
-#include "neoset/model/selector.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/order.h"
+#include "neoset/model/rules/selector.h"
 
 bool pod_object_is_helper(const cJSON *object)
 {

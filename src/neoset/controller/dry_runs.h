@@ -5,7 +5,7 @@
 #pragma once
 
 #include "control/gateway/unjournaled.h"
-#include "neoset/model/observations.h"
+#include "neoset/model/observed/observations.h"
 
 struct unjournaled_request dry_run_of_template(const struct cached_set *set, const cJSON *pod,
                                                const char *revision, int64_t timeout_us);

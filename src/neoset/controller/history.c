@@ -13,9 +13,9 @@
 #include "base/redact.h"
 #include "journal/history.h"
 #include "neoset/controller/internal.h"
-#include "neoset/model/defaults.h"
-#include "neoset/model/edit.h"
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/edit.h"
+#include "neoset/model/bodies/revision.h"
+#include "neoset/model/rules/defaults.h"
 
 #include <utlist.h>
 

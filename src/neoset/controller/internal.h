@@ -11,7 +11,7 @@
 #include "kube/watch.h"
 #include "neoset/controller/controller.h"
 #include "neoset/controller/history.h"
-#include "neoset/model/cache.h"
+#include "neoset/model/cache/cache.h"
 #include "neoset/plan/plan.h"
 
 enum { WATCHED_SETS, WATCHED_PODS, WATCHED_CLAIMS, WATCHED_REVISIONS, WATCHED_COUNT };

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "neoset/controller/internal.h"
-#include "neoset/model/outage.h"
+#include "neoset/model/observed/outage.h"
 
 struct tracked_set {
     UT_hash_handle hh;

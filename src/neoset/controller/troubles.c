@@ -7,7 +7,7 @@
 #include "control/trouble.h"
 #include "journal/history.h"
 #include "journal/write/notes.h"
-#include "neoset/model/kubelet_reason.h"
+#include "neoset/model/rules/kubelet_reason.h"
 
 /* On a full disk, the reserved space is for finishing writes. */
 bool tracking_may_record(const struct controller *controller)

@@ -8,8 +8,8 @@
 #pragma once
 
 #include "control/step.h"
-#include "neoset/model/object.h"
-#include "neoset/model/observations.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/observed/observations.h"
 
 /* A write that is submitted, in flight or in doubt. */
 struct neoset_open_step {
@@ -17,7 +17,7 @@ struct neoset_open_step {
     bool lowers_availability;
 };
 
-/* A wait that is open in the journal (model/waits.h). */
+/* A wait that is open in the journal (model/observed/waits.h). */
 struct neoset_wait_view {
     int64_t spent_us;
     bool held;    /* its clock is stopped */
@@ -60,7 +60,7 @@ struct neoset_snapshot {
 
     /* Lookups in the NeoSet's namespace. Each returns NULL or false if there is no such thing. */
     const struct cached_claim *(*claim)(void *context, const char *name);
-    bool (*claim_has_other_user)(void *context, const char *name); /* may be NULL; see model/cache.h */
+    bool (*claim_has_other_user)(void *context, const char *name); /* may be NULL; see model/cache/cache.h */
     bool (*open_step)(void *context, enum kube_resource resource, const char *name,
                       struct neoset_open_step *ret);
     bool (*availability_in_doubt)(void *context); /* an open step takes a pod down */
@@ -81,7 +81,7 @@ struct neoset_event {
 };
 
 struct neoset_wait {
-    const char *action; /* static; see model/waits.h */
+    const char *action; /* static; see model/observed/waits.h */
     enum kube_resource resource;
     const char *name;
     int64_t limit_us;

@@ -3,9 +3,9 @@
  * A slot is one ordinal and its pod, as one reconcile sees them. observe.c and phase.c fill it in. */
 #pragma once
 
-#include "neoset/model/change.h"
-#include "neoset/model/completion.h"
-#include "neoset/model/resize.h"
+#include "neoset/model/rules/change.h"
+#include "neoset/model/rules/completion.h"
+#include "neoset/model/rules/resize.h"
 #include "neoset/plan/plan.h"
 
 enum presence {
@@ -16,7 +16,7 @@ enum presence {
     PRESENCE_LIVE,
 };
 
-/* Whether the containers are known to run the pod's last in-place update (model/completion.h). */
+/* Whether the containers are known to run the pod's last in-place update (model/rules/completion.h). */
 enum verification {
     VERIFICATION_PENDING,
     VERIFICATION_TIMED_OUT, /* the pod has been Ready for readinessTimeoutSeconds without it */
@@ -67,7 +67,7 @@ struct pod_next {
 struct slot {
     int ordinal;
     bool is_desired; /* the ordinal is one of spec.replicas; other pods are scaled away */
-    int position;    /* in the update order (model/order.h) */
+    int position;    /* in the update order (model/rules/order.h) */
     enum presence presence;
     const struct cached_pod *pod;           /* NULL if missing */
     const struct pod_observation *seen;     /* or NULL */

@@ -4,11 +4,11 @@
  * every `char *` and `cJSON *` that a function of the planner returns. */
 #pragma once
 
-#include "neoset/model/body.h"
-#include "neoset/model/change.h"
-#include "neoset/model/order.h"
-#include "neoset/model/revision.h"
-#include "neoset/model/waits.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/bodies/revision.h"
+#include "neoset/model/observed/waits.h"
+#include "neoset/model/rules/change.h"
+#include "neoset/model/rules/order.h"
 #include "neoset/plan/slot.h"
 
 /* status.message is the first message of the highest priority. report/conditions.c says which ones set
@@ -59,7 +59,7 @@ struct plan {
     struct slot **order; /* the spec->replicas desired slots, by position */
     bool has_foreign_pods;
     bool pod_write_open; /* a write to one of the pods is in flight or in doubt */
-    int partition;       /* spec's; lower if more pods have left the current revision (model/order.h) */
+    int partition;       /* spec's; lower if more pods have left the current revision (model/rules/order.h) */
     int healthy_primaries;
     int replica_count; /* pods that are not primaries */
 

@@ -3,7 +3,7 @@
  * The pool that facts keep their words in: one for all tests of a program, which leave nothing in it. */
 #pragma once
 
-#include "neoset/model/intern.h"
+#include "neoset/model/cache/intern.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

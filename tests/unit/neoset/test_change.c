@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The classification of a template change, the update order, and the phases of a pod's update. */
-#include "neoset/model/change.h"
-#include "neoset/model/order.h"
+#include "neoset/model/rules/change.h"
+#include "neoset/model/rules/order.h"
 #include "neoset/plan/slot.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What keepInitResults, onChecksumChange and resize do to the classification, and the images of sidecars. */
-#include "neoset/model/body.h"
-#include "neoset/model/change.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/rules/change.h"
 
 #include <setjmp.h>
 

@@ -2,7 +2,7 @@
  *
  * The completion rule where no trace goes: proof by content, kubelets that report no generation, startup
  * probes that had their time, and what an update writes down over an unfinished one. */
-#include "neoset/model/completion.h"
+#include "neoset/model/rules/completion.h"
 
 #include "pool.h"
 

@@ -4,8 +4,8 @@
  * and revisions full of nonsense. Nothing loops at the speed of the network, nothing ends the program. */
 #include "controller_scene.h"
 
-#include "neoset/model/body.h"
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/bodies/revision.h"
 
 static long entries(struct scene *scene)
 {

@@ -4,7 +4,7 @@
  * retention policies. */
 #include "controller_scene.h"
 
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/revision.h"
 
 #define REVISIONS_PATH "/apis/apps/v1/namespaces/default/controllerrevisions"
 #define CLAIMS_PATH "/api/v1/namespaces/default/persistentvolumeclaims"

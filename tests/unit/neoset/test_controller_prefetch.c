@@ -4,7 +4,7 @@
  * prolongs no outage, and nothing is left behind, wherever it is killed. */
 #include "controller_scene.h"
 
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #define SLOW_PULL_US (20 * US_PER_S)
 

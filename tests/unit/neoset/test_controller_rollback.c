@@ -3,7 +3,7 @@
  * When a pod that crashes after a rollback is recreated, and when it is not. */
 #include "failure_scene.h"
 
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #define POD PODS_PATH "/mysql-0"
 #define CLAIM "/api/v1/namespaces/default/persistentvolumeclaims/data-mysql-0"

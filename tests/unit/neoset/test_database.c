@@ -3,9 +3,9 @@
  * The rules for a database that need no rollout: the order by role, the spec, hook pods and reservations. */
 #include "base/time_text.h"
 #include "control/resolve.h"
-#include "neoset/model/budget.h"
-#include "neoset/model/hook_pod.h"
-#include "neoset/model/order.h"
+#include "neoset/model/bodies/hook_pod.h"
+#include "neoset/model/observed/budget.h"
+#include "neoset/model/rules/order.h"
 #include "pool.h"
 
 /* JSON with single quotes. */

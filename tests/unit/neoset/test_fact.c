@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Facts from objects: what is read, and that nothing a server may send makes reading fail. */
-#include "neoset/model/object.h"
-#include "neoset/model/observations.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/observed/observations.h"
 
 #include "pool.h"
 

@@ -2,7 +2,7 @@
  *
  * The facts that the controller keeps: the newest version wins, whoever brings it; what a full list does not
  * show is gone; whose facts changed is told. */
-#include "neoset/model/cache.h"
+#include "neoset/model/cache/cache.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

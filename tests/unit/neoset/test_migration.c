@@ -6,7 +6,7 @@
 
 #include "base/time_text.h"
 #include "kube/object.h"
-#include "neoset/model/revision.h"
+#include "neoset/model/bodies/revision.h"
 #include "volume/backup.h"
 #include "volume/pods_settled.h"
 

@@ -2,7 +2,7 @@
  *
  * Which pod states are trouble, and how often the journal records one. */
 #include "control/trouble.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #include "../../lib/journal_fixture.h"
 

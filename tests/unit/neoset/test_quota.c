@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "neoset/model/quota.h"
+#include "neoset/model/rules/quota.h"
 
-#include "neoset/model/body.h"
+#include "neoset/model/bodies/body.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
  * What is checked before a running pod is taken down. */
 #include "fake_set.h"
 
-#include "neoset/model/body.h"
-#include "neoset/model/prefetch_pod.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/bodies/prefetch_pod.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Resizes that a kubelet has finished, although it does not report the values of the spec. */
-#include "neoset/model/resize.h"
+#include "neoset/model/rules/resize.h"
 #include "pool.h"
 
 /* A pod whose container went from 100m and 1Gi to 200m and 1.2Gi. */

@@ -2,10 +2,10 @@
  *
  * When templates mean the same, what changes between two, how revisions are named and cut, what selectors
  * match. */
-#include "neoset/model/defaults.h"
-#include "neoset/model/revision.h"
-#include "neoset/model/selector.h"
-#include "neoset/model/template.h"
+#include "neoset/model/bodies/revision.h"
+#include "neoset/model/rules/defaults.h"
+#include "neoset/model/rules/selector.h"
+#include "neoset/model/rules/template.h"
 
 #include <setjmp.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #include "controller_scene.h"
 
 #include "base/yaml.h"
-#include "neoset/model/spec.h"
+#include "neoset/model/cache/spec.h"
 #include "whole_file.h"
 
 #define CRD_PATH "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/neosets.apps.neo.io"
@@ -34,7 +34,7 @@ static int check_object(cJSON *spec, cJSON *object, const cJSON *schema, const c
             count += check_object(spec, value, field, below);
         CLEANUP_FREE char *missing = neoset_spec_unknown_field(spec);
         if (missing)
-            fail_msg("src/neoset/model/spec_fields.c lacks %s", missing);
+            fail_msg("src/neoset/model/cache/spec_fields.c lacks %s", missing);
     }
     return count;
 }

@@ -5,7 +5,7 @@
  * StatefulSet exists (volume/claim_protection.h). */
 #include "cmd/neosetctl/adopt/internal.h"
 
-#include "neoset/model/selector.h"
+#include "neoset/model/rules/selector.h"
 #include "volume/claim_protection.h"
 #include "volume/quantity.h"
 

@@ -2,7 +2,7 @@
 #include "cmd/neosetctl/adopt/internal.h"
 
 #include "base/time_text.h"
-#include "neoset/model/selector.h"
+#include "neoset/model/rules/selector.h"
 
 #include <inttypes.h>
 

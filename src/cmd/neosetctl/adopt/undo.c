@@ -6,7 +6,7 @@
 
 #include "base/time_text.h"
 #include "cmd/neosetctl/yaml.h"
-#include "neoset/model/object.h"
+#include "neoset/model/cache/object.h"
 
 #include <inttypes.h>
 

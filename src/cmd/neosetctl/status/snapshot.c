@@ -2,7 +2,7 @@
 #include "cmd/neosetctl/status/snapshot.h"
 
 #include "kube/object.h"
-#include "neoset/model/change.h"
+#include "neoset/model/rules/change.h"
 #include "volume/backup.h"
 
 void ctl_picture_done(struct ctl_picture *picture)

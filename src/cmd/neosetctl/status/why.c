@@ -5,7 +5,7 @@
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cmd/neosetctl/status/report.h"
-#include "neoset/model/waits.h"
+#include "neoset/model/observed/waits.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Asks for the dry runs of model/admission.h. A result holds for one generation of the spec, or until a real
- * write contradicts it. next.c takes the results into account. */
+ * Asks for the dry runs of model/observed/admission.h. A result holds for one generation of the spec, or
+ * until a real write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/act/act.h"
 
 #include "base/injected_bug.h"

@@ -4,7 +4,7 @@
 #include "neoset/plan/act/act.h"
 
 #include "base/injected_bug.h"
-#include "neoset/model/selector.h"
+#include "neoset/model/rules/selector.h"
 
 enum { BATCH_MAX = 500 };
 

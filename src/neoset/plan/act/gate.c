@@ -4,7 +4,7 @@
  * This covers new pods, patched pods and abandoned updates.
  *
  * The first write after the kubelet has seen a patch also lists the container IDs of that moment. This
- * witness is one way to verify the update (model/completion.h). */
+ * witness is one way to verify the update (model/rules/completion.h). */
 #include "neoset/plan/act/act.h"
 
 #include "base/injected_bug.h"

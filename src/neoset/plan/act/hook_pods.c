@@ -3,7 +3,7 @@
  * Creates the pod of each hook attempt that the stored status shows as running, and deletes it afterwards. */
 #include "neoset/plan/act/act.h"
 
-#include "neoset/model/hook_pod.h"
+#include "neoset/model/bodies/hook_pod.h"
 
 static void explain_stopping_hook(struct plan *plan, const struct hook_run *run, const struct cached_pod *pod)
 {

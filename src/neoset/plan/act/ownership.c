@@ -5,7 +5,7 @@
  * cache may not show its deletion yet. */
 #include "neoset/plan/act/act.h"
 
-#include "neoset/model/selector.h"
+#include "neoset/model/rules/selector.h"
 
 /* After a StatefulSet is deleted with cascade=orphan, its revisions may be orphaned later than its pods.
  * After this long, the pods are adopted without them. */

@@ -7,8 +7,8 @@
 
 #include "base/redact.h"
 #include "base/sha256.h"
-#include "neoset/model/kubelet_reason.h"
-#include "neoset/model/object_read.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/kubelet_reason.h"
 #include "neoset/plan/act/act.h"
 
 /* A result is trusted this long, because the node may remove an unused image. */

@@ -8,7 +8,7 @@
 #include "neoset/plan/act/act.h"
 
 #include "base/injected_bug.h"
-#include "neoset/model/quota.h"
+#include "neoset/model/rules/quota.h"
 
 /* --- the replacement ------------------------------------------------------------------------------------ */
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reserves each update's disruption in updateStrategy.podDisruptionBudget (model/budget.h), renews the
- * reservation and releases it. The PodDisruptionBudget is the only record: an entry for a selected pod that
- * is not done is ours. It is not watched, but read before and after each write. */
+ * Reserves each update's disruption in updateStrategy.podDisruptionBudget (model/observed/budget.h), renews
+ * the reservation and releases it. The PodDisruptionBudget is the only record: an entry for a selected pod
+ * that is not done is ours. It is not watched, but read before and after each write. */
 #include "neoset/plan/act/act.h"
 
 #include "base/injected_bug.h"

@@ -5,8 +5,8 @@
  * 1. The announcement writes the update annotation alone. pods/resize drops annotations, so this is what lets
  *    any controller finish or undo the resize. It also makes the kubelet refresh ConfigMaps and Secrets.
  * 2. The resize. If it restarts a container, update.c takes the pod out of service first.
- * 3. The wait for the kubelet (model/resize.h). An image patch during a resize could leave the pod's cgroup
- * at the old limits.
+ * 3. The wait for the kubelet (model/rules/resize.h). An image patch during a resize could leave the pod's
+ * cgroup at the old limits.
  *
  * The revision label changes last, so a resizing pod counts as being on no revision. Unless a container
  * restarts, it stays available, in PHASE_RESIZING. rollout.c chooses it anew in each reconcile, before any

@@ -11,7 +11,7 @@
  * deleted only once its result is stored, so a crash repeats no attempt. */
 #include "neoset/plan/classify/classify.h"
 
-#include "neoset/model/hook_pod.h"
+#include "neoset/model/bodies/hook_pod.h"
 
 /* The primary's label must follow a successful hook within this time. */
 #define SWITCHOVER_US (60 * US_PER_S)

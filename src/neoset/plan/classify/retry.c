@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * An updated pod that misses its deadline is recreated up to RETRIES_MAX times, with back-off. The journal
- * counts the attempts (model/waits.h). The count ends when the pod is done, the update revision changes or
- * the NeoSet is paused.
+ * counts the attempts (model/observed/waits.h). The count ends when the pod is done, the update revision
+ * changes or the NeoSet is paused.
  *
  * A pod that crashes after a rollback is recreated once. At most maxUnavailable pods are retried at a time,
  * in either way. */

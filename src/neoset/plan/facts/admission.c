@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The results of the dry runs of model/admission.h. act/admission.c and act/resize.c ask for them. */
+ * The results of the dry runs of model/observed/admission.h. act/admission.c and act/resize.c ask for them.
+ */
 #include "neoset/plan/facts/facts.h"
 
 #define REJECTED_FOR_US (900 * US_PER_S)

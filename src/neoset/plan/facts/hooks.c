@@ -3,7 +3,7 @@
  * Questions about the hooks in status.hooks and their pods. classify/hooks.c has the states. */
 #include "neoset/plan/facts/facts.h"
 
-#include "neoset/model/kubelet_reason.h"
+#include "neoset/model/rules/kubelet_reason.h"
 
 #define RETRY_FIRST_US (10 * US_PER_S)
 #define RETRY_MOST_US (300 * US_PER_S)

@@ -5,7 +5,7 @@
 #include "neoset/plan/facts/facts.h"
 
 #include "base/injected_bug.h"
-#include "neoset/model/kubelet_reason.h"
+#include "neoset/model/rules/kubelet_reason.h"
 
 enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
 /* The kubelet, too, forgets the crashes of a container that has run this long. */

@@ -2,7 +2,7 @@
  *
  * Describes a failing container for the status and for Events. */
 #include "base/redact.h"
-#include "neoset/model/kubelet_reason.h"
+#include "neoset/model/rules/kubelet_reason.h"
 #include "neoset/plan/facts/facts.h"
 
 #define STEADY_RUN_US (30 * US_PER_S)

@@ -3,7 +3,7 @@
  * Messages and journal entries about hooks. They hold exit codes, never a hook's output. */
 #include "neoset/plan/report/report.h"
 
-#include "neoset/model/hook_pod.h"
+#include "neoset/model/bodies/hook_pod.h"
 
 /* A hook that leaves the primary in place has not succeeded yet. */
 static int failures_of(const struct plan *plan, const struct slot *slot, const struct hook_run *run)

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/bodies/edit.h"
+
+#include "journal/history.h"
+#include "kube/object.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/defaults.h"
+
+static void copy_member(cJSON *to, const cJSON *from, const char *key)
+{
+    if (json_get(from, key))
+        json_add_item(to, key, json_copy(json_get(from, key)));
+}
+
+static void move_member(cJSON *to, cJSON *from, const char *key)
+{
+    if (!json_get(from, key))
+        return;
+    copy_member(to, from, key);
+    json_remove(from, key);
+}
+
+/* A hook's command and environment may hold secrets, so its template becomes a hash. One that is a hash
+ * already stays. */
+static void copy_hooks(cJSON *settings, const cJSON *spec)
+{
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
+        const cJSON *hook = json_path(spec, "hooks", hook_kind_text(kind), NULL);
+        const cJSON *template = json_get(hook, "template");
+        if (!template)
+            continue;
+        cJSON *copy = json_add_object(json_ensure_object(settings, "hooks"), hook_kind_text(kind));
+        CLEANUP_FREE char *text = json_print_sorted(template);
+        CLEANUP_FREE char *hash = xasprintf("%08x", (uint32_t)text_hash64(text));
+        json_add_str(copy, "template", cJSON_IsString(template) ? template->valuestring : hash);
+        copy_member(copy, hook, "timeoutSeconds");
+    }
+}
+
+cJSON *edit_settings(const cJSON *spec)
+{
+    static const char *const keys[] = {"replicas",
+                                       "ordinals",
+                                       "updateStrategy",
+                                       "minReadySeconds",
+                                       "podManagementPolicy",
+                                       "revisionHistoryLimit",
+                                       "persistentVolumeClaimRetentionPolicy"};
+    cJSON *settings = json_new_object();
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
+        copy_member(settings, spec, keys[i]);
+    copy_hooks(settings, spec);
+    cJSON *claims = NULL;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, json_get(spec, "volumeClaimTemplates")) {
+        cJSON *claim = json_new_object();
+        copy_member(json_add_object(claim, "metadata"), json_get(template, "metadata"), "name");
+        copy_member(json_add_object(json_add_object(json_add_object(claim, "spec"), "resources"), "requests"),
+                    json_path(template, "spec", "resources", "requests", NULL), "storage");
+        claims = claims ? claims : json_add_array(settings, "volumeClaimTemplates");
+        json_append_item(claims, claim);
+    }
+    return settings;
+}
+
+/* "data 2Gi, logs 1Gi" */
+static char *sizes_text(const cJSON *settings)
+{
+    struct buf text = BUF_INIT(SIZE_MAX);
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, json_get(settings, "volumeClaimTemplates")) {
+        const cJSON *size = json_path(claim, "spec", "resources", "requests", "storage", NULL);
+        if (!size || !kube_object_name(claim))
+            continue;
+        CLEANUP_FREE char *value = cJSON_IsString(size) ? xstrdup(size->valuestring) : json_print(size);
+        buf_addf(&text, "%s%s %s", text.length ? ", " : "", kube_object_name(claim), value);
+    }
+    return buf_take(&text);
+}
+
+/* Each of these moves its fields from `rest` to `part`, and returns their effective value for the caller to
+ * free. */
+typedef char *take_part(cJSON *part, cJSON *rest);
+
+static char *take_scale(cJSON *part, cJSON *rest)
+{
+    move_member(part, rest, "replicas");
+    move_member(part, rest, "ordinals");
+    long long replicas = json_int64_or(part, "replicas", 1);
+    long long start = json_int64_or(json_get(part, "ordinals"), "start", 0);
+    return start ? xasprintf("%lld from ordinal %lld", replicas, start) : xasprintf("%lld", replicas);
+}
+
+static char *take_sizes(cJSON *part, cJSON *rest)
+{
+    move_member(part, rest, "volumeClaimTemplates");
+    return sizes_text(part);
+}
+
+static char *take_pause(cJSON *part, cJSON *rest)
+{
+    cJSON *strategy = json_add_object(part, "updateStrategy");
+    move_member(strategy, json_get(rest, "updateStrategy"), "pause");
+    return xstrdup(json_bool_or(strategy, "pause", false) ? "pause: true" : "pause: false");
+}
+
+static char *take_partition(cJSON *part, cJSON *rest)
+{
+    cJSON *strategy = json_add_object(part, "updateStrategy");
+    cJSON *rolling = json_add_object(strategy, "rollingUpdate");
+    move_member(strategy, json_get(rest, "updateStrategy"), "partition");
+    move_member(rolling, json_path(rest, "updateStrategy", "rollingUpdate", NULL), "partition");
+    return xasprintf("%lld",
+                     (long long)json_int64_or(rolling, "partition", json_int64_or(strategy, "partition", 0)));
+}
+
+/* The API server stores no manager for a write to the scale subresource that sets 0, or that finds replicas
+ * without a manager. Any other write of a value makes its client the manager. Removing the field leaves the
+ * default, 1. */
+static bool was_scaled_without_manager(const struct change *change, const char *from, const char *to)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, change->managers)
+        if (json_path(entry, "fieldsV1", "f:spec", "f:replicas", NULL))
+            return false;
+    long long before = strtoll(from, NULL, 10), after = strtoll(to, NULL, 10);
+    return change->has_managed_fields && before != after && (after != 1 || before == 0);
+}
+
+cJSON *edit_describe_settings(const struct change *change, const cJSON *before, const cJSON *after)
+{
+    bool is_paused = json_bool_or(json_get(after, "updateStrategy"), "pause", false);
+    const struct {
+        const char *kind;
+        take_part *take;
+    } parts[] = {
+        {is_paused ? HISTORY_KIND_PAUSE : HISTORY_KIND_RESUME, take_pause},
+        {HISTORY_KIND_PARTITION, take_partition},
+        {"scale", take_scale},
+        {"resize", take_sizes},
+    };
+    cJSON *details = json_new_object();
+    CLEANUP_JSON cJSON *old_rest = json_copy(before);
+    CLEANUP_JSON cJSON *new_rest = json_copy(after);
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+        CLEANUP_JSON cJSON *old_part = json_new_object();
+        CLEANUP_JSON cJSON *new_part = json_new_object();
+        CLEANUP_FREE char *from = parts[i].take(old_part, old_rest);
+        CLEANUP_FREE char *to = parts[i].take(new_part, new_rest);
+        cJSON *detail = str_equal(from, to) ? NULL : change_describe(change, old_part, new_part);
+        if (!detail)
+            continue;
+        if (parts[i].take == take_scale && !json_get(detail, HISTORY_ACTOR) &&
+            was_scaled_without_manager(change, from, to))
+            json_add_str(detail, HISTORY_ACTOR, "scale subresource");
+        json_add_str(detail, HISTORY_FROM, from);
+        json_add_str(detail, HISTORY_TO, to);
+        json_add_item(details, parts[i].kind, detail);
+    }
+    cJSON *other = change_describe(change, old_rest, new_rest);
+    if (other)
+        json_add_item(details, HISTORY_KIND_SETTINGS, other);
+    return details;
+}
+
+static cJSON *spec_with(const cJSON *template)
+{
+    cJSON *spec = json_new_object();
+    json_add_item(spec, "template", defaults_normalise_template(template));
+    return spec;
+}
+
+cJSON *edit_describe_template(const struct change *change, const cJSON *before)
+{
+    cJSON *detail = NULL;
+    if (before) {
+        CLEANUP_JSON cJSON *old_spec = spec_with(before);
+        CLEANUP_JSON cJSON *new_spec = spec_with(json_get(change->spec, "template"));
+        detail = change_describe(change, old_spec, new_spec);
+    }
+    if (!detail) {
+        detail = change_describe_whole(change);
+        change_add_path(detail, "spec.template", NULL, NULL);
+    }
+    return detail;
+}
+
+void edit_set_summary(cJSON *detail)
+{
+    const cJSON *changes = json_get(detail, HISTORY_CHANGES);
+    const char *path = json_str(changes ? changes->child : NULL, HISTORY_PATH);
+    CLEANUP_FREE char *text =
+        xasprintf("%s%s", path ? path : "", cJSON_GetArraySize(changes) > 1 ? ", ..." : "");
+    json_set_str(detail, HISTORY_FROM, "");
+    json_set_str(detail, HISTORY_TO, text);
+}

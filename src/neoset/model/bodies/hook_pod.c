@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/bodies/hook_pod.h"
+
+#include "base/sha256.h"
+#include "neoset/model/bodies/body.h"
+
+char *hook_pod_name(const struct cached_set *set, const struct hook_run *run)
+{
+    CLEANUP_FREE char *text = xasprintf("%s/%s/%d/%s/%d", set->uid, set->version, run->ordinal,
+                                        hook_kind_text(run->kind), run->attempt);
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(text, strlen(text), digest);
+    return neoset_helper_name(set->name, NEOSET_HOOK_INFIX, digest);
+}
+
+static void add_variable(cJSON *env, const char *name, const char *value)
+{
+    cJSON *variable = json_new_object();
+    json_add_str(variable, "name", name);
+    json_add_str(variable, "value", value ? value : "");
+    json_append_item(env, variable);
+}
+
+/* Separated by spaces. */
+static char *claims_of(const struct cached_set *set, int ordinal)
+{
+    char *text = xstrdup("");
+    for (size_t i = 0; i < set->claim_template_count; i++) {
+        CLEANUP_FREE char *before = text, *name = body_claim_name(set, &set->claim_templates[i], ordinal);
+        text = xasprintf("%s%s%s", before, i > 0 ? " " : "", name);
+    }
+    return text;
+}
+
+static cJSON *variables_of(const struct cached_set *set, const struct hook_run *run,
+                           const struct cached_pod *target)
+{
+    CLEANUP_FREE char *replicas = xasprintf("%d", set->spec.replicas);
+    CLEANUP_FREE char *attempt = xasprintf("%d", run->attempt);
+    CLEANUP_FREE char *pod = body_pod_name(set, run->ordinal);
+    CLEANUP_FREE char *claims = claims_of(set, run->ordinal);
+    const char *role = !target || !set->spec.has_primary    ? ""
+                       : cached_set_is_primary(set, target) ? "primary"
+                                                            : "replica";
+    cJSON *env = json_new_array();
+    add_variable(env, "NEOSET_HOOK", hook_kind_text(run->kind));
+    add_variable(env, "NEOSET_NAME", set->name);
+    add_variable(env, "NEOSET_REPLICAS", replicas);
+    add_variable(env, "NEOSET_POD", pod);
+    add_variable(env, "NEOSET_POD_IP", target ? cached_pod_ip(target) : NULL);
+    add_variable(env, "NEOSET_ROLE", role);
+    add_variable(env, "NEOSET_CLAIMS", claims);
+    add_variable(env, "NEOSET_ATTEMPT", attempt);
+    return env;
+}
+
+/* Ours come first, so that the container's own can refer to them as $(NEOSET_POD). */
+static void add_variables(cJSON *containers, const cJSON *variables)
+{
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, containers) {
+        const cJSON *own = json_get(container, "env"), *variable = NULL;
+        if (!cJSON_IsObject(container) || (own && !cJSON_IsArray(own)))
+            continue; /* the API server names the mistake */
+        cJSON *env = json_copy(variables);
+        cJSON_ArrayForEach (variable, own)
+            json_append_item(env, json_copy(variable));
+        json_set_item(container, "env", env);
+    }
+}
+
+cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const struct cached_pod *target)
+{
+    cJSON *pod = body_pod_from_template(set, set->hooks[run->kind].template_text, run->pod);
+    cJSON *metadata = json_get(pod, "metadata"), *spec = json_get(pod, "spec");
+    json_set_str(json_ensure_object(metadata, "labels"), NEOSET_HOOK_LABEL, set->name);
+    cJSON *containers = json_get(spec, "containers");
+    PRE(containers && containers->child);
+    json_set_str(json_ensure_object(metadata, "annotations"), NEOSET_DEFAULT_CONTAINER_ANNOTATION,
+                 json_str(containers->child, "name"));
+    json_set_str(spec, "restartPolicy", "Never");
+    body_add_gate(spec, NEOSET_HELPER_GATE);
+    CLEANUP_JSON cJSON *variables = variables_of(set, run, target);
+    add_variables(containers, variables);
+    add_variables(json_get(spec, "initContainers"), variables);
+    return pod;
+}
+
+const struct cached_container *hook_pod_container(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].is_default)
+            return &pod->containers[i];
+    return NULL;
+}
+
+bool hook_pod_has_stopped(const struct cached_pod *pod)
+{
+    const struct cached_container *container = hook_pod_container(pod);
+    return pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED ||
+           (container && container->state == CONTAINER_TERMINATED);
+}

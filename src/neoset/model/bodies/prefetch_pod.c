@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/bodies/prefetch_pod.h"
+
+#include "kube/manifest.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/cache/object_read.h"
+
+static const char *const policies[] = {
+    [PULL_IF_NOT_PRESENT] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
+/* The fields of a pod spec that decide whether and how an image can be pulled. */
+static const char *const pull_fields[] = {"serviceAccountName", "serviceAccount", "imagePullSecrets",
+                                          "runtimeClassName"};
+static const char *const sides[] = {"requests", "limits"};
+
+static const cJSON *find_container(const cJSON *spec, const char *key, const char *value)
+{
+    const cJSON *container = object_find_item(json_get(spec, "containers"), key, value);
+    return container ? container : object_find_item(json_get(spec, "initContainers"), key, value);
+}
+
+static bool pulls_alike(const cJSON *old_spec, const cJSON *new_spec)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++) {
+        const cJSON *old = json_get(old_spec, pull_fields[i]), *new = json_get(new_spec, pull_fields[i]);
+        if (old && new ? !json_equal(old, new) : old != new)
+            return false;
+    }
+    return true;
+}
+
+struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON *to, size_t *ret_count)
+{
+    static const char *const lists[] = {"containers", "initContainers"};
+    const cJSON *old_spec = json_get(from, "spec"), *new_spec = json_get(to, "spec");
+    bool alike = pulls_alike(old_spec, new_spec);
+    struct prefetch_image *images = NULL;
+    *ret_count = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_get(new_spec, lists[i])) {
+            struct prefetch_image image = {json_str(container, "name"), json_str(container, "image"),
+                                           object_read_pull_policy(container)};
+            if (!image.container || !image.image)
+                continue;
+            const cJSON *old = find_container(old_spec, "image", image.image);
+            if (alike && old && (image.policy != PULL_ALWAYS || object_read_pull_policy(old) == PULL_ALWAYS))
+                continue;
+            APPEND(images, *ret_count, image);
+        }
+    }
+    return images;
+}
+
+static void copy_field(cJSON *to, const cJSON *from, const char *key)
+{
+    const cJSON *value = json_get(from, key);
+    if (value && !cJSON_IsNull(value))
+        json_set_item(to, key, json_copy(value));
+}
+
+static void set_resources(cJSON *container, const char *cpu, const char *memory)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
+        cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
+        json_add_str(side, "cpu", cpu);
+        json_add_str(side, "memory", memory);
+    }
+}
+
+/* Leaves out devices and huge pages, which the running pod still holds. */
+static void copy_resources(cJSON *container, const cJSON *original)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
+        const cJSON *from = json_path(original, "resources", sides[i], NULL);
+        cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
+        copy_field(side, from, "cpu");
+        copy_field(side, from, "memory");
+        copy_field(side, from, "ephemeral-storage");
+    }
+}
+
+/* Meets the "restricted" Pod Security Standard. */
+static void make_minimal(cJSON *spec, const struct cached_pod *workload)
+{
+    enum { NOBODY = 65534 };
+    cJSON *toleration = json_new_object();
+    json_add_str(toleration, "operator", "Exists");
+    json_append_item(json_add_array(spec, "tolerations"), toleration);
+    cJSON *context = json_add_object(spec, "securityContext");
+    json_add_bool(context, "runAsNonRoot", true);
+    json_add_int64(context, "runAsUser", NOBODY);
+    json_add_int64(context, "runAsGroup", NOBODY);
+    json_add_str(json_add_object(context, "seccompProfile"), "type", "RuntimeDefault");
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_get(spec, "containers")) {
+        context = json_add_object(container, "securityContext");
+        json_add_bool(context, "allowPrivilegeEscalation", false);
+        json_add_bool(context, "readOnlyRootFilesystem", true);
+        json_append_str(json_add_array(json_add_object(context, "capabilities"), "drop"), "ALL");
+        /* A compute quota demands explicit values. Zero fits a full quota and a full node. */
+        if (workload->usage)
+            set_resources(container, "0", "0");
+    }
+}
+
+static void imitate_template(cJSON *spec, const cJSON *template_spec, enum prefetch_form form)
+{
+    static const char *const fields[] = {"securityContext", "tolerations", "nodeSelector", "hostUsers", "os"};
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+        copy_field(spec, template_spec, fields[i]);
+    if (form == PREFETCH_FULL)
+        copy_field(spec, template_spec, "resources");
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_get(spec, "containers")) {
+        const cJSON *original = find_container(template_spec, "name", json_str(container, "name"));
+        copy_field(container, original, "securityContext");
+        copy_field(container, original, "readinessProbe");
+        copy_field(container, original, "livenessProbe");
+        if (form == PREFETCH_FULL)
+            copy_resources(container, original);
+        else
+            set_resources(container, "100m", "128Mi");
+    }
+}
+
+/* Policies may require labels, but the workload's Services and disruption budgets must not select this pod.
+ */
+static void imitate_labels(cJSON *labels, const struct cached_set *set, const cJSON *template)
+{
+    CLEANUP_JSON cJSON *selector = body_parse(set->selector);
+    const cJSON *label = NULL;
+    cJSON_ArrayForEach (label, json_path(template, "metadata", "labels", NULL)) {
+        if (!label->string || object_find_item(json_get(selector, "matchExpressions"), "key", label->string))
+            continue;
+        bool selects = json_path(selector, "matchLabels", label->string, NULL) != NULL;
+        json_set_item(labels, label->string, selects ? json_new_str("neoset-prefetch") : json_copy(label));
+    }
+}
+
+static void add_container(cJSON *containers, const struct prefetch_image *image)
+{
+    cJSON *container = json_new_object();
+    json_append_item(containers, container);
+    json_add_str(container, "name", image->container);
+    json_add_str(container, "image", image->image);
+    if (image->policy != PULL_UNSAID)
+        json_add_str(container, "imagePullPolicy", policies[image->policy]);
+    json_append_str(json_add_array(container, "command"), "/neoset-prefetch");
+}
+
+cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const char *name,
+                    const struct cached_pod *workload, const struct prefetch_image *images, size_t count,
+                    enum prefetch_form form)
+{
+    const cJSON *template_spec = json_get(template, "spec");
+    cJSON *pod = kube_manifest(KUBE_POD, set->namespace, name);
+    cJSON *metadata = json_get(pod, "metadata");
+    cJSON *labels = json_add_object(metadata, "labels");
+    json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
+    cJSON *spec = json_add_object(pod, "spec");
+    json_add_str(spec, "nodeName", workload->node);
+    json_add_str(spec, "restartPolicy", "Never");
+    body_add_gate(spec, NEOSET_HELPER_GATE);
+    json_add_str(spec, "hostname", "prefetch");
+    json_add_bool(spec, "automountServiceAccountToken", false);
+    json_add_bool(spec, "enableServiceLinks", false);
+    json_add_int64(spec, "terminationGracePeriodSeconds", 0);
+    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++)
+        copy_field(spec, template_spec, pull_fields[i]);
+    copy_field(spec, template_spec, "priorityClassName"); /* quotas are scoped by it */
+    copy_field(spec, template_spec, "hostNetwork");       /* the node may have no pod network */
+    cJSON *containers = json_add_array(spec, "containers");
+    for (size_t i = 0; i < count; i++)
+        add_container(containers, &images[i]);
+    if (form == PREFETCH_MINIMAL) {
+        make_minimal(spec, workload);
+    } else {
+        imitate_template(spec, template_spec, form);
+        imitate_labels(labels, set, template);
+    }
+    json_set_str(labels, NEOSET_PREFETCH_LABEL, set->name);
+    return pod;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/cache/hook_status.h"
+
+#include "base/time_text.h"
+#include "neoset/model/cache/object_read.h"
+
+static const char *const kinds[HOOK_KIND_COUNT] = {"beforeUpdate", "afterUpdate", "beforeScaleDown"};
+static const char *const states[HOOK_STATE_COUNT] = {"Due", "Running", "Succeeded", "Failed"};
+
+static const struct {
+    const char *key;
+    size_t offset;
+} texts[] = {
+    {"revision", offsetof(struct hook_run, revision)}, {"pod", offsetof(struct hook_run, pod)},
+    {"digest", offsetof(struct hook_run, digest)},     {"failedPod", offsetof(struct hook_run, failed_pod)},
+    {"failure", offsetof(struct hook_run, failure)},
+};
+#define TEXT(run, i) (*(char **)(void *)((char *)(run) + texts[i].offset))
+
+const char *hook_kind_text(enum hook_kind kind)
+{
+    PRE(kind < HOOK_KIND_COUNT);
+    return kinds[kind];
+}
+
+const char *hook_state_text(enum hook_state state)
+{
+    PRE(state < HOOK_STATE_COUNT);
+    return states[state];
+}
+
+/* The index of the run, or where it would be inserted. */
+static size_t find(const struct hook_runs *runs, int ordinal, enum hook_kind kind)
+{
+    size_t low = 0, high = runs->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct hook_run *run = &runs->items[middle];
+        if (run->ordinal < ordinal || (run->ordinal == ordinal && run->kind < kind))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+struct hook_run *hook_runs_find(const struct hook_runs *runs, int ordinal, enum hook_kind kind)
+{
+    size_t at = find(runs, ordinal, kind);
+    struct hook_run *run = at < runs->count ? &runs->items[at] : NULL;
+    return run && run->ordinal == ordinal && run->kind == kind ? run : NULL;
+}
+
+struct hook_run *hook_runs_need(struct hook_runs *runs, int ordinal, enum hook_kind kind)
+{
+    struct hook_run *known = hook_runs_find(runs, ordinal, kind);
+    if (known)
+        return known;
+    size_t at = find(runs, ordinal, kind);
+    runs->items = xreallocarray(runs->items, runs->count + 1, sizeof(*runs->items));
+    memmove(runs->items + at + 1, runs->items + at, (runs->count++ - at) * sizeof(*runs->items));
+    runs->items[at] = (struct hook_run){.ordinal = ordinal, .kind = kind};
+    return &runs->items[at];
+}
+
+static void run_done(struct hook_run *run)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        free(TEXT(run, i));
+}
+
+void hook_runs_remove(struct hook_runs *runs, int ordinal, enum hook_kind kind)
+{
+    struct hook_run *run = hook_runs_find(runs, ordinal, kind);
+    if (!run)
+        return;
+    run_done(run);
+    memmove(run, run + 1, (--runs->count - (size_t)(run - runs->items)) * sizeof(*run));
+}
+
+int hook_run_failures(const struct hook_run *run)
+{
+    if (run->state == HOOK_RUNNING)
+        return MAX(run->attempt - 1, 0);
+    return run->state == HOOK_FAILED ? run->attempt : 0;
+}
+
+bool hook_run_equal(const struct hook_run *a, const struct hook_run *b)
+{
+    if (!a || !b)
+        return a == b;
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        if (!str_equal(TEXT(a, i), TEXT(b, i)))
+            return false;
+    return a->ordinal == b->ordinal && a->kind == b->kind && a->state == b->state &&
+           a->attempt == b->attempt && a->has_started == b->has_started;
+}
+
+static int index_of(const char *const *words, int count, const char *text)
+{
+    while (count-- > 0 && !str_equal(words[count], text))
+        continue;
+    return count;
+}
+
+static void read_run(struct hook_runs *runs, const cJSON *item)
+{
+    int ordinal = object_read_int(item, "ordinal", 0, -1);
+    int kind = index_of(kinds, HOOK_KIND_COUNT, json_str(item, "hook"));
+    int state = index_of(states, HOOK_STATE_COUNT, json_str(item, "state"));
+    const char *pod = json_str(item, "pod");
+    size_t length = 0;
+    if (ordinal < 0 || kind < 0 || state < 0 ||
+        (state != HOOK_DUE && !(pod && neoset_split_hook_name(pod, &length))))
+        return;
+    struct hook_run *run = hook_runs_need(runs, ordinal, (enum hook_kind)kind);
+    run->state = (enum hook_state)state;
+    run->attempt = MIN(object_read_int(item, "attempt", 0, 0), INT32_MAX - 1);
+    run->since_us = object_read_time(json_str(item, "since"));
+    run->has_started = json_bool_or(item, "started", false);
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        str_replace(&TEXT(run, i), json_str(item, texts[i].key));
+}
+
+void hook_runs_read(struct hook_runs *ret, const cJSON *array)
+{
+    *ret = (struct hook_runs){0};
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, array)
+        read_run(ret, item);
+}
+
+void hook_runs_copy(struct hook_runs *to, const struct hook_runs *from)
+{
+    *to = (struct hook_runs){0};
+    for (size_t k = 0; k < from->count; k++) {
+        struct hook_run *run = APPEND(to->items, to->count, from->items[k]);
+        for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+            TEXT(run, i) = xstrdup_or_null(TEXT(run, i));
+    }
+}
+
+bool hook_runs_equal(const struct hook_runs *a, const struct hook_runs *b)
+{
+    for (size_t i = 0; i < a->count && a->count == b->count; i++)
+        if (!hook_run_equal(&a->items[i], &b->items[i]))
+            return false;
+    return a->count == b->count;
+}
+
+cJSON *hook_runs_json(const struct hook_runs *runs)
+{
+    cJSON *array = json_new_array();
+    for (size_t k = 0; k < runs->count; k++) {
+        const struct hook_run *run = &runs->items[k];
+        cJSON *item = json_new_object();
+        char since[TIME_TEXT_SIZE];
+        time_format_seconds(run->since_us, since);
+        json_add_int64(item, "ordinal", run->ordinal);
+        json_add_str(item, "hook", kinds[run->kind]);
+        json_add_str(item, "state", states[run->state]);
+        json_add_int64(item, "attempt", run->attempt);
+        json_add_str(item, "since", since);
+        if (run->has_started)
+            json_add_bool(item, "started", true);
+        for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+            if (TEXT(run, i))
+                json_add_str(item, texts[i].key, TEXT(run, i));
+        json_append_item(array, item);
+    }
+    return array;
+}
+
+void hook_runs_done(struct hook_runs *runs)
+{
+    for (size_t i = 0; i < runs->count; i++)
+        run_done(&runs->items[i]);
+    free(runs->items);
+    *runs = (struct hook_runs){0};
+}

@@ -1,0 +1,531 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/cache/object.h"
+
+#include "kube/object.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/kubelet_reason.h"
+#include "neoset/model/rules/quota.h"
+#include "neoset/model/rules/selector.h"
+
+/* The largest value of cached_container.startup_period_s: 97 days. */
+enum { PERIOD_MAX_S = 0x7FFFFF };
+
+/* A pod's own strings follow it in one allocation. The first pass counts their size, the second copies them.
+ */
+struct block {
+    char *at; /* NULL in the counting pass */
+    size_t size;
+    size_t room; /* in the copying pass */
+};
+
+static const char *block_add(struct block *block, const char *text)
+{
+    if (!text)
+        return NULL;
+    size_t size = strlen(text) + 1;
+    /* Only an object with two containers of one name needs more than was counted. */
+    if (block->at && size > block->room - block->size)
+        return NULL;
+    const char *copy = block->at ? block->at + block->size : NULL;
+    if (block->at)
+        memcpy(block->at + block->size, text, size);
+    block->size += size;
+    return copy;
+}
+
+static const char *filled(const char *text)
+{
+    return text && *text ? text : NULL;
+}
+
+static enum tristate condition_status(const cJSON *condition)
+{
+    const char *status = json_str(condition, "status");
+    if (str_equal(status, "True"))
+        return IS_TRUE;
+    return status ? IS_FALSE : IS_UNKNOWN;
+}
+
+static enum pod_phase read_phase(const cJSON *status)
+{
+    static const char *const names[] = {"", "Pending", "Running", "Succeeded", "Failed"};
+    const char *phase = json_str(status, "phase");
+    for (size_t i = 1; i < ARRAY_SIZE(names); i++)
+        if (str_equal(names[i], phase))
+            return (enum pod_phase)i;
+    return POD_PHASE_NONE;
+}
+
+/* --- containers ----------------------------------------------------------------------------------------- */
+
+bool object_is_sidecar(const cJSON *init_container)
+{
+    return str_equal(json_str(init_container, "restartPolicy"), "Always");
+}
+
+/* At most 255, and only those with a name: the API server accepts no others. */
+static size_t count_containers(const cJSON *spec)
+{
+    size_t count = 0;
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_get(spec, "containers"))
+        count += json_str(container, "name") != NULL;
+    cJSON_ArrayForEach (container, json_get(spec, "initContainers"))
+        count += object_is_sidecar(container) && json_str(container, "name");
+    return MIN(count, (size_t)UINT8_MAX);
+}
+
+static void read_state(struct cached_container *cached, struct intern *pool, const cJSON *status)
+{
+    static const struct {
+        const char *key;
+        enum container_state state;
+    } states[] = {
+        {"running", CONTAINER_RUNNING}, {"waiting", CONTAINER_WAITING}, {"terminated", CONTAINER_TERMINATED}};
+    const cJSON *state = json_get(status, "state");
+    for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
+        const cJSON *detail = json_get(state, states[i].key);
+        if (!cJSON_IsObject(detail))
+            continue;
+        cached->state = states[i].state & 3U;
+        cached->reason = intern_get(pool, kubelet_reason_known(json_str(detail, "reason")));
+        if (states[i].state == CONTAINER_RUNNING)
+            cached->started_us = object_read_time(json_str(detail, "startedAt"));
+        return;
+    }
+}
+
+/* Describes a waiting container: "exit code 3; back-off 40s". NULL if nothing is known. The caller frees it.
+ */
+static char *trouble_text(const cJSON *status)
+{
+    const cJSON *waiting = json_path(status, "state", "waiting", NULL);
+    if (!waiting)
+        return NULL;
+    CLEANUP_FREE char *message =
+        kubelet_reason_kept_message(json_str(waiting, "reason"), json_str(waiting, "message"));
+    const cJSON *ended = json_path(status, "lastState", "terminated", NULL);
+    int64_t exit_code = 0;
+    if (!json_int64(ended, "exitCode", &exit_code))
+        return STEAL(message);
+    const char *reason = kubelet_reason_known(json_str(ended, "reason"));
+    bool is_plain = !reason || str_equal(reason, "Error") || str_equal(reason, "Completed");
+    return xasprintf("exit code %lld%s%s%s%s", (long long)exit_code, is_plain ? "" : ", ",
+                     is_plain ? "" : reason, message ? "; " : "", message ? message : "");
+}
+
+enum pull_policy object_read_pull_policy(const cJSON *container)
+{
+    static const char *const names[] = {"", "IfNotPresent", "Always", "Never"};
+    const char *policy = json_str(container, "imagePullPolicy");
+    for (size_t i = 1; i < ARRAY_SIZE(names); i++)
+        if (str_equal(names[i], policy))
+            return (enum pull_policy)i;
+    return PULL_UNSAID;
+}
+
+static void read_container(struct cached_container *cached, struct intern *pool, struct block *block,
+                           const cJSON *container, const cJSON *status)
+{
+    cached->name = intern_get(pool, json_str(container, "name"));
+    cached->spec_image = intern_get(pool, json_str(container, "image"));
+    cached->pull_policy = object_read_pull_policy(container) & 3U;
+    const cJSON *probe = json_get(container, "startupProbe");
+    if (cJSON_IsObject(probe))
+        cached->startup_period_s =
+            MIN(object_read_int(probe, "periodSeconds", 1, 10), PERIOD_MAX_S) & PERIOD_MAX_S;
+    cached->image = intern_get(pool, filled(json_str(status, "image")));
+    cached->image_id = intern_get(pool, filled(json_str(status, "imageID")));
+    cached->container_id = block_add(block, filled(json_str(status, "containerID")));
+    CLEANUP_FREE char *trouble = trouble_text(status);
+    cached->trouble = block_add(block, trouble);
+    cached->restart_count = object_read_int(status, "restartCount", 0, 0);
+    cached->ready = json_bool_or(status, "ready", false);
+    cached->started = json_bool_or(status, "started", false);
+    read_state(cached, pool, status);
+}
+
+static void read_containers(struct cached_pod *cached, struct block *block, const cJSON *object)
+{
+    const cJSON *spec = json_get(object, "spec");
+    const cJSON *status = json_get(object, "status");
+    static const char *const lists[][2] = {{"containers", "containerStatuses"},
+                                           {"initContainers", "initContainerStatuses"}};
+    size_t at = 0;
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *statuses = json_get(status, lists[list][1]);
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_get(spec, lists[list][0])) {
+            const char *name = json_str(container, "name");
+            if (!name || (list == 1 && !object_is_sidecar(container)) || at == cached->container_count)
+                continue;
+            cached->containers[at].sidecar = list == 1;
+            read_container(&cached->containers[at++], cached->pool, block, container,
+                           object_find_item(statuses, "name", name));
+        }
+    }
+}
+
+static const char *read_resources(struct intern *pool, const cJSON *object)
+{
+    enum { LIST_MAX = 64 * 1024 };
+    static const char *const keys[][3] = {
+        [RESOURCES_SPEC] = {"spec", "containers", "initContainers"},
+        [RESOURCES_STATUS] = {"status", "containerStatuses", "initContainerStatuses"}};
+    CLEANUP_BUF struct buf list = BUF_INIT(LIST_MAX);
+    for (enum resources_source source = RESOURCES_SPEC; source <= RESOURCES_STATUS; source++) {
+        const cJSON *part = json_get(object, keys[source][0]), *container = NULL;
+        for (size_t i = 1; i < ARRAY_SIZE(keys[source]); i++)
+            cJSON_ArrayForEach (container, json_get(part, keys[source][i]))
+                resources_list_add(&list, source, json_str(container, "name"),
+                                   json_get(container, "resources"));
+        resources_list_add(&list, source, RESOURCES_OF_POD, json_get(part, "resources"));
+    }
+    return list.overflowed ? NULL : intern_get(pool, filled(buf_text(&list)));
+}
+
+static void read_default_container(struct cached_pod *cached, const cJSON *object)
+{
+    const struct cached_container *named =
+        cached_pod_container(cached, kube_object_annotation(object, NEOSET_DEFAULT_CONTAINER_ANNOTATION));
+    if (cached->container_count == 0)
+        return;
+    struct cached_container *container = &cached->containers[named ? named - cached->containers : 0];
+    container->is_default = true;
+    const cJSON *status =
+        object_find_item(json_path(object, "status", "containerStatuses", NULL), "name", container->name);
+    int code = object_read_int(json_path(status, "state", "terminated", NULL), "exitCode", 0, UINT8_MAX);
+    cached->exit_code = (uint8_t)MIN(code, UINT8_MAX);
+}
+
+/* --- conditions ----------------------------------------------------------------------------------------- */
+
+static void read_gate_message(struct cached_pod *cached, const char *text)
+{
+    struct gate_message message;
+    if (gate_message_parse(text, &message))
+        cached->gate_closed_for = intern_get(cached->pool, filled(message.revision));
+    cached->gate_says_verified =
+        cached->state && message.verified && str_equal(message.verified, cached->state->step);
+    gate_message_done(&message);
+}
+
+/* The message is that of kubelets 1.30 to 1.33. Newer ones need no such handshake. */
+static void read_handshake(struct cached_pod *cached, const cJSON *ready, const cJSON *gate)
+{
+    const char *unready_gates =
+        str_equal(json_str(ready, "reason"), "ReadinessGatesNotReady") ? json_str(ready, "message") : NULL;
+    cached->kubelet_saw_unknown =
+        unready_gates && strstr(unready_gates, "\"" NEOSET_GATE "\" is not \"True\", but Unknown");
+    cached->kubelet_saw_true =
+        cached->ready == IS_TRUE || (filled(unready_gates) && !strstr(unready_gates, NEOSET_GATE));
+    cached->gate_acknowledged = str_equal(json_str(gate, "reason"), NEOSET_GATE_ACKNOWLEDGED);
+    cached->gate_is_unknown = str_equal(json_str(gate, "status"), "Unknown");
+    if (cached->gate_is_unknown)
+        cached->gate = IS_FALSE;
+}
+
+static enum pod_resize read_resize(const cJSON *conditions)
+{
+    const cJSON *pending = object_find_item(conditions, "type", "PodResizePending");
+    if (condition_status(pending) == IS_TRUE)
+        return str_equal(json_str(pending, "reason"), "Infeasible") ? POD_RESIZE_INFEASIBLE
+                                                                    : POD_RESIZE_DEFERRED;
+    const cJSON *in_progress = object_find_item(conditions, "type", "PodResizeInProgress");
+    if (condition_status(in_progress) != IS_TRUE)
+        return POD_RESIZE_NONE;
+    return str_equal(json_str(in_progress, "reason"), "Error") ? POD_RESIZE_ERROR : POD_RESIZE_IN_PROGRESS;
+}
+
+static void read_conditions(struct cached_pod *cached, const cJSON *object)
+{
+    const cJSON *conditions = json_path(object, "status", "conditions", NULL);
+    const cJSON *ready = object_find_item(conditions, "type", "Ready");
+    const cJSON *gate = object_find_item(conditions, "type", NEOSET_GATE);
+    cached->ready = (uint8_t)condition_status(ready);
+    cached->ready_changed_us = object_read_time(json_str(ready, "lastTransitionTime"));
+    cached->scheduled = (uint8_t)condition_status(object_find_item(conditions, "type", "PodScheduled"));
+    cached->initialized = condition_status(object_find_item(conditions, "type", "Initialized")) == IS_TRUE;
+    cached->resize = (uint8_t)read_resize(conditions);
+    cached->gate = (uint8_t)condition_status(gate);
+    read_handshake(cached, ready, gate);
+    cached->gate_changed_us = object_read_time(json_str(gate, "lastTransitionTime"));
+    if (cached->gate == IS_FALSE)
+        read_gate_message(cached, json_str(gate, "message"));
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, json_path(object, "spec", "readinessGates", NULL)) {
+        const char *type = json_str(item, "conditionType");
+        if (str_equal(type, NEOSET_GATE))
+            cached->has_gate = true;
+        else if (type && condition_status(object_find_item(conditions, "type", type)) != IS_TRUE)
+            cached->foreign_gate_down = true;
+    }
+}
+
+/* The registry's error for a prefetch pod. "Back-off pulling image ..." alone gives no reason, but newer
+ * kubelets append the error to it. */
+static const char *read_pull_error(const cJSON *object)
+{
+    static const char marker[] = "ErrImagePull: ";
+    size_t length = 0;
+    const char *name = json_path_str(object, "metadata", "name", NULL);
+    if (!name || !neoset_split_prefetch_name(name, &length))
+        return NULL;
+    const cJSON *status = NULL;
+    cJSON_ArrayForEach (status, json_path(object, "status", "containerStatuses", NULL)) {
+        const cJSON *waiting = json_path(status, "state", "waiting", NULL);
+        const char *reason = json_str(waiting, "reason"), *message = filled(json_str(waiting, "message"));
+        const char *detail = message ? strstr(message, marker) : NULL;
+        if (!kubelet_reason_is_pull(reason) || (str_equal(reason, "ImagePullBackOff") && !detail))
+            continue;
+        return detail ? detail + strlen(marker) : message ? message : reason;
+    }
+    return NULL;
+}
+
+/* The containers that our condition names, if it belongs to the update in the state annotation. */
+static size_t read_witness(const struct cached_pod *cached, const cJSON *object, uint64_t *hashes, size_t max)
+{
+    const cJSON *conditions = json_path(object, "status", "conditions", NULL);
+    const char *text = json_str(object_find_item(conditions, "type", NEOSET_GATE), "message");
+    struct gate_message message;
+    size_t count = SIZE_MAX;
+    if (cached->state && cached->state->step && gate_message_parse(text, &message) &&
+        (str_equal(message.update, cached->state->step) ||
+         (message.update && str_equal(message.update, cached->state->witness)))) {
+        count = 0;
+        const cJSON *node = NULL;
+        cJSON_ArrayForEach (node, message.containers) {
+            if (cJSON_IsString(node) && !str_equal(node->valuestring, "none") && count < max)
+                hashes[count++] = text_hash64(node->valuestring);
+        }
+    }
+    if (cached->state && cached->state->step)
+        gate_message_done(&message);
+    return count;
+}
+
+/* --- the pod -------------------------------------------------------------------------------------------- */
+
+/* The caller frees it. */
+static char *scheduler_message(const cJSON *object)
+{
+    enum { MESSAGE_MAX = 400 };
+    if (json_path_str(object, "spec", "nodeName", NULL))
+        return NULL;
+    const cJSON *condition = kube_object_condition(object, "PodScheduled");
+    const char *message = json_str(condition, "message");
+    if (condition_status(condition) != IS_FALSE || !str_equal(json_str(condition, "reason"), "Unschedulable"))
+        return NULL;
+    return message ? xstrndup(message, MIN(strcspn(message, "\n"), (size_t)MESSAGE_MAX)) : xstrdup("");
+}
+
+static void read_metadata(struct cached_pod *cached, struct block *block, const cJSON *object)
+{
+    const cJSON *metadata = json_get(object, "metadata");
+    const cJSON *annotations = json_get(metadata, "annotations");
+    cached->name = block_add(block, json_str(metadata, "name"));
+    const char *ip = json_path_str(object, "status", "podIP", NULL);
+    (void)block_add(block, ip ? ip : "");
+    cached->uid = block_add(block, json_str(metadata, "uid"));
+    cached->version = block_add(block, json_str(metadata, "resourceVersion"));
+    cached->step = block_add(block, json_str(annotations, NEOSET_STEP_ANNOTATION));
+    CLEANUP_FREE char *unschedulable = scheduler_message(object);
+    cached->pull_error = block_add(block, unschedulable ? unschedulable : read_pull_error(object));
+}
+
+static void count_block(struct block *block, const cJSON *object)
+{
+    struct cached_pod unused = {0};
+    read_metadata(&unused, block, object);
+    static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *status = NULL;
+        cJSON_ArrayForEach (status, json_path(object, "status", lists[list], NULL)) {
+            CLEANUP_FREE char *trouble = trouble_text(status);
+            block_add(block, filled(json_str(status, "containerID")));
+            block_add(block, trouble);
+        }
+    }
+}
+
+static void read_owner(struct cached_pod *cached, const cJSON *object)
+{
+    const cJSON *owner = NULL;
+    cJSON_ArrayForEach (owner, json_path(object, "metadata", "ownerReferences", NULL)) {
+        if (!json_bool_or(owner, "controller", false))
+            continue;
+        const char *kind = json_str(owner, "kind"), *name = json_str(owner, "name");
+        CLEANUP_FREE char *text = xasprintf("%s %s", kind ? kind : "", name ? name : "");
+        cached->owner = intern_get(cached->pool, text);
+        return;
+    }
+}
+
+static void read_claims(struct cached_pod *cached, const cJSON *spec, const char *pod_name)
+{
+    CLEANUP_FREE char *names = NULL;
+    const cJSON *volume = NULL;
+    cJSON_ArrayForEach (volume, json_get(spec, "volumes")) {
+        const char *name = json_str(volume, "name");
+        const char *claim = json_path_str(volume, "persistentVolumeClaim", "claimName", NULL);
+        CLEANUP_FREE char *expected = name && claim ? xasprintf("%s-%s", name, pod_name) : NULL;
+        if (!expected || !str_equal(claim, expected))
+            continue;
+        CLEANUP_FREE char *before = names;
+        names = xasprintf("%s%s/", before ? before : "/", name);
+    }
+    cached->claims = intern_get(cached->pool, names);
+}
+
+const struct cached_container *cached_pod_find_other_image(const struct cached_pod *pod, const cJSON *images)
+{
+    for (size_t i = 0; i < pod->container_count; i++) {
+        const struct cached_container *container = &pod->containers[i];
+        const char *image = json_str(images, container->name);
+        if (image && container->spec_image && strcmp(image, container->spec_image) != 0)
+            return container;
+    }
+    return NULL;
+}
+
+char *cached_pod_labels(const struct cached_pod *pod)
+{
+    return xasprintf(
+        "%s" NEOSET_POD_NAME_LABEL "=%s\n" NEOSET_INDEX_LABEL "=%d\n" NEOSET_REVISION_LABEL "=%s\n",
+        pod->labels ? pod->labels : "", pod->name, pod->ordinal, pod->revision ? pod->revision : "");
+}
+
+bool cached_pod_has_claim(const struct cached_pod *pod, const char *template_name)
+{
+    size_t length = strlen(template_name);
+    for (const char *slash = pod->claims; slash; slash = strchr(slash + 1, '/'))
+        if (str_starts_with(slash + 1, template_name) && slash[length + 1] == '/')
+            return true;
+    return false;
+}
+
+static void read_rest(struct cached_pod *cached, const cJSON *object)
+{
+    struct intern *pool = cached->pool;
+    const cJSON *metadata = json_get(object, "metadata");
+    const cJSON *spec = json_get(object, "spec");
+    const cJSON *status = json_get(object, "status");
+    size_t length = 0;
+    if (!neoset_split_pod_name(json_str(metadata, "name"), &length, &cached->ordinal))
+        cached->ordinal = -1;
+    const char *name = json_str(metadata, "name");
+    cached->lacks_identity = cached->ordinal >= 0 &&
+                             (!str_equal(kube_object_label(object, NEOSET_POD_NAME_LABEL), name) ||
+                              !str_equal(kube_object_label(object, NEOSET_INDEX_LABEL), name + length + 1));
+    cached->namespace = intern_get(pool, json_str(metadata, "namespace"));
+    cached->owner_uid = intern_get(pool, kube_object_controller_uid(object));
+    read_owner(cached, object);
+    CLEANUP_FREE char *labels = labels_print(json_get(metadata, "labels"));
+    cached->labels = intern_get(pool, labels);
+    cached->revision = intern_get(pool, json_str(json_get(metadata, "labels"), NEOSET_REVISION_LABEL));
+    cached->node = intern_get(pool, filled(json_str(spec, "nodeName")));
+    cached->reason = intern_get(pool, kubelet_reason_known(json_str(status, "reason")));
+    cached->generation = json_int64_or(metadata, "generation", 0);
+    cached->observed_generation = json_int64_or(status, "observedGeneration", 0);
+    cached->created_us = object_read_time(json_str(metadata, "creationTimestamp"));
+    cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
+    cached->deletion_us = object_read_time(json_str(metadata, "deletionTimestamp"));
+    cached->grace_seconds = object_read_int(spec, "terminationGracePeriodSeconds", 0, 30);
+    cached->phase = (uint8_t)read_phase(status);
+    cached->state =
+        in_place_state_parse(pool, json_str(json_get(metadata, "annotations"), NEOSET_STATE_ANNOTATION),
+                             json_str(metadata, "uid"));
+    read_conditions(cached, object);
+    read_claims(cached, spec, json_str(metadata, "name"));
+    CLEANUP_FREE char *usage = quota_usage(spec);
+    cached->usage = intern_get(pool, usage);
+    cached->resources = read_resources(pool, object);
+}
+
+_Static_assert(offsetof(struct cached_pod, containers) == sizeof(struct cached_pod), "no padding at the end");
+
+struct cached_pod *cached_pod_make(struct intern *pool, const cJSON *object)
+{
+    const char *name = json_path_str(object, "metadata", "name", NULL);
+    if (!name || !*name)
+        return NULL;
+    struct cached_pod first = {.pool = pool};
+    read_rest(&first, object);
+    uint64_t hashes[UINT8_MAX];
+    size_t witnesses = read_witness(&first, object, hashes, ARRAY_SIZE(hashes));
+    first.witnessed = witnesses != SIZE_MAX;
+    first.witness_count = (uint8_t)(first.witnessed ? witnesses : 0);
+    first.container_count = (uint8_t)count_containers(json_get(object, "spec"));
+
+    struct block block = {0};
+    count_block(&block, object);
+    size_t containers_size = first.container_count * sizeof(*first.containers);
+    size_t witness_size = first.witness_count * sizeof(*hashes);
+    char *memory = xcalloc(1, sizeof(first) + containers_size + witness_size + block.size);
+    struct cached_pod *cached = (struct cached_pod *)(void *)memory;
+    *cached = first;
+    uint64_t *witness = (uint64_t *)(void *)(memory + sizeof(first) + containers_size);
+    memcpy(witness, hashes, witness_size);
+    block = (struct block){.at = memory + sizeof(first) + containers_size + witness_size, .room = block.size};
+    read_metadata(cached, &block, object);
+    read_containers(cached, &block, object);
+    read_default_container(cached, object);
+    object_read_pod_trouble(cached, object);
+    return cached;
+}
+
+void cached_pod_free(struct cached_pod *cached)
+{
+    if (!cached)
+        return;
+    struct intern *pool = cached->pool;
+    for (size_t i = 0; i < cached->container_count; i++) {
+        intern_put(pool, cached->containers[i].name);
+        intern_put(pool, cached->containers[i].spec_image);
+        intern_put(pool, cached->containers[i].image);
+        intern_put(pool, cached->containers[i].image_id);
+        intern_put(pool, cached->containers[i].reason);
+    }
+    intern_put(pool, cached->namespace);
+    intern_put(pool, cached->owner_uid);
+    intern_put(pool, cached->owner);
+    intern_put(pool, cached->labels);
+    intern_put(pool, cached->revision);
+    intern_put(pool, cached->node);
+    intern_put(pool, cached->reason);
+    intern_put(pool, cached->gate_closed_for);
+    intern_put(pool, cached->usage);
+    intern_put(pool, cached->resources);
+    intern_put(pool, cached->claims);
+    in_place_state_free(cached->state);
+    if (cached->trouble) {
+        intern_put(pool, cached->trouble->container);
+        free(cached->trouble);
+    }
+    free(cached);
+}
+
+const struct cached_container *cached_pod_container(const struct cached_pod *pod, const char *name)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (str_equal(pod->containers[i].name, name))
+            return &pod->containers[i];
+    return NULL;
+}
+
+bool cached_pod_probes_ready(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (!pod->containers[i].ready)
+            return false;
+    return pod->container_count > 0;
+}
+
+int cached_pod_restarts(const struct cached_pod *pod)
+{
+    int64_t sum = 0;
+    for (size_t i = 0; i < pod->container_count; i++)
+        sum += pod->containers[i].restart_count;
+    return (int)MIN(sum, (int64_t)INT32_MAX);
+}

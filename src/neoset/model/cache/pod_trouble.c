@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Finds why a pod is not Ready. Starting, terminating and stopping for an update are not trouble. */
+#include "neoset/model/cache/object_read.h"
+
+#include "base/redact.h"
+#include "base/time_text.h"
+#include "neoset/model/rules/completion.h"
+#include "neoset/model/rules/kubelet_reason.h"
+
+/* The kubelet turns Ready False at most this long after a container has exited. */
+#define EXIT_TO_NOT_READY_US (5 * US_PER_S)
+
+static void set_trouble(struct cached_pod *pod, const char *reason, const cJSON *status, const cJSON *ended)
+{
+    pod->trouble = xcalloc(1, sizeof(*pod->trouble));
+    const char *exit_reason = kubelet_reason_known(json_str(ended, "reason"));
+    reason = kubelet_reason_known(reason && *reason ? reason : "Error");
+    *pod->trouble = (struct pod_trouble){.reason = reason,
+                                         .cause = exit_reason ? exit_reason : reason,
+                                         .container = intern_get(pod->pool, json_str(status, "name")),
+                                         .has_exit_code = ended != NULL,
+                                         .exit_code = object_read_int(ended, "exitCode", INT32_MIN, 0)};
+}
+
+/* The kubelet may restart a container without ever reporting it as terminated. */
+static bool has_just_exited(const struct cached_pod *pod, const cJSON *last)
+{
+    /* An in-place update accounts for one restart of each changed container. */
+    if (pod->state && cached_pod_restarts(pod) - pod->state->restarts <= pod->state->container_count)
+        return false;
+    return object_read_time(json_str(last, "finishedAt")) >= pod->ready_changed_us - EXIT_TO_NOT_READY_US;
+}
+
+/* After a second patch, the kubelet repeats the pull error of the first until it has tried the new image. */
+static bool is_old_pull_error(const struct cached_pod *pod, const struct cached_container *container)
+{
+    const struct container_baseline *baseline =
+        pod->state ? in_place_state_container(pod->state, container->name) : NULL;
+    if (!baseline || !kubelet_reason_is_pull(container->reason) || !container->spec_image)
+        return false;
+    bool had_failed = baseline->attempt_count > 0 || !baseline->settled;
+    CLEANUP_FREE char *image = redact_image(container->spec_image);
+    CLEANUP_FREE char *quoted = xasprintf("%s\"", image);
+    return had_failed && !(container->trouble && strstr(container->trouble, quoted));
+}
+
+static void read_container(struct cached_pod *pod, const cJSON *status)
+{
+    const char *name = json_str(status, "name");
+    if (pod->trouble || !name || json_bool_or(status, "ready", false))
+        return;
+    const char *waiting = json_path_str(status, "state", "waiting", "reason", NULL);
+    const cJSON *ended = json_path(status, "state", "terminated", NULL);
+    const cJSON *last = json_path(status, "lastState", "terminated", NULL);
+    const struct cached_container *container = cached_pod_container(pod, name); /* NULL: an init container */
+    if (container && is_old_pull_error(pod, container))
+        return;
+    bool is_looping = str_equal(waiting, "CrashLoopBackOff");
+    if (!is_looping && kubelet_reason_is_error(waiting)) {
+        set_trouble(pod, waiting, status, NULL);
+        return;
+    }
+    if (container && completion_is_previous(pod, container))
+        return;
+    if (is_looping)
+        set_trouble(pod, waiting, status, last);
+    else if (ended && (container || json_int64_or(ended, "exitCode", 0) != 0))
+        set_trouble(pod, json_str(ended, "reason"), status, ended);
+    else if (json_int64_or(last, "exitCode", 0) != 0 && has_just_exited(pod, last))
+        set_trouble(pod, json_str(last, "reason"), status, last);
+}
+
+static void read_containers(struct cached_pod *pod, const cJSON *status)
+{
+    /* Until the kubelet has seen a patch, the status describes the previous images. */
+    if (pod->deleting || (pod->observed_generation && pod->observed_generation < pod->generation))
+        return;
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_get(status, "initContainerStatuses"))
+        read_container(pod, container);
+    cJSON_ArrayForEach (container, json_get(status, "containerStatuses"))
+        read_container(pod, container);
+}
+
+void object_read_pod_trouble(struct cached_pod *pod, const cJSON *object)
+{
+    if (pod->ready == IS_TRUE && !pod->deleting)
+        return;
+    const cJSON *status = json_get(object, "status");
+    int64_t started_us = object_read_time(json_str(status, "startTime"));
+    pod->was_ready = pod->ready == IS_TRUE || (started_us && pod->ready_changed_us > started_us + US_PER_S);
+    pod->deletion_grace_seconds =
+        object_read_int(json_get(object, "metadata"), "deletionGracePeriodSeconds", 0, 0);
+
+    const cJSON *conditions = json_get(status, "conditions");
+    const cJSON *disruption = object_find_item(conditions, "type", "DisruptionTarget");
+    const char *unscheduled = json_str(object_find_item(conditions, "type", "PodScheduled"), "reason");
+    if (pod->reason)
+        set_trouble(pod, pod->reason, NULL, NULL);
+    else if (str_equal(json_str(disruption, "status"), "True"))
+        set_trouble(pod, json_str(disruption, "reason"), NULL, NULL);
+    else if (str_equal(unscheduled, "Unschedulable"))
+        set_trouble(pod, unscheduled, NULL, NULL);
+    else
+        read_containers(pod, status);
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/cache/rollout_status.h"
+
+#include "neoset/model/cache/object_read.h"
+
+/* The index of ordinal, or where it would be inserted. */
+static size_t find(const struct ordinals *list, int ordinal)
+{
+    size_t low = 0, high = list->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (list->items[middle] < ordinal)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool ordinals_has(const struct ordinals *list, int ordinal)
+{
+    size_t at = find(list, ordinal);
+    return at < list->count && list->items[at] == ordinal;
+}
+
+void ordinals_add(struct ordinals *list, int ordinal)
+{
+    size_t at = find(list, ordinal);
+    if (at < list->count && list->items[at] == ordinal)
+        return;
+    list->items = xreallocarray(list->items, list->count + 1, sizeof(*list->items));
+    memmove(list->items + at + 1, list->items + at, (list->count - at) * sizeof(*list->items));
+    list->items[at] = ordinal;
+    list->count++;
+}
+
+void ordinals_remove(struct ordinals *list, int ordinal)
+{
+    size_t at = find(list, ordinal);
+    if (at == list->count || list->items[at] != ordinal)
+        return;
+    memmove(list->items + at, list->items + at + 1, (list->count - at - 1) * sizeof(*list->items));
+    list->count--;
+}
+
+size_t ordinals_count(const struct ordinals *list, int first, int end)
+{
+    return find(list, end) - find(list, first);
+}
+
+void ordinals_copy(struct ordinals *to, const struct ordinals *from)
+{
+    *to = (struct ordinals){.count = from->count};
+    if (from->count == 0)
+        return;
+    to->items = xreallocarray(NULL, from->count, sizeof(*to->items));
+    memcpy(to->items, from->items, from->count * sizeof(*to->items));
+}
+
+bool ordinals_equal(const struct ordinals *a, const struct ordinals *b)
+{
+    return a->count == b->count &&
+           (a->count == 0 || memcmp(a->items, b->items, a->count * sizeof(*a->items)) == 0);
+}
+
+void ordinals_done(struct ordinals *list)
+{
+    free(list->items);
+    *list = (struct ordinals){0};
+}
+
+/* --- the fields ----------------------------------------------------------------------------------------- */
+
+static const struct field {
+    enum { FIELD_TEXT, FIELD_FLAG, FIELD_NUMBER, FIELD_ORDINALS, FIELD_HOOKS } type;
+    size_t offset;
+    const char *key;
+    bool is_optional;
+} fields[] = {
+#define X(type, member, key, is_optional)                                                                    \
+    {FIELD_##type, offsetof(struct rollout_status, member), key, is_optional},
+    NEOSET_ROLLOUT_FIELDS(X)
+#undef X
+};
+
+#define FOR_EACH_FIELD(field)                                                                                \
+    for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
+#define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
+
+static void read_ordinals(struct ordinals *list, const cJSON *array)
+{
+    const cJSON *item = NULL;
+    if (!cJSON_IsArray(array))
+        return;
+    cJSON_ArrayForEach (item, array) {
+        int64_t number = -1;
+        if (json_node_int64(item, &number) && number >= 0 && number <= INT32_MAX)
+            ordinals_add(list, (int)number);
+    }
+}
+
+void rollout_status_read(struct rollout_status *ret, const cJSON *status)
+{
+    *ret = (struct rollout_status){0};
+    FOR_EACH_FIELD (field) {
+        const char *text = json_str(status, field->key);
+        if (field->type == FIELD_TEXT)
+            VALUE(TEXT, ret, field) = text && *text ? xstrdup(text) : NULL;
+        else if (field->type == FIELD_FLAG)
+            VALUE(FLAG, ret, field) = json_bool_or(status, field->key, false);
+        else if (field->type == FIELD_NUMBER)
+            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, 0);
+        else if (field->type == FIELD_HOOKS)
+            hook_runs_read(&VALUE(HOOKS, ret, field), json_get(status, field->key));
+        else
+            read_ordinals(&VALUE(ORDINALS, ret, field), json_get(status, field->key));
+    }
+    ret->present = ret->update_revision != NULL;
+    /* Without currentPartition, no pod may be updated. */
+    ret->current_partition = object_read_int(status, "currentPartition", 0, INT32_MAX);
+    /* Without gatedOrdinals, no pod is known to have been Ready. */
+    if (!json_get(status, "gatedOrdinals"))
+        ordinals_copy(&ret->gated, &ret->selected);
+}
+
+void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from)
+{
+    *to = *from;
+    FOR_EACH_FIELD (field) {
+        if (field->type == FIELD_TEXT)
+            VALUE(TEXT, to, field) = xstrdup_or_null(VALUE(TEXT, from, field));
+        else if (field->type == FIELD_ORDINALS)
+            ordinals_copy(&VALUE(ORDINALS, to, field), &VALUE(ORDINALS, from, field));
+        else if (field->type == FIELD_HOOKS)
+            hook_runs_copy(&VALUE(HOOKS, to, field), &VALUE(HOOKS, from, field));
+    }
+}
+
+static bool is_equal(const struct field *field, const struct rollout_status *a,
+                     const struct rollout_status *b)
+{
+    if (field->type == FIELD_TEXT)
+        return str_equal(VALUE(TEXT, a, field), VALUE(TEXT, b, field));
+    if (field->type == FIELD_FLAG)
+        return VALUE(FLAG, a, field) == VALUE(FLAG, b, field);
+    if (field->type == FIELD_NUMBER)
+        return VALUE(NUMBER, a, field) == VALUE(NUMBER, b, field);
+    if (field->type == FIELD_HOOKS)
+        return hook_runs_equal(&VALUE(HOOKS, a, field), &VALUE(HOOKS, b, field));
+    return ordinals_equal(&VALUE(ORDINALS, a, field), &VALUE(ORDINALS, b, field));
+}
+
+const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b)
+{
+    FOR_EACH_FIELD (field)
+        if (!field->is_optional && !is_equal(field, a, b))
+            return field->key;
+    return NULL;
+}
+
+bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b)
+{
+    return !rollout_status_difference(a, b);
+}
+
+static void add_ordinals(cJSON *status, const struct rollout_status *rollout, const struct field *field)
+{
+    const struct ordinals *list = &VALUE(ORDINALS, rollout, field);
+    cJSON *array = json_add_array(status, field->key);
+    for (size_t i = 0; i < list->count; i++)
+        if (list != &rollout->gated || ordinals_has(&rollout->selected, list->items[i]))
+            json_append_int64(array, list->items[i]);
+}
+
+cJSON *rollout_status_json(const struct rollout_status *rollout)
+{
+    cJSON *status = json_new_object();
+    FOR_EACH_FIELD (field) {
+        if (field->type == FIELD_TEXT)
+            json_add_str(status, field->key, VALUE(TEXT, rollout, field) ? VALUE(TEXT, rollout, field) : "");
+        else if (field->type == FIELD_FLAG)
+            json_add_bool(status, field->key, VALUE(FLAG, rollout, field));
+        else if (field->type == FIELD_NUMBER)
+            json_add_int64(status, field->key, VALUE(NUMBER, rollout, field));
+        else if (field->type == FIELD_ORDINALS)
+            add_ordinals(status, rollout, field);
+        else if (VALUE(HOOKS, rollout, field).count > 0)
+            json_add_item(status, field->key, hook_runs_json(&VALUE(HOOKS, rollout, field)));
+    }
+    return status;
+}
+
+void rollout_status_done(struct rollout_status *rollout)
+{
+    FOR_EACH_FIELD (field) {
+        if (field->type == FIELD_TEXT)
+            free(VALUE(TEXT, rollout, field));
+        else if (field->type == FIELD_ORDINALS)
+            ordinals_done(&VALUE(ORDINALS, rollout, field));
+        else if (field->type == FIELD_HOOKS)
+            hook_runs_done(&VALUE(HOOKS, rollout, field));
+    }
+    *rollout = (struct rollout_status){0};
+}

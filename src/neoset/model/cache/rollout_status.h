@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The status fields in which a rollout stores its decisions. control/status_fields.h declares them. Only a
+ * journaled `advance` step writes them. No I/O. */
+#pragma once
+
+#include "base/json.h"
+#include "control/status_fields.h"
+#include "neoset/model/cache/hook_status.h"
+
+/* A sorted set of ordinals. */
+struct ordinals {
+    int *items;
+    size_t count;
+};
+bool ordinals_has(const struct ordinals *list, int ordinal);
+void ordinals_add(struct ordinals *list, int ordinal);
+void ordinals_remove(struct ordinals *list, int ordinal);
+/* How many are at least first and below end. */
+size_t ordinals_count(const struct ordinals *list, int first, int end);
+void ordinals_copy(struct ordinals *to, const struct ordinals *from);
+bool ordinals_equal(const struct ordinals *a, const struct ordinals *b);
+void ordinals_done(struct ordinals *list);
+
+#define ROLLOUT_TYPE_TEXT char * /* NULL if absent or empty */
+#define ROLLOUT_TYPE_FLAG bool
+#define ROLLOUT_TYPE_NUMBER int
+#define ROLLOUT_TYPE_ORDINALS struct ordinals
+#define ROLLOUT_TYPE_HOOKS struct hook_runs
+
+struct rollout_status {
+    bool present; /* status names an update revision */
+#define X(type, member, key, is_optional) ROLLOUT_TYPE_##type member;
+    NEOSET_ROLLOUT_FIELDS(X)
+#undef X
+};
+
+void rollout_status_read(struct rollout_status *ret, const cJSON *status);
+void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from);
+/* The key of the first field that differs, or NULL. Optional fields are not compared. */
+const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b);
+bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b);
+/* The members of status for an `advance` step. The caller frees them. */
+cJSON *rollout_status_json(const struct rollout_status *rollout);
+void rollout_status_done(struct rollout_status *rollout);

@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/cache/object.h"
+
+#include "base/redact.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/defaults.h"
+#include "neoset/model/rules/selector.h"
+
+/* --- spec ----------------------------------------------------------------------------------------------- */
+
+static void read_selector(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *selector = json_get(spec, "selector");
+    cached->selector_text = selector_print(selector);
+    cached->selector = cJSON_IsObject(selector) ? json_print(selector) : NULL;
+    const cJSON *labels = json_path(spec, "template", "metadata", "labels", NULL);
+    CLEANUP_FREE char *common = labels_print(cJSON_IsObject(labels) ? labels : NULL);
+    if (!cached->selector_text)
+        spec_complain(&cached->problem,
+                      "spec.selector is invalid: each expression needs a key and one of In, NotIn, Exists, "
+                      "DoesNotExist.");
+    else if (!*cached->selector_text)
+        spec_complain(&cached->problem, "spec.selector is empty: it must select the pods of the template.");
+    else if (!selector_matches(selector, labels))
+        spec_complain(&cached->problem, "spec.selector does not match the labels of spec.template.");
+    else if (!selector_matches_text(cached->selector, common))
+        spec_complain(&cached->problem,
+                      "spec.selector uses a label that the controller sets on each pod (its revision, index "
+                      "or name): recreate the NeoSet with a selector of your own labels.");
+    const cJSON *match = json_get(selector, "matchLabels");
+    cached->match_labels = cJSON_IsObject(match) ? json_print(match) : NULL;
+}
+
+static void read_containers(struct cached_set *cached, const cJSON *pod_spec)
+{
+    const cJSON *containers = json_get(pod_spec, "containers");
+    const cJSON *first = cJSON_IsArray(containers) ? containers->child : NULL;
+    if (!first)
+        spec_complain(&cached->problem, "spec.template.spec.containers is empty.");
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, containers) {
+        if (!json_str(container, "name") || !json_str(container, "image"))
+            spec_complain(&cached->problem,
+                          "a container in spec.template.spec.containers has no name or no image.");
+        else if (object_find_item(containers, "name", json_str(container, "name")) != container)
+            spec_complain(&cached->problem, "two containers in spec.template.spec.containers are named %s.",
+                          json_str(container, "name"));
+    }
+    const char *image = json_str(first, "image");
+    cached->first_image = redact_image(image ? image : "");
+}
+
+static void read_template(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *template = json_get(spec, "template");
+    const cJSON *pod_spec = json_get(template, "spec");
+    read_containers(cached, pod_spec);
+    if (!cJSON_IsObject(template))
+        return;
+    const char *restart = json_str(pod_spec, "restartPolicy");
+    if (restart && *restart && !str_equal(restart, "Always"))
+        spec_complain(&cached->problem, "spec.template.spec.restartPolicy must be Always.");
+    cached->template_text = json_print(template);
+    defaults_digest_template(template, cached->template_digest);
+}
+
+/* The name of a claim template becomes a volume name, which is a DNS label. */
+enum { CLAIM_TEMPLATE_NAME_MAX = 63 };
+
+static struct claim_template read_claim_template(const char *name, const cJSON *json)
+{
+    struct claim_template template = {.name = xstrdup(name), .text = json_print(json)};
+    const cJSON *size = json_path(json, "spec", "resources", "requests", "storage", NULL);
+    if (quantity_read(size, &template.size_value, &template.size, NULL) < 0)
+        str_replace(&template.size, NULL);
+    return template;
+}
+
+static void read_claim_templates(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *templates = json_get(spec, "volumeClaimTemplates");
+    if (templates && !cJSON_IsNull(templates) && !cJSON_IsArray(templates))
+        spec_complain(&cached->problem, "spec.volumeClaimTemplates must be a list.");
+    size_t count = cJSON_IsArray(templates) ? (size_t)cJSON_GetArraySize(templates) : 0;
+    cached->claim_templates = xcalloc(count + 1, sizeof(*cached->claim_templates));
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, templates) {
+        const char *name = json_path_str(template, "metadata", "name", NULL);
+        if (!name || !*name) {
+            spec_complain(&cached->problem, "a claim template in spec.volumeClaimTemplates has no name.");
+            continue;
+        }
+        if (strlen(name) > CLAIM_TEMPLATE_NAME_MAX) {
+            spec_complain(
+                &cached->problem,
+                "a claim template in spec.volumeClaimTemplates has a name of more than 63 characters.");
+            continue;
+        }
+        for (size_t i = 0; i < cached->claim_template_count; i++)
+            if (str_equal(cached->claim_templates[i].name, name))
+                spec_complain(&cached->problem,
+                              "two claim templates in spec.volumeClaimTemplates are named %s.", name);
+        if (cached->claim_template_count < count)
+            cached->claim_templates[cached->claim_template_count++] = read_claim_template(name, template);
+    }
+}
+
+/* A pod's name is also its hostname and a label value, so it is limited to 63 characters. */
+static void check_name(struct cached_set *cached)
+{
+    int last = cached->spec.start + MAX(cached->spec.replicas - 1, 0);
+    CLEANUP_FREE char *pod = xasprintf("%s-%d", cached->name, last);
+    if (strlen(pod) > 63)
+        spec_complain(&cached->problem, "the name is too long: the pod name %s has more than 63 characters.",
+                      pod);
+}
+
+static void check_fields(struct cached_set *cached, const cJSON *spec)
+{
+    CLEANUP_FREE char *unknown = neoset_spec_unknown_field(spec);
+    if (unknown)
+        spec_complain(&cached->bad_setting,
+                      "%s is unknown to this version of neoset, and may protect the pods: upgrade neoset, or "
+                      "remove that field.",
+                      unknown);
+}
+
+/* --- status --------------------------------------------------------------------------------------------- */
+
+/* Sorted. */
+static const char *const summary_keys[] = {
+    "availableReplicas",
+    "conditions",
+    "currentRevision",
+    "currentUpdatePod",
+    "effectiveMaxUnavailable",
+    "expectedUpdatedReplicas",
+    "labelSelector",
+    "lastUpdateTime",
+    "message",
+    "observedGeneration",
+    "phase",
+    "primaryPods",
+    "readyReplicas",
+    "replicas",
+    "updatedAvailableReplicas",
+    "updatedReadyReplicas",
+    "updatedReplicas",
+};
+
+char *neoset_summary_text(const cJSON *status)
+{
+    return json_print_members(status, summary_keys, ARRAY_SIZE(summary_keys));
+}
+
+static char *filled_copy(const cJSON *object, const char *key)
+{
+    const char *text = json_str(object, key);
+    return text && *text ? xstrdup(text) : NULL;
+}
+
+/* Bounded, because any client can write status. NULL if there are none. */
+static char *read_available_revisions(const cJSON *status)
+{
+    CLEANUP_JSON cJSON *names = json_new_array();
+    int count = 0;
+    const cJSON *item = NULL;
+    const cJSON *list = json_get(status, "provenRevisionNames");
+    if (!cJSON_IsArray(list))
+        return NULL;
+    cJSON_ArrayForEach (item, list) {
+        if (count == AVAILABLE_REVISIONS_MAX)
+            break;
+        if (!cJSON_IsString(item) || strlen(item->valuestring) > OBJECT_NAME_MAX)
+            continue;
+        json_append_str(names, item->valuestring);
+        count++;
+    }
+    return count > 0 ? json_print(names) : NULL;
+}
+
+static void read_retries(struct cached_set *cached, const cJSON *status)
+{
+    int64_t generation = 0;
+    const char *message = json_str(status, "message");
+    cached->has_retries_field = json_int64(status, "retriesExhaustedGeneration", &generation);
+    if (!cached->has_retries_field && message && strstr(message, NEOSET_RETRIES_EXHAUSTED_TEXT))
+        generation = cached->observed_generation;
+    cached->retries_exhausted = generation > 0 && generation == cached->generation;
+}
+
+/* --- the object ----------------------------------------------------------------------------------------- */
+
+/* What may change without a new generation. */
+static void read_changing(struct cached_set *cached, const cJSON *object)
+{
+    const cJSON *metadata = json_get(object, "metadata");
+    const char *adopts = json_path_str(metadata, "annotations", NEOSET_ADOPTS_ANNOTATION, NULL);
+    const cJSON *status = json_get(object, "status");
+    const cJSON *conditions = json_get(status, "conditions");
+    cached->version = xstrdup_or_null(json_str(metadata, "resourceVersion"));
+    cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
+    cached->waits_for_pods = adopts && !str_ends_with(adopts, NEOSET_ADOPTS_GONE);
+    rollout_status_read(&cached->rollout, status);
+    cached->summary = neoset_summary_text(status);
+    cached->conditions = cJSON_IsArray(conditions) ? json_print(conditions) : NULL;
+    cached->available_revisions = read_available_revisions(status);
+    const cJSON *sizes = json_get(status, "acceptedStorage");
+    cached->accepted_sizes = cJSON_IsObject(sizes) ? json_print(sizes) : NULL;
+    cached->last_update = filled_copy(status, "lastUpdateTime");
+    const char *update_pod = json_str(status, "currentUpdatePod");
+    const char *reason = json_str(object_find_item(conditions, "type", "Progressing"), "reason");
+    if (str_equal(json_str(status, "phase"), "Failed") && str_equal(reason, NEOSET_DEADLINE_EXCEEDED))
+        cached->failed_pod = xstrdup(update_pod ? update_pod : "");
+    cached->observed_generation = json_int64_or(status, "observedGeneration", 0);
+    if (cached->observed_generation == cached->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
+        cached->refusal = filled_copy(status, "message");
+    cached->shows_primaries = json_get(status, "primaryPods") != NULL;
+    cached->retries_suspended = object_find_item(conditions, "type", NEOSET_RETRIES_SUSPENDED) != NULL;
+    read_retries(cached, status);
+}
+
+static void forget_changing(struct cached_set *cached)
+{
+    char **const texts[] = {
+        &cached->version,     &cached->summary,    &cached->conditions, &cached->available_revisions,
+        &cached->last_update, &cached->failed_pod, &cached->refusal,    &cached->accepted_sizes};
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        str_replace(texts[i], NULL);
+    rollout_status_done(&cached->rollout);
+}
+
+struct cached_set *cached_set_make(struct intern *pool, const cJSON *object)
+{
+    const cJSON *metadata = json_get(object, "metadata");
+    const char *name = json_str(metadata, "name");
+    const char *namespace = json_str(metadata, "namespace");
+    if (!name || !*name || !namespace || !*namespace)
+        return NULL;
+    struct cached_set *cached = xcalloc(1, sizeof(*cached));
+    cached->pool = pool;
+    cached->name = xstrdup(name);
+    cached->namespace = xstrdup(namespace);
+    cached->uid = xstrdup_or_null(json_str(metadata, "uid"));
+    cached->generation = json_int64_or(metadata, "generation", 0);
+    const cJSON *spec = json_get(object, "spec");
+    const cJSON *service_node = json_get(spec, "serviceName");
+    const char *service = json_str(spec, "serviceName");
+    if (service_node && !cJSON_IsNull(service_node) && !service)
+        spec_complain(&cached->problem, "spec.serviceName must be a string.");
+    cached->service_name = xstrdup(service ? service : "");
+    neoset_spec_read(spec, &cached->spec, &cached->problem, &cached->bad_setting);
+    read_template(cached, spec);
+    read_selector(cached, spec);
+    read_claim_templates(cached, spec);
+    check_name(cached);
+    object_read_database(cached, spec);
+    check_fields(cached, spec);
+    read_changing(cached, object);
+    return cached;
+}
+
+bool cached_set_renew(struct cached_set *cached, const cJSON *object)
+{
+    const cJSON *metadata = json_get(object, "metadata");
+    int64_t generation = json_int64_or(metadata, "generation", 0);
+    if (generation == 0 || generation != cached->generation || !cached->uid ||
+        !str_equal(json_str(metadata, "uid"), cached->uid))
+        return false;
+    forget_changing(cached);
+    read_changing(cached, object);
+    return true;
+}
+
+bool cached_set_was_available_on(const struct cached_set *cached, const char *revision)
+{
+    CLEANUP_JSON cJSON *names = NULL;
+    if (cached->available_revisions)
+        ENSURE(json_parse(cached->available_revisions, strlen(cached->available_revisions), &names, NULL) ==
+               0);
+    return json_has_str(names, revision) ||
+           (cached->rollout.current_was_available && str_equal(cached->rollout.current_revision, revision));
+}
+
+const struct claim_template *cached_set_claim_template(const struct cached_set *cached, const char *claim,
+                                                       int *ret_ordinal)
+{
+    size_t length = 0, set_length = strlen(cached->name);
+    if (!neoset_split_pod_name(claim, &length, ret_ordinal) || length < set_length + 2 ||
+        claim[length - set_length - 1] != '-' ||
+        strncmp(claim + length - set_length, cached->name, set_length) != 0)
+        return NULL;
+    size_t template_length = length - set_length - 1;
+    for (size_t i = 0; i < cached->claim_template_count; i++) {
+        const char *template = cached->claim_templates[i].name;
+        if (strlen(template) == template_length && strncmp(claim, template, template_length) == 0)
+            return &cached->claim_templates[i];
+    }
+    return NULL;
+}
+
+bool cached_set_labels_claim(const struct cached_set *cached, const char *claim_labels)
+{
+    CLEANUP_FREE char *selector =
+        cached->match_labels ? xasprintf("{\"matchLabels\":%s}", cached->match_labels) : NULL;
+    return selector_matches_text(selector, claim_labels);
+}
+
+void cached_set_free(struct cached_set *cached)
+{
+    if (!cached)
+        return;
+    char *const texts[] = {cached->namespace,    cached->name,          cached->uid,
+                           cached->problem,      cached->service_name,  cached->selector_text,
+                           cached->match_labels, cached->template_text, cached->first_image,
+                           cached->selector,     cached->primary,       cached->primary_text,
+                           cached->budget,       cached->bad_setting};
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        free(texts[i]);
+    for (size_t i = 0; i < cached->claim_template_count; i++) {
+        free(cached->claim_templates[i].name);
+        free(cached->claim_templates[i].text);
+        free(cached->claim_templates[i].size);
+    }
+    free(cached->claim_templates);
+    for (size_t i = 0; i < HOOK_KIND_COUNT; i++) {
+        free(cached->hooks[i].template_text);
+        free(cached->hooks[i].digest);
+    }
+    forget_changing(cached);
+    free(cached);
+}

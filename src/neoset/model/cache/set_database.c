@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the parts of a NeoSet's spec that describe its database: the primary, the hooks and the
+ * PodDisruptionBudget. None belongs to a revision. */
+#include "base/sha256.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/selector.h"
+
+enum { HOOK_TIMEOUT_S = 600, HOOK_TIMEOUT_MAX_S = 7 * 86400 };
+
+static void read_primary(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *selector = json_path(spec, "updateStrategy", "primary", "selector", NULL);
+    if (!cached->spec.has_primary)
+        return;
+    cached->primary_text = selector_print(selector);
+    const char *remedy = "select the label that marks the primary pod, such as role=primary";
+    if (!cached->primary_text || !*cached->primary_text)
+        spec_complain(&cached->bad_setting, "spec.updateStrategy.primary.selector is empty or invalid: %s.",
+                      remedy);
+    else if (selector_matches(selector, json_path(spec, "template", "metadata", "labels", NULL)))
+        spec_complain(&cached->bad_setting,
+                      "spec.updateStrategy.primary.selector matches the labels of spec.template, so every "
+                      "pod would be a primary: %s.",
+                      remedy);
+    else
+        cached->primary = json_print(selector);
+}
+
+bool cached_set_is_primary(const struct cached_set *set, const struct cached_pod *pod)
+{
+    if (!set->primary)
+        return false;
+    CLEANUP_FREE char *labels = cached_pod_labels(pod);
+    return selector_matches_text(set->primary, labels);
+}
+
+static void read_budget(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *node = json_path(spec, "updateStrategy", "podDisruptionBudget", NULL);
+    const char *name = json_path_str(spec, "updateStrategy", "podDisruptionBudget", NULL);
+    if (!node || cJSON_IsNull(node) || str_equal(name, ""))
+        return;
+    if (name && strlen(name) <= OBJECT_NAME_MAX && !strpbrk(name, "/%") && name[0] != '.')
+        cached->budget = xstrdup(name);
+    else
+        spec_complain(&cached->bad_setting, "spec.updateStrategy.podDisruptionBudget must be the name of a "
+                                            "PodDisruptionBudget in this namespace.");
+}
+
+static bool check_hook(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *template)
+{
+    const cJSON *containers = json_path(template, "spec", "containers", NULL);
+    const char *restart = json_path_str(template, "spec", "restartPolicy", NULL);
+    const cJSON *own = json_path(template, "metadata", "labels", NULL);
+    CLEANUP_JSON cJSON *labels = cJSON_IsObject(own) ? json_copy(own) : json_new_object();
+    json_set_str(labels, NEOSET_HOOK_LABEL, cached->name);
+    if (!cJSON_IsArray(containers) || !json_str(containers->child, "name"))
+        spec_complain(&cached->bad_setting,
+                      "spec.hooks.%s.template.spec.containers needs a container with a name.", name);
+    else if (restart && *restart && !str_equal(restart, "Never"))
+        spec_complain(&cached->bad_setting, "spec.hooks.%s.template.spec.restartPolicy must be Never.", name);
+    else if (selector_matches(json_get(spec, "selector"), labels))
+        spec_complain(&cached->bad_setting,
+                      "the labels of spec.hooks.%s.template match spec.selector, so its pod would be taken "
+                      "for a member: give it other labels.",
+                      name);
+    else
+        return true;
+    return false;
+}
+
+static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_kind kind)
+{
+    const char *name = hook_kind_text(kind);
+    const cJSON *node = json_path(spec, "hooks", name, NULL), *template = json_get(node, "template");
+    if (!node || cJSON_IsNull(node))
+        return;
+    bool is_valid = check_hook(cached, spec, name, template);
+    struct hook_spec *hook = &cached->hooks[kind];
+    hook->timeout_seconds = json_int64_or(node, "timeoutSeconds", HOOK_TIMEOUT_S);
+    if (hook->timeout_seconds < 1 || hook->timeout_seconds > HOOK_TIMEOUT_MAX_S) {
+        spec_complain(&cached->bad_setting, "spec.hooks.%s.timeoutSeconds must be an integer from 1 to %d.",
+                      name, HOOK_TIMEOUT_MAX_S);
+        hook->timeout_seconds = HOOK_TIMEOUT_S;
+        is_valid = false;
+    }
+    hook->template_text = is_valid ? json_print(template) : NULL;
+    CLEANUP_FREE char *text = json_print_sorted(node);
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(text, strlen(text), digest);
+    hook->digest = hex_encode(digest, HOOK_DIGEST_LENGTH / 2);
+}
+
+void object_read_database(struct cached_set *cached, const cJSON *spec)
+{
+    read_primary(cached, spec);
+    read_budget(cached, spec);
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
+        read_hook(cached, spec, kind);
+}

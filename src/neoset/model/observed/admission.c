@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/observed/admission.h"
+
+#include "control/resolve.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/template.h"
+
+static const char *const lists[] = {"containers", "initContainers"};
+
+/* The pod's container of the same name as `container`, or NULL. */
+static cJSON *find_namesake(const cJSON *pod, size_t list, const cJSON *container)
+{
+    cJSON *item = NULL;
+    cJSON_ArrayForEach (item, json_path(pod, "spec", lists[list], NULL))
+        if (str_equal(json_str(item, "name"), json_str(container, "name")))
+            return item;
+    return NULL;
+}
+
+void admission_check_copy(struct admission_check *to, const struct admission_check *from)
+{
+    *to = (struct admission_check){from->kind, xstrdup(from->key), json_copy(from->bodies),
+                                   xstrdup_or_null(from->pod), from->images ? json_copy(from->images) : NULL};
+}
+
+void admission_check_done(struct admission_check *check)
+{
+    free(check->key);
+    json_delete(check->bodies);
+    free(check->pod);
+    json_delete(check->images);
+}
+
+bool admission_exceeds_limit(const char *message)
+{
+    return strstr(message, "exceeded quota") || strstr(message, " per Container ") ||
+           strstr(message, " per Pod ");
+}
+
+char *admission_images_key(const char *revision)
+{
+    return xasprintf("images/%s", revision);
+}
+
+cJSON *admission_images(const cJSON *sent, const cJSON *admitted)
+{
+    cJSON *images = json_new_object();
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(admitted, "spec", lists[i], NULL)) {
+            const char *name = json_str(container, "name"), *image = json_str(container, "image");
+            if (name && image && object_find_item(json_path(sent, "spec", lists[i], NULL), "name", name))
+                json_set_str(images, name, image);
+        }
+    }
+    return images;
+}
+
+static char *first_other_image(const cJSON *expected, const cJSON *admitted)
+{
+    CLEANUP_JSON cJSON *images = admission_images(admitted, admitted);
+    const cJSON *image = NULL;
+    cJSON_ArrayForEach (image, expected)
+        if (!str_equal(image->valuestring, json_str(images, image->string)))
+            return xstrdup(image->string);
+    return NULL;
+}
+
+static char *first_other_size(const cJSON *sent, const cJSON *admitted)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(sent, "spec", lists[list], NULL))
+            if (!step_is_contained(container, find_namesake(admitted, list, container)))
+                return xstrdup(json_str(container, "name"));
+    }
+    return NULL;
+}
+
+void admission_level_spec(cJSON *before, const cJSON *after)
+{
+    CLEANUP_JSON cJSON *old = json_copy(before);
+    json_set_item(before, "spec", json_copy(json_get(after, "spec")));
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(before, "spec", lists[list], NULL)) {
+            const cJSON *resources = json_get(find_namesake(old, list, container), "resources");
+            if (resources && cJSON_IsObject(container))
+                json_set_item(container, "resources", json_copy(resources));
+        }
+    }
+}
+
+/* Removes from an admitted pod the CPU and memory of the containers that the two sent pods size differently.
+ */
+static void drop_resized(cJSON *admitted, const cJSON *sent, const cJSON *other)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(sent, "spec", lists[list], NULL)) {
+            struct resources one = resources_read(json_get(container, "resources"));
+            struct resources two =
+                resources_read(json_get(find_namesake(other, list, container), "resources"));
+            cJSON *own = find_namesake(admitted, list, container);
+            if (own && !resources_equal(&one, &two))
+                resources_remove(own);
+        }
+    }
+}
+
+/* The spec of the admitted pod, and the labels and annotations that admission set. */
+static cJSON *admitted_parts(const cJSON *sent, const cJSON *admitted)
+{
+    static const char *const maps[] = {"labels", "annotations"};
+    cJSON *result = json_new_object();
+    const cJSON *spec = json_get(admitted, "spec");
+    json_add_item(result, "spec", spec ? json_copy(spec) : json_new_object());
+    cJSON *metadata = json_add_object(result, "metadata");
+    for (size_t i = 0; i < ARRAY_SIZE(maps); i++) {
+        cJSON *added = json_add_object(metadata, maps[i]);
+        const cJSON *own = json_path(sent, "metadata", maps[i], NULL), *member = NULL;
+        cJSON_ArrayForEach (member, json_path(admitted, "metadata", maps[i], NULL)) {
+            if (member->string && !str_equal(json_str(own, member->string), member->valuestring))
+                json_set_item(added, member->string, json_copy(member));
+        }
+    }
+    return result;
+}
+
+/* A copy of node in which null replaces each value that differs between first and again. */
+static cJSON *without_noise(const cJSON *node, const cJSON *first, const cJSON *again)
+{
+    if (!first || !again || json_equal(first, again))
+        return json_copy(node);
+    if (!node->child)
+        return cJSON_CreateNull();
+    cJSON *copy = cJSON_IsObject(node) ? json_new_object() : json_new_array();
+    const cJSON *a = first->child, *b = again->child, *child = NULL;
+    cJSON_ArrayForEach (child, node) {
+        if (cJSON_IsObject(node))
+            json_set_item(
+                copy, child->string,
+                without_noise(child, json_get(first, child->string), json_get(again, child->string)));
+        else
+            json_append_item(copy, without_noise(child, a, b));
+        a = a ? a->next : NULL;
+        b = b ? b->next : NULL;
+    }
+    return copy;
+}
+
+char *admission_difference(const struct admission_check *check, const cJSON *responses)
+{
+    char *resized =
+        check->kind == ADMISSION_RESIZE ? first_other_size(check->bodies->child, responses->child) : NULL;
+    if (resized)
+        return resized;
+    if (check->kind != ADMISSION_INJECTION)
+        return first_other_image(check->images, responses->child);
+    PRE(cJSON_GetArraySize(responses) == 3);
+    const cJSON *sent = check->bodies->child, *admitted = responses->child;
+    CLEANUP_JSON cJSON *first = admitted_parts(sent, admitted);
+    CLEANUP_JSON cJSON *changed = admitted_parts(sent->next, admitted->next);
+    CLEANUP_JSON cJSON *again = admitted_parts(sent->next->next, admitted->next->next);
+    CLEANUP_JSON cJSON *before = without_noise(first, first, again);
+    CLEANUP_JSON cJSON *after = without_noise(changed, first, again);
+    drop_resized(before, sent, sent->next);
+    drop_resized(after, sent, sent->next);
+    return template_first_difference(before, after);
+}

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/observed/outage.h"
+
+#include "journal/history.h"
+
+#include <utlist.h>
+
+/* Timestamps in objects are whole seconds, and come from other clocks. */
+#define TOLERANCE_US (2 * US_PER_S)
+
+static bool is_up(const struct cached_pod *pod)
+{
+    return pod && pod->ready == IS_TRUE && !pod->deleting;
+}
+
+static bool is_desired(const struct cached_set *set, int ordinal)
+{
+    return set && !set->deleting && ordinal >= set->spec.start &&
+           ordinal - set->spec.start < set->spec.replicas;
+}
+
+/* An event that arrives promptly supplies the fraction that its timestamp lacks. */
+static int64_t refine(int64_t stamp_us, int64_t now_us)
+{
+    if (stamp_us <= 0)
+        return now_us;
+    return now_us - stamp_us < TOLERANCE_US ? MIN(now_us, stamp_us + US_PER_S) : stamp_us;
+}
+
+static int64_t down_since(const struct cached_pod *pod, int64_t now_us)
+{
+    int64_t since_us = pod->ready == IS_TRUE ? now_us : refine(pod->ready_changed_us, now_us);
+    if (pod->deleting)
+        return MIN(since_us, refine(pod->deletion_us - pod->deletion_grace_seconds * US_PER_S, now_us));
+    return since_us;
+}
+
+static struct outage *find(const struct outages *outages, int ordinal)
+{
+    struct outage *outage = NULL;
+    HASH_FIND_INT(outages->open, &ordinal, outage);
+    return outage;
+}
+
+static void enqueue(struct outages *outages, struct outage *outage)
+{
+    DL_APPEND(outages->unrecorded, outage);
+    outages->unrecorded_count++;
+}
+
+void outages_dequeue(struct outages *outages, struct outage *outage)
+{
+    DL_DELETE(outages->unrecorded, outage);
+    outages->unrecorded_count--;
+    outage->down_recorded = true;
+    if (outage->has_ended)
+        free(outage);
+}
+
+static struct outage *begin(struct outages *outages, int ordinal, int64_t down_us, enum outage_bound bound,
+                            int64_t now_us)
+{
+    struct outage *outage = xcalloc(1, sizeof(*outage));
+    *outage = (struct outage){.ordinal = ordinal,
+                              .down_us = down_us,
+                              .seen_us = now_us,
+                              .bound = bound,
+                              .ready_at_down = outages->ready};
+    HASH_ADD_INT(outages->open, ordinal, outage);
+    enqueue(outages, outage);
+    return outage;
+}
+
+/* pod is down, or NULL after its deletion. */
+static void take_reason(struct outage *outage, const struct cached_set *set, const struct cached_pod *pod)
+{
+    if (!outage || outage->has_trouble)
+        return;
+    if (pod && pod->trouble) {
+        outage->has_trouble = true;
+        outage->reason = pod->trouble->cause;
+        outage->has_exit_code = pod->trouble->has_exit_code;
+        outage->exit_code = pod->trouble->exit_code;
+    } else if (!outage->reason && !outage->down_recorded) {
+        const struct rollout_status *rollout = &set->rollout;
+        bool is_updating =
+            (pod && pod->gate == IS_FALSE) || (ordinals_has(&rollout->selected, outage->ordinal) &&
+                                               !ordinals_has(&rollout->done, outage->ordinal));
+        outage->reason = is_updating             ? HISTORY_REASON_UPDATING
+                         : !pod || pod->deleting ? HISTORY_REASON_DELETED
+                                                 : HISTORY_REASON_NOT_READY;
+    }
+}
+
+static void set_up(struct outages *outages, struct outage *outage, int64_t up_us)
+{
+    outage->up_us = MAX(up_us, outage->down_us);
+    outage->ready_at_up = outages->ready;
+    if (outage->is_flapping)
+        outages->expire_us = MIN(outages->expire_us, outage->up_us + OUTAGE_STEADY_US);
+}
+
+static void end(struct outages *outages, struct outage *outage)
+{
+    PRE(outages->open);
+    HASH_DEL(outages->open, outage);
+    outage->has_ended = true;
+    if (outage->down_recorded)
+        enqueue(outages, outage);
+}
+
+void outages_done(struct outages *outages)
+{
+    while (outages->open)
+        end(outages, outages->open);
+    struct outage *outage = NULL, *next = NULL;
+    DL_FOREACH_SAFE (outages->unrecorded, outage, next) {
+        free(outage);
+    }
+    *outages = (struct outages){0};
+}
+
+void outages_restore(struct outages *outages, int ordinal, const struct outage *down)
+{
+    struct outage *earlier = find(outages, ordinal);
+    if (down) {
+        struct outage *outage = xcalloc(1, sizeof(*outage));
+        *outage = *down;
+        outage->ordinal = ordinal;
+        outage->down_recorded = true;
+        HASH_ADD_INT(outages->open, ordinal, outage);
+    }
+    if (earlier) {
+        HASH_DEL(outages->open, earlier);
+        free(earlier);
+    }
+}
+
+/* --- events --------------------------------------------------------------------------------------------- */
+
+static void observe_down(struct outages *outages, struct pod_slot *slot, const struct cached_pod *after,
+                         int64_t now_us)
+{
+    const struct cached_pod *before = slot->cached;
+    if (now_us - before->ready_changed_us >= OUTAGE_STEADY_US)
+        slot->outages = 0;
+    if (!after || !str_equal(before->uid, after->uid)) {
+        /* The event that marked the pod as terminating was missed. */
+        begin(outages, before->ordinal, now_us, OUTAGE_AT_LEAST, now_us);
+    } else if (slot->outages < OUTAGES_BEFORE_FLAPPING) {
+        slot->outages++;
+        begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_EXACT, now_us);
+    } else {
+        begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_AT_MOST, now_us)->is_flapping =
+            true;
+    }
+}
+
+void outages_observe(struct outages *outages, const struct cached_set *set, struct pod_slot *slot,
+                     const struct cached_pod *after, int64_t now_us)
+{
+    const struct cached_pod *before = slot->cached;
+    PRE(before || after);
+    int ordinal = after ? after->ordinal : before->ordinal;
+    outages->seen_us = now_us;
+    outages->ready += (int)is_up(after) - (int)is_up(before);
+    /* An update or a new pod may be the fix for flapping. */
+    bool is_renewed = !before || !after || !str_equal(before->revision, after->revision);
+    if (is_renewed)
+        slot->outages = 0;
+    struct outage *outage = find(outages, ordinal);
+    if (!outage) {
+        if (is_up(before) && !is_up(after) && is_desired(set, ordinal) &&
+            str_equal(before->owner_uid, set->uid))
+            observe_down(outages, slot, after, now_us);
+        take_reason(find(outages, ordinal), set, after);
+        return;
+    }
+    outage->seen_us = now_us;
+    outage->is_flapping = outage->is_flapping && !is_renewed;
+    if (!is_up(after)) {
+        take_reason(outage, set, after);
+        outage->flaps += outage->up_us != 0;
+        outage->up_us = 0;
+        return;
+    }
+    if (!outage->up_us) {
+        int64_t up_us = refine(after->ready_changed_us, now_us);
+        set_up(outages, outage, up_us < outage->down_us ? now_us : up_us); /* the node's clock may lag */
+    }
+    if (!outage->is_flapping)
+        end(outages, outage);
+}
+
+void outages_expire(struct outages *outages, const struct cached_set *set, bool is_watched, int64_t now_us)
+{
+    int64_t again_us = INT64_MAX;
+    struct outage *outage = NULL, *next = NULL;
+    HASH_ITER (hh, outages->open, outage, next) {
+        if (is_desired(set, outage->ordinal)) {
+            if (outage->up_us && now_us - outage->up_us >= OUTAGE_STEADY_US && is_watched)
+                end(outages, outage);
+            else if (outage->up_us)
+                again_us = MIN(again_us, outage->up_us + OUTAGE_STEADY_US);
+            continue;
+        }
+        if (!is_watched && outage->bound == OUTAGE_EXACT)
+            outage->bound = OUTAGE_AT_LEAST;
+        outage->was_removed = !outage->up_us;
+        if (outage->was_removed)
+            set_up(outages, outage, is_watched || outage->bound == OUTAGE_AT_MOST ? now_us : outage->seen_us);
+        end(outages, outage);
+    }
+    outages->expire_us = again_us;
+}
+
+/* --- after a time without events ------------------------------------------------------------------------ */
+
+/* A pod shows only its last transition, so it may have been Ready at any time before that. */
+static void resync_open(struct outages *outages, struct outage *outage, const struct cached_pod *pod,
+                        int64_t now_us)
+{
+    bool has_changed = is_up(pod) || pod->created_us > outages->seen_us + TOLERANCE_US ||
+                       (pod->was_ready && down_since(pod, now_us) > outage->seen_us + US_PER_S);
+    if (outage->is_flapping)
+        outage->up_us = 0;
+    if (!has_changed)
+        return;
+    if (outage->bound == OUTAGE_AT_LEAST) {
+        /* Neither end is known. Keep the part that was observed. */
+        set_up(outages, outage, outage->seen_us);
+        end(outages, outage);
+        return;
+    }
+    outage->bound = OUTAGE_AT_MOST;
+    if (!is_up(pod))
+        return;
+    set_up(outages, outage, pod->ready_changed_us + US_PER_S); /* rounded up */
+    if (!outage->is_flapping)
+        end(outages, outage);
+}
+
+/* The pod turned Ready while no controller watched, and not for the first time. */
+static bool has_recovered_unseen(const struct outages *outages, const struct cached_pod *pod,
+                                 bool all_were_ready)
+{
+    return all_were_ready && pod->created_us < outages->seen_us &&
+           pod->ready_changed_us > outages->seen_us + TOLERANCE_US &&
+           (cached_pod_restarts(pod) > 0 || pod->ready_changed_us - pod->created_us > OUTAGE_STEADY_US);
+}
+
+static void resync_pod(struct outages *outages, const struct cached_pod *pod, bool all_were_ready,
+                       int64_t now_us)
+{
+    struct outage *outage = find(outages, pod->ordinal);
+    if (outage) {
+        resync_open(outages, outage, pod, now_us);
+    } else if (is_up(pod) && has_recovered_unseen(outages, pod, all_were_ready)) {
+        outage = begin(outages, pod->ordinal, pod->ready_changed_us, OUTAGE_AT_LEAST, now_us);
+        outage->ready_at_down--;
+        set_up(outages, outage, pod->ready_changed_us);
+        end(outages, outage);
+    }
+    if (!is_up(pod) && pod->was_ready && !find(outages, pod->ordinal))
+        begin(outages, pod->ordinal, down_since(pod, now_us), OUTAGE_EXACT, now_us);
+}
+
+/* Tells a lost pod from a new replica, by the status that the last leader wrote. */
+static bool has_existed(const struct cached_set *set, const cJSON *status, int ordinal)
+{
+    const struct rollout_status *rollout = &set->rollout;
+    return ordinal - set->spec.start < json_int64_or(status, "replicas", 0) &&
+           (ordinals_has(&rollout->done, ordinal) ||
+            (rollout->current_was_available &&
+             (set->spec.start == 0 || set->observed_generation == set->generation)));
+}
+
+void outages_resync(struct outages *outages, const struct set_group *group, int64_t now_us)
+{
+    const struct cached_set *set = group->set;
+    outages->ready = 0;
+    for (size_t i = 0; i < group->pod_count; i++)
+        outages->ready += is_up(group->pods[i].cached);
+    outages_expire(outages, set, false, now_us);
+    CLEANUP_JSON cJSON *status = NULL;
+    if (set->summary)
+        (void)json_parse(set->summary, strlen(set->summary), &status, NULL);
+    bool all_were_ready = json_int64_or(status, "readyReplicas", 0) >= json_int64_or(status, "replicas", 1);
+    size_t at = 0;
+    for (int ordinal = set->spec.start; ordinal < INT32_MAX && is_desired(set, ordinal); ordinal++) {
+        while (at < group->pod_count && group->pods[at].cached->ordinal < ordinal)
+            at++;
+        const struct cached_pod *pod = at < group->pod_count ? group->pods[at].cached : NULL;
+        if (pod && pod->ordinal == ordinal) {
+            if (str_equal(pod->owner_uid, set->uid))
+                resync_pod(outages, pod, all_were_ready, now_us);
+            if (!is_up(pod))
+                take_reason(find(outages, ordinal), set, pod);
+            continue;
+        }
+        struct outage *outage = find(outages, ordinal);
+        if (outage)
+            outage->up_us = 0;
+        else if (has_existed(set, status, ordinal))
+            take_reason(begin(outages, ordinal, now_us, OUTAGE_AT_LEAST, now_us), set, NULL);
+    }
+    outages->seen_us = now_us;
+}

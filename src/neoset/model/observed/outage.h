@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The outages of one NeoSet's pods. An outage begins when a Ready pod turns not Ready or is deleted, and ends
+ * when a pod of that name is Ready. A Ready pod takes no memory here. No I/O; all times are wall times. */
+#pragma once
+
+#include "base/time_text.h"
+#include "neoset/model/cache/cache.h"
+
+/* A pod that stays Ready this long has recovered. The kubelet resets its back-off after the same time. */
+#define OUTAGE_STEADY_US (600 * US_PER_S)
+/* After this many outages without recovery, further ones are merged into one. */
+enum { OUTAGES_BEFORE_FLAPPING = 10 };
+
+enum outage_bound { OUTAGE_EXACT, OUTAGE_AT_LEAST, OUTAGE_AT_MOST };
+
+struct outage {
+    UT_hash_handle hh;          /* in `open`, until it has ended */
+    struct outage *prev, *next; /* in `unrecorded`, until the journal is up to date */
+    int64_t down_us;
+    int64_t up_us;      /* 0 while the pod is down */
+    int64_t seen_us;    /* the last observation */
+    const char *reason; /* static: the first trouble, or else one of HISTORY_REASON_*; NULL: unknown */
+    int exit_code;
+    bool has_exit_code;
+    bool has_trouble;
+    int ordinal;
+    int ready_at_down; /* Ready pods after each transition */
+    int ready_at_up;
+    int flaps; /* Ready periods that were merged into it */
+    enum outage_bound bound;
+    bool is_flapping; /* it ends only when the pod has recovered */
+    bool has_ended;
+    bool was_removed; /* it ended because the pod is no longer desired */
+    bool down_recorded;
+};
+
+struct outages {
+    struct outage *open; /* by ordinal */
+    struct outage *unrecorded;
+    size_t unrecorded_count;
+    int64_t seen_us;   /* the pods were watched until then; 0: never */
+    int64_t expire_us; /* a flapping pod may have recovered by then; INT64_MAX: none */
+    int ready;
+};
+
+void outages_done(struct outages *outages);
+/* Replays a `down` note (an outage to copy) or an `up` note (NULL) of an earlier run. */
+void outages_restore(struct outages *outages, int ordinal, const struct outage *down);
+/* Catches up with a list of pods, after a time without events. group->set must exist. */
+void outages_resync(struct outages *outages, const struct set_group *group, int64_t now_us);
+/* slot->cached (NULL for a new pod) is about to be replaced by after (NULL for a deleted pod). */
+void outages_observe(struct outages *outages, const struct cached_set *set, struct pod_slot *slot,
+                     const struct cached_pod *after, int64_t now_us);
+/* Ends the outages of pods that have recovered or are no longer desired; set is NULL after its deletion.
+ * is_watched: no event was missed up to now. Call it at expire_us, and when the NeoSet changes. */
+void outages_expire(struct outages *outages, const struct cached_set *set, bool is_watched, int64_t now_us);
+/* Takes an outage out of `unrecorded`, and frees it if it has ended. */
+void outages_dequeue(struct outages *outages, struct outage *outage);

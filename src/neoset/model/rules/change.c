@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/change_internal.h"
+
+#include "neoset/model/cache/object_read.h"
+
+void change_recreate_because(struct pod_change *change, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    APPEND(change->reasons, change->reason_count, xvasprintf(format, args));
+    va_end(args);
+}
+
+static bool has_container_that_never_ran(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (!pod->containers[i].container_id || !pod->containers[i].image_id)
+            return true;
+    return false;
+}
+
+/* Without observedGeneration, a patch is verified by comparing the containers before and after it. */
+static void check_kubelet(struct pod_change *change, const struct change_input *input)
+{
+    if (!input->pod || !completion_is_old_kubelet(input->pod))
+        return;
+    if (input->is_unverified)
+        change_recreate_because(
+            change, "its kubelet does not report observedGeneration, and an earlier update is unfinished");
+    if (has_container_that_never_ran(input->pod))
+        change_recreate_because(
+            change, "its kubelet does not report observedGeneration, and a container has not run yet");
+}
+
+static const char *injector_key(const cJSON *changed)
+{
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, changed)
+        if (strstr(member->string, "inject") || strstr(member->string, "sidecar"))
+            return member->string;
+    return NULL;
+}
+
+/* Admission injects only when a pod is created. If the dry runs could not tell, go by the changed keys. */
+static void check_injection(struct pod_change *change, const struct change_input *input)
+{
+    if (input->injection.state == ADMISSION_DIFFERS)
+        change_recreate_because(change, "the new %s change what admission injects (%s)",
+                                template_diff_has_metadata(input->diff) ? "labels or annotations"
+                                                                        : "resources",
+                                input->injection.detail);
+    if (input->injection.state != ADMISSION_REJECTED)
+        return;
+    const char *key = injector_key(input->diff->labels);
+    key = key ? key : injector_key(input->diff->annotations);
+    if (key)
+        change_recreate_because(change, "%s may change what admission injects", key);
+}
+
+static void check_templates(struct pod_change *change, const struct change_input *input)
+{
+    const struct template_diff *diff = input->diff;
+    if (diff->recreate)
+        change_recreate_because(change, "%s changes", diff->recreate);
+    const cJSON *annotation = diff->annotations->child;
+    while (annotation && template_is_checksum(annotation->string))
+        annotation = annotation->next;
+    if (!diff->recreate && input->strategy == NEOSET_ROLLING_UPDATE && annotation)
+        change_recreate_because(change, "metadata.annotations[%s] changes", annotation->string);
+}
+
+/* --- images --------------------------------------------------------------------------------------------- */
+
+static void patch_image(struct pod_change *change, const char *container, enum container_role role,
+                        const char *from, const char *to)
+{
+    APPEND(change->patch.images, change->patch.image_count,
+           (struct image_difference){xstrdup(container), xstrdup(from), xstrdup(to), role});
+}
+
+static bool patches_image(const struct pod_change *change, const char *container)
+{
+    for (size_t i = 0; i < change->patch.image_count; i++)
+        if (str_equal(change->patch.images[i].container, container))
+            return true;
+    return false;
+}
+
+bool change_restarts_for_image(const struct pod_change *change, const char *container)
+{
+    for (size_t i = 0; i < change->patch.image_count; i++) {
+        const struct image_difference *image = &change->patch.images[i];
+        if (image->role != ROLE_INIT && str_equal(image->container, container))
+            return !str_equal(image->from, image->to);
+    }
+    return false;
+}
+
+static size_t count_restarted(const struct template_diff *patch)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < patch->image_count; i++)
+        count += patch->images[i].role != ROLE_INIT;
+    return count;
+}
+
+/* Each container gets the image that it would have in a new pod. That also corrects an edited image, and
+ * keeps to a registry mirror that admission applies only on create. */
+static void find_images(struct pod_change *change, const struct change_input *input)
+{
+    const struct cached_pod *pod = input->pod;
+    for (size_t i = 0; i < input->diff->image_count; i++) {
+        const struct image_difference *image = &input->diff->images[i];
+        const struct cached_container *live = pod ? cached_pod_container(pod, image->container) : NULL;
+        const char *admitted = json_str(input->images.images, image->container);
+        patch_image(change, image->container, image->role,
+                    live && live->spec_image ? live->spec_image : image->from,
+                    admitted ? admitted : image->to);
+    }
+    for (size_t i = 0; pod && i < pod->container_count; i++) {
+        const struct cached_container *live = &pod->containers[i];
+        const char *admitted = json_str(input->images.images, live->name);
+        if (admitted && live->spec_image && !live->sidecar && !str_equal(admitted, live->spec_image) &&
+            !patches_image(change, live->name))
+            patch_image(change, live->name, ROLE_CONTAINER, live->spec_image, admitted);
+    }
+}
+
+/* A patched init container runs again only when the pod's sandbox is replaced. */
+static void check_init_image(struct pod_change *change, const struct change_input *input, const char *name)
+{
+    if (!in_place_keeps_init(&input->options, name))
+        change_recreate_because(change, "spec.initContainers[%s].image changes", name);
+    else if (input->pod && !input->pod->initialized)
+        change_recreate_because(
+            change, "the image of init container %s changes, and the pod is not initialized", name);
+}
+
+static void check_sidecar_image(struct pod_change *change, const struct cached_pod *pod, const char *name)
+{
+    const struct cached_container *live = pod ? cached_pod_container(pod, name) : NULL;
+    /* They would stop in any order, and the other would not wait for the sidecar's startup probe. */
+    if (count_restarted(&change->patch) > 1)
+        change_recreate_because(change, "the image of sidecar %s changes together with another one", name);
+    /* Until its startup probe gives up, a sidecar ignores a new image. */
+    else if (pod && (!live || live->state != CONTAINER_RUNNING || !live->started))
+        change_recreate_because(change, "the image of sidecar %s changes, and it has not started", name);
+    else if (pod && pod->observed_generation == 0)
+        change_recreate_because(change, "the image of sidecar %s changes, and its kubelet is too old", name);
+}
+
+static void check_images(struct pod_change *change, const struct change_input *input)
+{
+    const struct cached_pod *pod = input->pod;
+    for (size_t i = 0; i < change->patch.image_count; i++) {
+        const struct image_difference *image = &change->patch.images[i];
+        if (image->role == ROLE_INIT)
+            check_init_image(change, input, image->container);
+        else if (image->role == ROLE_SIDECAR)
+            check_sidecar_image(change, pod, image->container);
+    }
+    for (size_t i = 0; pod && i < pod->container_count; i++) {
+        const char *admitted = json_str(input->images.images, pod->containers[i].name);
+        if (pod->containers[i].sidecar && admitted && !str_equal(admitted, pod->containers[i].spec_image) &&
+            !patches_image(change, pod->containers[i].name))
+            change_recreate_because(change, "its sidecar %s has another image than in a new pod",
+                                    pod->containers[i].name);
+    }
+    if (pod && input->images.state == ADMISSION_REJECTED && input->diff->image_count > 0 &&
+        cached_pod_find_other_image(pod, input->revision_images))
+        change_recreate_because(
+            change, "its images differ from its revision's, and no dry run shows those of a new pod");
+    if (input->patch.state == ADMISSION_DIFFERS)
+        change_recreate_because(change, "admission would change the image of container %s in the patch",
+                                input->patch.detail);
+}
+
+/* --- checksums ------------------------------------------------------------------------------------------ */
+
+/* A container or sidecar of the template that keeps running, or NULL. Sidecars never restart with the rest.
+ */
+static const char *find_not_restarted(const struct pod_change *change, const cJSON *template)
+{
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_path(template, "spec", "containers", NULL))
+        if (!change_restarts_for_image(change, json_str(container, "name")))
+            return json_str(container, "name");
+    cJSON_ArrayForEach (container, json_path(template, "spec", "initContainers", NULL))
+        if (object_is_sidecar(container))
+            return json_str(container, "name");
+    return NULL;
+}
+
+/* A new checksum asks that everything reads its configuration again. */
+static void check_checksum(struct pod_change *change, const struct change_input *input)
+{
+    const struct template_diff *diff = input->diff;
+    if (!diff->checksum)
+        return;
+    const char *running = find_not_restarted(change, diff->to),
+               *init = template_init_reading_config(diff->to);
+    if (!input->options.restart_with_image)
+        change_recreate_because(change, "%s changes", diff->checksum);
+    else if (running)
+        change_recreate_because(change, "%s changes, and container %s would not restart", diff->checksum,
+                                running);
+    else if (init)
+        change_recreate_because(change, "%s changes, and init container %s reads a ConfigMap or Secret",
+                                diff->checksum, init);
+}
+
+/* --- the result ----------------------------------------------------------------------------------------- */
+
+static enum change_method patch_method(const struct template_diff *patch)
+{
+    bool is_explained = patch->image_count > 0 || patch->resources;
+    if (count_restarted(patch) > 0 || patch->recreate || (patch->spec_differs && !is_explained))
+        return CHANGE_RESTART;
+    return is_explained || template_diff_has_metadata(patch) ? CHANGE_METADATA : CHANGE_NONE;
+}
+
+static enum change_method resize_method(const struct pod_change *change)
+{
+    for (size_t i = 0; i < change->resize_count; i++)
+        if (change->resizes[i].restarts)
+            return CHANGE_RESTART;
+    return change->resize_count > 0 ? CHANGE_RESIZE : CHANGE_NONE;
+}
+
+bool pod_change_sends_resize(const struct pod_change *change)
+{
+    for (size_t i = 0; i < change->resize_count; i++)
+        if (!resources_equal(&change->resizes[i].from, &change->resizes[i].to))
+            return true;
+    return false;
+}
+
+struct pod_change pod_change_classify(const struct change_input *input)
+{
+    struct pod_change change = {0};
+    if (input->diff) {
+        change.patch = *input->diff;
+        change.patch.images = NULL;
+        change.patch.image_count = 0;
+        find_images(&change, input);
+    }
+    enum change_method method = input->diff ? patch_method(&change.patch) : CHANGE_RECREATE;
+    /* Version 0.1 made separate revisions of templates that differ only in spelling. */
+    if (input->strategy == NEOSET_RECREATE && (method != CHANGE_NONE || input->resize.state != RESIZE_NONE))
+        change_recreate_because(&change, "the update strategy is Recreate");
+    if (!input->diff)
+        change_recreate_because(&change, "its revision %s is not known",
+                                input->pod && input->pod->revision ? input->pod->revision : "(none)");
+    check_kubelet(&change, input);
+    if (input->patch.state == ADMISSION_INVALID)
+        change_recreate_because(&change, "the API server rejected the patch: %s", input->patch.detail);
+    if (input->diff) {
+        check_templates(&change, input);
+        check_images(&change, input);
+        change_find_resizes(&change, input);
+        check_checksum(&change, input);
+        check_injection(&change, input);
+    }
+    change.method = change.reason_count > 0 ? CHANGE_RECREATE : MAX(method, resize_method(&change));
+    change.leaves_service = change.method >= CHANGE_RESTART || input->is_unverified;
+    return change;
+}
+
+static bool keeps_pod(const struct change_input *input)
+{
+    CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(input);
+    return change.method != CHANGE_RECREATE;
+}
+
+/* Turns the option off if the pod is kept without it. True if it is needed. */
+static bool is_needed(struct change_input *input, bool *option)
+{
+    *option = false;
+    *option = !keeps_pod(input);
+    return *option;
+}
+
+char *pod_change_advice(const struct change_input *input)
+{
+    enum { ADVICE_MAX = 4096 };
+    const struct template_diff *diff = input->diff;
+    const struct in_place_options *own = &input->options;
+    if (!diff || keeps_pod(input))
+        return NULL;
+    struct change_input all = *input;
+    all.options =
+        (struct in_place_options){.restart_with_image = true, .resize_cpu = true, .resize_memory = true};
+    CLEANUP_BUF struct buf names = BUF_INIT(ADVICE_MAX), text = BUF_INIT(ADVICE_MAX);
+    bool lacks_init = false;
+    for (size_t i = 0; i < diff->image_count; i++) {
+        const char *name = diff->images[i].container;
+        if (diff->images[i].role != ROLE_INIT || !in_place_keep_init(&all.options, name))
+            continue;
+        buf_addf(&names, "%s%s", names.length ? ", " : "", name);
+        lacks_init = lacks_init || !in_place_keeps_init(own, name);
+    }
+    if (!keeps_pod(&all))
+        return NULL;
+    if (lacks_init)
+        buf_addf(&text, ", keepInitResults: [%s]", buf_text(&names));
+    if (is_needed(&all, &all.options.restart_with_image) && !own->restart_with_image)
+        buf_add_text(&text, ", onChecksumChange: RestartWithImage");
+    bool cpu = is_needed(&all, &all.options.resize_cpu) || own->resize_cpu;
+    bool memory = is_needed(&all, &all.options.resize_memory) || own->resize_memory;
+    if (cpu != own->resize_cpu || memory != own->resize_memory)
+        buf_addf(&text, ", resize: [%s]", cpu && memory ? "cpu, memory" : cpu ? "cpu" : "memory");
+    return text.length > 0 ? xstrdup(buf_text(&text) + strlen(", ")) : NULL;
+}
+
+void pod_change_done(struct pod_change *change)
+{
+    for (size_t i = 0; i < change->reason_count; i++)
+        free(change->reasons[i]);
+    free(change->reasons);
+    container_resizes_free(change->resizes, change->resize_count);
+    template_diff_done(
+        &(struct template_diff){.images = change->patch.images, .image_count = change->patch.image_count});
+}

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Which CPU and memory values of a pod must change, and whether that is safe while it runs.
+ * ../README.md gives the reason for each rule. */
+#include "neoset/model/rules/change_internal.h"
+
+#include "neoset/model/cache/object_read.h"
+
+static const char *const lists[] = {"containers", "initContainers"};
+
+static const cJSON *containers_of(const cJSON *template, size_t list)
+{
+    return json_path(template, "spec", lists[list], NULL);
+}
+
+static bool is_ordinary_init(const cJSON *container, size_t list)
+{
+    return list == 1 && !object_is_sidecar(container);
+}
+
+static bool policy_restarts(const cJSON *container, enum resource_key key)
+{
+    const cJSON *policy =
+        object_find_item(json_get(container, "resizePolicy"), "resourceName", resource_name(key));
+    return str_equal(json_str(policy, "restartPolicy"), "RestartContainer");
+}
+
+static bool is_allowed(const struct in_place_options *options, enum resource_key key)
+{
+    return resource_is_memory(key) ? options->resize_memory : options->resize_cpu;
+}
+
+/* --- the values ----------------------------------------------------------------------------------------- */
+
+/* Applies the difference between the templates to resize->original. What admission added stays. */
+static void find_values(struct pod_change *change, struct container_resize *resize,
+                        const struct resources *old, const struct resources *new)
+{
+    resize->to = resize->original;
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+        if (old->milli[key] == new->milli[key] && new->milli[key] != RESOURCE_INVALID)
+            continue;
+        const char *side = resource_side(key), *name = resource_name(key);
+        if (old->milli[key] < 0 || new->milli[key] < 0)
+            change_recreate_because(change, "%s.%s of container %s is added or removed", side, name,
+                                    resize->container);
+        else if (resize->original.milli[key] != old->milli[key])
+            change_recreate_because(change, "%s.%s of container %s was set by another client or by admission",
+                                    side, name, resize->container);
+        else
+            resize->to.milli[key] = new->milli[key];
+    }
+}
+
+/* An earlier resize of the container has left nothing to wait for. */
+static bool is_settled(const struct change_input *input, const struct container_resize *earlier)
+{
+    const struct cached_pod *pod = input->pod;
+    return !earlier || input->resize.state == RESIZE_VERIFIED ||
+           (input->resize.state == RESIZE_UNSENT && resources_equal(&earlier->from, &earlier->original) &&
+            pod->resize == POD_RESIZE_NONE && pod->observed_generation == pod->generation);
+}
+
+static void check_keys(struct pod_change *change, const struct change_input *input, const cJSON *container,
+                       struct container_resize *resize)
+{
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+        if (resize->from.milli[key] == resize->to.milli[key])
+            continue;
+        if (!is_allowed(&input->options, key))
+            change_recreate_because(change, "%s.%s of container %s changes", resource_side(key),
+                                    resource_name(key), resize->container);
+        resize->restarts = resize->restarts || policy_restarts(container, key);
+    }
+}
+
+/* The kubelet refuses a limit below the usage, and counts the page cache. */
+static void check_memory_limit(struct pod_change *change, const struct cached_pod *pod,
+                               const cJSON *container, const struct container_resize *resize)
+{
+    struct resources current = resize->from;
+    /* The kubelet has not begun the resize that this one replaces. */
+    if (pod && (pod->resize == POD_RESIZE_DEFERRED || pod->resize == POD_RESIZE_INFEASIBLE))
+        (void)resources_list_find(pod->resources, RESOURCES_STATUS, resize->container, &current);
+    if (resize->to.milli[LIMITS_MEMORY] < current.milli[LIMITS_MEMORY] &&
+        !policy_restarts(container, LIMITS_MEMORY))
+        change_recreate_because(change, "the memory limit of container %s falls", resize->container);
+}
+
+static void find_resize(struct pod_change *change, const struct change_input *input, const cJSON *container,
+                        size_t list)
+{
+    const struct cached_pod *pod = input->pod;
+    const char *name = json_str(container, "name");
+    const cJSON *before =
+        name ? object_find_item(containers_of(input->diff->from, list), "name", name) : NULL;
+    if (!before)
+        return;
+    struct resources old = resources_read(json_get(before, "resources"));
+    struct resources new = resources_read(json_get(container, "resources"));
+    CLEANUP_FREE char *own_name = xstrdup(name);
+    struct container_resize resize = {.container = own_name, .from = old};
+    if (pod)
+        (void)resources_list_find(pod->resources, RESOURCES_SPEC, name, &resize.from);
+    const struct container_resize *earlier = pod ? in_place_state_resize(pod->state, name) : NULL;
+    resize.original = earlier ? earlier->original : resize.from;
+    find_values(change, &resize, &old, &new);
+    bool settled = is_settled(input, earlier);
+    if (settled && resources_equal(&resize.from, &resize.to))
+        return;
+    resize.restarts = !settled && earlier->restarts;
+    check_keys(change, input, container, &resize);
+    if (is_ordinary_init(container, list))
+        resize.restarts = false;
+    else
+        check_memory_limit(change, pod, container, &resize);
+    const struct cached_container *live = pod ? cached_pod_container(pod, name) : NULL;
+    resize.container_id = xstrdup_or_null(!settled ? earlier->container_id
+                                          : live   ? live->container_id
+                                                   : NULL);
+    resize.container = STEAL(own_name);
+    APPEND(change->resizes, change->resize_count, resize);
+}
+
+/* --- what depends on the values ------------------------------------------------------------------------- */
+
+enum qos_class { QOS_BEST_EFFORT, QOS_BURSTABLE, QOS_GUARANTEED };
+
+static enum qos_class qos_class(const cJSON *template)
+{
+    bool has_any = false, is_guaranteed = true;
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, containers_of(template, list)) {
+            struct resources values = resources_read(json_get(container, "resources"));
+            for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+                int64_t limit = values.milli[resource_is_memory(key) ? LIMITS_MEMORY : LIMITS_CPU];
+                has_any = has_any || values.milli[key] > 0;
+                is_guaranteed = is_guaranteed && limit > 0 && values.milli[key] == limit;
+            }
+        }
+    }
+    return !has_any ? QOS_BEST_EFFORT : is_guaranteed ? QOS_GUARANTEED : QOS_BURSTABLE;
+}
+
+static bool variable_reads(const cJSON *variable, const char *reader, const struct container_resize *resize)
+{
+    const cJSON *selector = json_path(variable, "valueFrom", "resourceFieldRef", NULL);
+    const char *source = json_str(selector, "containerName");
+    if (!selector || !str_equal(source && *source ? source : reader, resize->container))
+        return false;
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+        CLEANUP_FREE char *path = xasprintf("%s.%s", resource_side(key), resource_name(key));
+        if (resize->from.milli[key] != resize->to.milli[key] &&
+            str_equal(json_str(selector, "resource"), path))
+            return true;
+    }
+    return false;
+}
+
+static bool is_restarted(const struct pod_change *change, const char *container)
+{
+    for (size_t i = 0; i < change->resize_count; i++)
+        if (change->resizes[i].restarts && str_equal(change->resizes[i].container, container))
+            return true;
+    return change_restarts_for_image(change, container);
+}
+
+/* A variable keeps its value until its container restarts. */
+static void check_variables(struct pod_change *change, const cJSON *template,
+                            const struct container_resize *resize)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *container = NULL, *variable = NULL;
+        cJSON_ArrayForEach (container, containers_of(template, list)) {
+            const char *name = json_str(container, "name");
+            cJSON_ArrayForEach (variable, json_get(container, "env"))
+                if (name && variable_reads(variable, name, resize) && !is_restarted(change, name))
+                    change_recreate_because(
+                        change, "an environment variable of container %s reads a resized value", name);
+        }
+    }
+}
+
+/* A tmpfs is sized once, by the memory limit unless its own is smaller. */
+static void check_volumes(struct pod_change *change, const cJSON *template,
+                          const struct container_resize *resize)
+{
+    int64_t old_limit = resize->original.milli[LIMITS_MEMORY];
+    if (resize->to.milli[LIMITS_MEMORY] <= old_limit)
+        return;
+    const cJSON *volume = NULL;
+    cJSON_ArrayForEach (volume, json_path(template, "spec", "volumes", NULL)) {
+        const cJSON *directory = json_get(volume, "emptyDir");
+        int64_t size = resource_read(json_get(directory, "sizeLimit"));
+        const char *name = json_str(volume, "name");
+        if (name && str_equal(json_str(directory, "medium"), "Memory") && (size <= 0 || size > old_limit))
+            change_recreate_because(change, "the emptyDir %s in memory would keep its size", name);
+    }
+}
+
+static void check_restart(struct pod_change *change, const struct cached_pod *pod, const char *container)
+{
+    struct resources reported;
+    for (size_t i = 0; i < change->patch.image_count; i++)
+        if (change->patch.images[i].role != ROLE_INIT) {
+            change_recreate_because(change, "the resize restarts container %s, and an image changes too",
+                                    container);
+            break;
+        }
+    if (pod && !resources_list_find(pod->resources, RESOURCES_STATUS, RESOURCES_OF_POD, &reported))
+        change_recreate_because(change,
+                                "the resize restarts container %s, which cannot be verified on a kubelet "
+                                "that does not report the pod's resources",
+                                container);
+}
+
+/* --- the pod -------------------------------------------------------------------------------------------- */
+
+static bool all_containers_run(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].state != CONTAINER_RUNNING)
+            return false;
+    return true;
+}
+
+/* The kubelet reports each container's present values, so it will report the new ones. */
+static bool reports_resources(const struct pod_change *change, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < change->resize_count; i++) {
+        const char *name = change->resizes[i].container;
+        struct resources reported;
+        if (cached_pod_container(pod, name) &&
+            !resources_list_find(pod->resources, RESOURCES_STATUS, name, &reported))
+            return false;
+    }
+    return true;
+}
+
+static void check_pod(struct pod_change *change, const struct change_input *input)
+{
+    const struct cached_pod *pod = input->pod;
+    /* A resize that was sent is waited for, also while a container restarts. */
+    if (input->resize.state == RESIZE_PENDING && !pod_change_sends_resize(change))
+        return;
+    if (!all_containers_run(pod))
+        change_recreate_because(change, "it cannot be resized while a container is not running");
+    else if (pod->observed_generation == 0)
+        change_recreate_because(change, "its kubelet is too old to verify a resize");
+    else if (!reports_resources(change, pod))
+        change_recreate_because(change, "its kubelet reports no resources, so a resize cannot be verified");
+    else if (input->is_unverified)
+        change_recreate_because(change, "it cannot be resized while an earlier update is unfinished");
+    else if (pod->resize != POD_RESIZE_NONE && input->resize.state == RESIZE_NONE)
+        change_recreate_because(change, "a resize by another client is unfinished");
+    if (input->resize_admission.state == ADMISSION_INVALID)
+        change_recreate_because(change, "the API server rejected the resize: %s",
+                                input->resize_admission.detail);
+    if (input->resize_admission.state == ADMISSION_DIFFERS)
+        change_recreate_because(change, "admission would change container %s in the resize",
+                                input->resize_admission.detail);
+}
+
+/* After an undo, values that the kubelet has not begun to apply are simply written back. */
+static bool is_taken_back(const struct pod_change *change, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < change->resize_count; i++) {
+        const struct container_resize *resize = &change->resizes[i];
+        const struct container_resize *earlier = in_place_state_resize(pod->state, resize->container);
+        if (!earlier || !resources_equal(&resize->from, &earlier->to))
+            return false;
+    }
+    return pod->resize != POD_RESIZE_NONE && pod_change_sends_resize(change);
+}
+
+void change_find_resizes(struct pod_change *change, const struct change_input *input)
+{
+    const struct template_diff *diff = input->diff;
+    const struct in_place_options *options = &input->options;
+    if (diff->resources && !options->resize_cpu && !options->resize_memory) {
+        change_recreate_because(change, "%s changes", diff->resources);
+        return;
+    }
+    if (!diff->resources && input->resize.state == RESIZE_NONE)
+        return;
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, containers_of(diff->to, list))
+            find_resize(change, input, container, list);
+    }
+    if (input->resize.state == RESIZE_FAILED && !is_taken_back(change, input->pod))
+        change_recreate_because(change, "its resize failed: %s", input->resize.why);
+    if (change->resize_count == 0)
+        return;
+    const cJSON *pod_level = json_path(diff->to, "spec", "resources", NULL);
+    if (pod_level && pod_level->child)
+        change_recreate_because(change, "a pod with spec.resources is not resized");
+    if (qos_class(diff->from) != qos_class(diff->to))
+        change_recreate_because(change, "its QoS class changes");
+    for (size_t i = 0; i < change->resize_count; i++) {
+        check_variables(change, diff->to, &change->resizes[i]);
+        check_volumes(change, diff->to, &change->resizes[i]);
+        if (change->resizes[i].restarts)
+            check_restart(change, input->pod, change->resizes[i].container);
+    }
+    if (input->pod)
+        check_pod(change, input);
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/kubelet_reason.h"
+
+#include "base/redact.h"
+#include "base/utf8.h"
+
+enum { PULL_MESSAGE_MAX = 200, NAME_MAX_BYTES = 253 };
+
+enum reason_class { REASON_OTHER, REASON_PULL, REASON_WAITING_ERROR, REASON_DISRUPTION };
+
+static const struct known_reason {
+    const char *text;
+    enum reason_class class;
+} reasons[] = {
+    {"ErrImagePull", REASON_PULL},
+    {"ImagePullBackOff", REASON_PULL},
+    {"ErrImageNeverPull", REASON_PULL},
+    {"InvalidImageName", REASON_PULL},
+    {"ImageInspectError", REASON_PULL},
+    {"RegistryUnavailable", REASON_PULL},
+    {"SignatureValidationFailed", REASON_PULL},
+    {"CrashLoopBackOff", REASON_WAITING_ERROR},
+    {"CreateContainerConfigError", REASON_WAITING_ERROR},
+    {"CreateContainerError", REASON_WAITING_ERROR},
+    {"RunContainerError", REASON_WAITING_ERROR},
+    {"PostStartHookError", REASON_WAITING_ERROR},
+    {"PreStartHookError", REASON_WAITING_ERROR},
+    {"StartError", REASON_WAITING_ERROR},
+    {"ContainerCannotRun", REASON_WAITING_ERROR},
+    {"Evicted", REASON_DISRUPTION},
+    {"EvictionByEvictionAPI", REASON_DISRUPTION},
+    {"PreemptionByScheduler", REASON_DISRUPTION},
+    {"Preempting", REASON_DISRUPTION},
+    {"DeletionByTaintManager", REASON_DISRUPTION},
+    {"DeletionByDeviceTaintManager", REASON_DISRUPTION},
+    {"DeletionByPodGC", REASON_DISRUPTION},
+    {"TerminationByKubelet", REASON_DISRUPTION},
+    {"Terminated", REASON_DISRUPTION},
+    {"NodeShutdown", REASON_DISRUPTION},
+    {"NodeLost", REASON_DISRUPTION},
+    {"ContainerCreating", REASON_OTHER},
+    {"PodInitializing", REASON_OTHER},
+    {"Unschedulable", REASON_OTHER},
+    {"Completed", REASON_OTHER},
+    {"Error", REASON_OTHER},
+    {"OOMKilled", REASON_OTHER},
+    {"ContainerStatusUnknown", REASON_OTHER},
+    {"PreCreateHookError", REASON_OTHER},
+    {"DeadlineExceeded", REASON_OTHER},
+    {"NodeAffinity", REASON_OTHER},
+    {"NodeName", REASON_OTHER},
+    {"NodePorts", REASON_OTHER},
+    {"OutOfcpu", REASON_OTHER},
+    {"OutOfmemory", REASON_OTHER},
+    {"OutOfpods", REASON_OTHER},
+    {"OutOfephemeral-storage", REASON_OTHER},
+    {"UnexpectedAdmissionError", REASON_OTHER},
+    {"TopologyAffinityError", REASON_OTHER},
+    {"SMTAlignmentError", REASON_OTHER},
+    {"SysctlForbidden", REASON_OTHER},
+    {"AppArmor", REASON_OTHER},
+    {"PodOSNotSupported", REASON_OTHER},
+    {"InvalidNodeInfo", REASON_OTHER},
+    {"VolumeAttachmentLimitExceeded", REASON_OTHER},
+};
+
+static const struct known_reason *find(const char *reason)
+{
+    static const struct known_reason unknown = {"Unknown", REASON_OTHER};
+    for (size_t i = 0; reason && i < ARRAY_SIZE(reasons); i++)
+        if (str_equal(reasons[i].text, reason))
+            return &reasons[i];
+    return &unknown;
+}
+
+bool kubelet_reason_is_pull(const char *reason)
+{
+    return find(reason)->class == REASON_PULL;
+}
+
+bool kubelet_reason_is_error(const char *reason)
+{
+    enum reason_class class = find(reason)->class;
+    return class == REASON_PULL || class == REASON_WAITING_ERROR;
+}
+
+bool kubelet_reason_is_disruption(const char *reason)
+{
+    return find(reason)->class == REASON_DISRUPTION;
+}
+
+const char *kubelet_reason_known(const char *reason)
+{
+    return reason && *reason ? find(reason)->text : NULL;
+}
+
+/* A * in pattern stands for the name of an object or of a key. */
+static bool matches(const char *pattern, const char *text)
+{
+    for (; *pattern; pattern++) {
+        size_t length =
+            *pattern == '*'
+                ? strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-")
+                : *pattern == *text;
+        if (length == 0 || length > NAME_MAX_BYTES)
+            return false;
+        text += length;
+    }
+    return !*text;
+}
+
+static char *one_line(const char *text)
+{
+    CLEANUP_FREE char *redacted = redact_images_in(text);
+    char *copy = utf8_cut(redacted, PULL_MESSAGE_MAX);
+    for (char *at = copy; *at; at++)
+        if ((unsigned char)*at < ' ')
+            *at = ' ';
+    return copy;
+}
+
+char *kubelet_reason_kept_message(const char *reason, const char *message)
+{
+    static const char *const patterns[] = {"secret \"*\" not found", "configmap \"*\" not found",
+                                           "couldn't find key * in Secret */*",
+                                           "couldn't find key * in ConfigMap */*"};
+    static const char *const phrases[] = {"executable file not found",
+                                          "no such file or directory",
+                                          "permission denied",
+                                          "exec format error",
+                                          "read-only file system",
+                                          "no space left on device",
+                                          "container has runAsNonRoot and image will run as root",
+                                          "container has runAsNonRoot and image has non-numeric user",
+                                          "runAsUser breaks non-root policy",
+                                          "no command specified"};
+    static const char backoff[] = "back-off ";
+    if (!message || !*message)
+        return NULL;
+    if (kubelet_reason_is_pull(reason))
+        return one_line(message);
+    if (str_equal(reason, "CrashLoopBackOff") && str_starts_with(message, backoff))
+        return xstrndup(message, strlen(backoff) + strspn(message + strlen(backoff), "0123456789ms"));
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (matches(patterns[i], message))
+            return xstrdup(message);
+    for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
+        if (strstr(message, phrases[i]))
+            return xstrdup(phrases[i]);
+    return NULL;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/order.h"
+
+enum { UNPLACED = -1, HELD = -2 };
+
+/* Within a rank, the highest ordinal goes first. */
+enum rank { RANK_UPDATED, RANK_UNDER_WAY, RANK_FAILING, RANK_LEFT, RANK_REPLICA, RANK_PRIMARY, RANK_COUNT };
+
+/* The label of a failing pod may be stale. */
+static enum rank rank_of_outdated(const struct ordered_pod *pod)
+{
+    if (pod->is_primary && !pod->is_failing)
+        return RANK_PRIMARY;
+    if (pod->is_under_way)
+        return RANK_UNDER_WAY;
+    return pod->is_failing ? RANK_FAILING : pod->has_left ? RANK_LEFT : RANK_REPLICA;
+}
+
+/* Pods that have left the current revision are never held back. The next in the order get what room remains.
+ */
+static int hold_by_count(const struct neoset_spec *spec, struct ordered_pod *pods)
+{
+    int room = spec->replicas - spec->partition, held = 0;
+    for (int i = 0; i < spec->replicas; i++)
+        room -= pods[i].has_left;
+    for (enum rank rank = RANK_UNDER_WAY; rank < RANK_COUNT; rank++)
+        for (int i = spec->replicas; i-- > 0;)
+            if (!pods[i].has_left && rank_of_outdated(&pods[i]) == rank && room-- <= 0) {
+                pods[i].position = HELD;
+                held++;
+            }
+    return held;
+}
+
+int order_by_role(const struct neoset_spec *spec, bool holds_by_ordinal, struct ordered_pod *pods)
+{
+    for (int i = 0; i < spec->replicas; i++)
+        pods[i].position = holds_by_ordinal && i < spec->partition ? HELD : UNPLACED;
+    int held = holds_by_ordinal ? MIN(spec->partition, spec->replicas) : hold_by_count(spec, pods);
+    int next = 0;
+    for (enum rank rank = RANK_UPDATED; rank < RANK_COUNT; rank++)
+        for (int i = spec->replicas; i-- > 0;)
+            if (pods[i].position == UNPLACED &&
+                (pods[i].is_updated ? RANK_UPDATED : rank_of_outdated(&pods[i])) == rank)
+                pods[i].position = next++;
+    for (int i = spec->replicas; i-- > 0;)
+        if (pods[i].position == HELD)
+            pods[i].position = next++;
+    return held;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/prefetch_state.h"
+
+/* The kubelet reports these reasons only after it has pulled the image. */
+static bool is_after_pull(const char *reason)
+{
+    static const char *const reasons[] = {
+        "CreateContainerConfigError", "CreateContainerError", "RunContainerError", "PreCreateHookError",
+        "PreStartHookError",          "PostStartHookError",   "CrashLoopBackOff"};
+    for (size_t i = 0; reason && i < ARRAY_SIZE(reasons); i++)
+        if (str_equal(reasons[i], reason))
+            return true;
+    return false;
+}
+
+static bool has_image(const struct cached_container *container)
+{
+    switch ((enum container_state)container->state) {
+    case CONTAINER_RUNNING: /* the image happens to contain the dummy command */
+        return true;
+    case CONTAINER_TERMINATED:
+        return container->image_id && !str_equal(container->reason, "ContainerStatusUnknown");
+    case CONTAINER_WAITING:
+        return is_after_pull(container->reason);
+    case CONTAINER_UNKNOWN:
+        return false;
+    }
+    UNREACHABLE();
+}
+
+enum prefetch_state prefetch_state_of(const struct cached_pod *pod)
+{
+    bool found = pod->container_count > 0, seen = false;
+    for (size_t i = 0; i < pod->container_count; i++) {
+        found = found && has_image(&pod->containers[i]);
+        seen = seen || pod->containers[i].state != CONTAINER_UNKNOWN;
+    }
+    if (found)
+        return PREFETCH_FOUND;
+    if (pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED)
+        return PREFETCH_ENDED;
+    return seen ? PREFETCH_UNDER_WAY : PREFETCH_UNSEEN;
+}

@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/template.h"
+
+#include "base/injected_bug.h"
+#include "base/redact.h"
+#include "kube/diff.h"
+#include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/defaults.h"
+#include "neoset/model/rules/spelling.h"
+
+static const char *const lists[] = {"containers", "initContainers"};
+
+/* Keeps the first path. A field that was added or removed whole is named, not its first member. */
+static void keep_first_path(void *context, const struct kube_difference *difference)
+{
+    char **path = context;
+    while (difference->parent && (!difference->parent->before || !difference->parent->after))
+        difference = difference->parent;
+    if (!*path && difference->parent)
+        *path = xstrdup(difference->path + strlen(KUBE_TEMPLATE_PATH) + 1);
+}
+
+char *template_first_difference(const cJSON *a, const cJSON *b)
+{
+    char *path = NULL;
+    if (json_equal(a, b))
+        return NULL;
+    kube_diff_templates(a, b, keep_first_path, &path);
+    return path ? path : xstrdup("spec"); /* such as an empty object against none */
+}
+
+/* --- metadata ------------------------------------------------------------------------------------------- */
+
+/* The changed keys with their new values, and null for a removed key. */
+static cJSON *changed_keys(const cJSON *from, const cJSON *to)
+{
+    cJSON *changed = json_new_object();
+    const cJSON *member = NULL;
+    /* A revision that we did not make may hold anything. */
+    from = cJSON_IsObject(from) ? from : NULL;
+    to = cJSON_IsObject(to) ? to : NULL;
+    cJSON_ArrayForEach (member, from) {
+        if (!json_get(to, member->string) && !PLANT("removed-keys-stay"))
+            json_add_item(changed, member->string, cJSON_CreateNull());
+    }
+    cJSON_ArrayForEach (member, to) {
+        const cJSON *old = json_get(from, member->string);
+        if (!old || !json_equal(old, member))
+            json_add_item(changed, member->string, json_copy(member));
+    }
+    return changed;
+}
+
+bool template_is_checksum(const char *annotation)
+{
+    return str_starts_with(annotation, "checksum/");
+}
+
+/* fieldPath is metadata.<list> or metadata.<list>['key'] of a changed key. */
+static bool path_reads(const char *field_path, const char *list, const cJSON *changed)
+{
+    CLEANUP_FREE char *whole = xasprintf("metadata.%s", list);
+    if (!changed || !str_starts_with(field_path, whole))
+        return false;
+    const char *rest = field_path + strlen(whole);
+    if (!*rest)
+        return changed->child != NULL;
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, changed) {
+        CLEANUP_FREE char *subscript = xasprintf("['%s']", member->string);
+        if (str_equal(rest, subscript))
+            return true;
+    }
+    return false;
+}
+
+/* A fieldRef anywhere below node reads a changed key. */
+static bool downward_api_reads(const cJSON *node, const char *list, const cJSON *changed)
+{
+    const char *field_path = json_path_str(node, "fieldRef", "fieldPath", NULL);
+    if (field_path && path_reads(field_path, list, changed))
+        return true;
+    const cJSON *child = NULL;
+    cJSON_ArrayForEach (child, node) {
+        if (downward_api_reads(child, list, changed))
+            return true;
+    }
+    return false;
+}
+
+static void diff_metadata(struct template_diff *diff, const cJSON *from, const cJSON *to)
+{
+    diff->labels =
+        changed_keys(json_path(from, "metadata", "labels", NULL), json_path(to, "metadata", "labels", NULL));
+    /* A new pod gets these from the controller, whatever the template says. */
+    json_remove(diff->labels, NEOSET_INDEX_LABEL);
+    json_remove(diff->labels, NEOSET_POD_NAME_LABEL);
+    diff->annotations = changed_keys(json_path(from, "metadata", "annotations", NULL),
+                                     json_path(to, "metadata", "annotations", NULL));
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, diff->annotations) {
+        if (str_equal(member->string, "kubectl.kubernetes.io/restartedAt") && !diff->recreate)
+            diff->recreate = xasprintf("metadata.annotations[%s]", member->string);
+        if (template_is_checksum(member->string) && !diff->checksum)
+            diff->checksum = xasprintf("metadata.annotations[%s]", member->string);
+    }
+    const struct {
+        const char *list;
+        const cJSON *changed;
+    } maps[] = {{"labels", diff->labels}, {"annotations", diff->annotations}};
+    for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
+        if (!diff->recreate && downward_api_reads(json_get(to, "spec"), maps[i].list, maps[i].changed))
+            diff->recreate = xasprintf("metadata.%s (used by the downward API)", maps[i].list);
+}
+
+/* --- images --------------------------------------------------------------------------------------------- */
+
+/* Records the changed images and removes all images, for containers with the same name and index. */
+static void diff_list_images(struct template_diff *diff, cJSON *from, cJSON *to, size_t list)
+{
+    cJSON *new_container = json_path(to, "spec", lists[list], NULL);
+    new_container = new_container ? new_container->child : NULL;
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_path(from, "spec", lists[list], NULL)) {
+        const char *name = json_str(container, "name");
+        const char *image = json_str(container, "image"), *new_image = json_str(new_container, "image");
+        if (name && str_equal(name, json_str(new_container, "name")) && image && new_image) {
+            if (!str_equal(image, new_image)) {
+                enum container_role init_role = object_is_sidecar(container) ? ROLE_SIDECAR : ROLE_INIT;
+                APPEND(diff->images, diff->image_count,
+                       (struct image_difference){xstrdup(name), xstrdup(image), xstrdup(new_image),
+                                                 list == 0 ? ROLE_CONTAINER : init_role});
+            }
+            json_remove(container, "image");
+            json_remove(new_container, "image");
+        }
+        new_container = new_container ? new_container->next : NULL;
+    }
+}
+
+static void diff_images(struct template_diff *diff, cJSON *from, cJSON *to)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++)
+        diff_list_images(diff, from, to, list);
+}
+
+/* --- whole templates ------------------------------------------------------------------------------------ */
+
+static void drop_metadata_maps(cJSON *template)
+{
+    cJSON *metadata = json_get(template, "metadata");
+    json_remove(metadata, "labels");
+    json_remove(metadata, "annotations");
+    if (metadata && !metadata->child)
+        json_remove(template, "metadata");
+}
+
+/* Invalid JSON counts as an empty template. */
+static cJSON *parse(const char *text)
+{
+    cJSON *tree = NULL;
+    return json_parse(text, strlen(text), &tree, NULL) < 0 ? json_new_object() : tree;
+}
+
+/* The default pull policy depends on the image, and a pod's policy cannot be patched. With the policies
+ * written out, the templates can be compared without their images. */
+static void write_pull_policies(cJSON *template, const cJSON *source)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        const cJSON *from = json_path(source, "spec", lists[list], NULL);
+        from = from ? from->child : NULL;
+        cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template, "spec", lists[list], NULL)) {
+            CLEANUP_FREE char *policy = xstrdup_or_null(spelling_pull_policy(from));
+            if (policy && cJSON_IsObject(container))
+                json_set_str(container, "imagePullPolicy", policy);
+            from = from ? from->next : NULL;
+        }
+    }
+}
+
+/* The fast path: if only images differ as written, nothing else differs after normalising either. */
+static bool diff_images_only(const cJSON *from, const cJSON *to, struct template_diff *ret)
+{
+    CLEANUP_JSON cJSON *old = json_copy(from);
+    CLEANUP_JSON cJSON *new = json_copy(to);
+    write_pull_policies(old, old);
+    write_pull_policies(new, new);
+    ret->spec_differs = !json_equal(old, new);
+    diff_images(ret, old, new);
+    if (!json_equal(old, new)) {
+        template_diff_done(ret);
+        return false;
+    }
+    ret->labels = json_new_object();
+    ret->annotations = json_new_object();
+    return true;
+}
+
+static void drop_cpu_and_memory(cJSON *template)
+{
+    for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
+        cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template, "spec", lists[list], NULL))
+            resources_remove(container);
+    }
+}
+
+static void diff_normalised(const cJSON *from, const cJSON *to, struct template_diff *ret)
+{
+    CLEANUP_JSON cJSON *old = defaults_normalise_template(from);
+    CLEANUP_JSON cJSON *new = defaults_normalise_template(to);
+    write_pull_policies(old, from);
+    write_pull_policies(new, to);
+    diff_metadata(ret, old, new);
+    drop_metadata_maps(old);
+    drop_metadata_maps(new);
+    ret->spec_differs = !json_equal(old, new);
+    diff_images(ret, old, new);
+    CLEANUP_FREE char *first = template_first_difference(old, new);
+    if (!first)
+        return;
+    drop_cpu_and_memory(old);
+    drop_cpu_and_memory(new);
+    CLEANUP_FREE char *other = template_first_difference(old, new);
+    if (other)
+        str_replace(&ret->recreate, other);
+    else
+        ret->resources = STEAL(first);
+}
+
+void template_diff_make(const char *from, const char *to, struct template_diff *ret)
+{
+    *ret = (struct template_diff){0};
+    cJSON *old = parse(from), *new = parse(to);
+    if (!diff_images_only(old, new, ret))
+        diff_normalised(old, new, ret);
+    ret->from = old;
+    ret->to = new;
+}
+
+bool template_mounts(const char *template_text, const char *volume)
+{
+    CLEANUP_JSON cJSON *template = parse(template_text);
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL))
+            if (object_find_item(json_get(container, "volumeMounts"), "name", volume) ||
+                object_find_item(json_get(container, "volumeDevices"), "name", volume))
+                return true;
+    }
+    return false;
+}
+
+static bool is_config_volume(const cJSON *volume)
+{
+    const cJSON *source = NULL;
+    cJSON_ArrayForEach (source, json_path(volume, "projected", "sources", NULL))
+        if (json_get(source, "configMap") || json_get(source, "secret"))
+            return true;
+    return json_get(volume, "configMap") || json_get(volume, "secret");
+}
+
+static bool reads_config(const cJSON *container, const cJSON *volumes)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, json_get(container, "volumeMounts"))
+        if (is_config_volume(object_find_item(volumes, "name", json_str(item, "name"))))
+            return true;
+    cJSON_ArrayForEach (item, json_get(container, "env"))
+        if (json_path(item, "valueFrom", "configMapKeyRef", NULL) ||
+            json_path(item, "valueFrom", "secretKeyRef", NULL))
+            return true;
+    return cJSON_GetArraySize(json_get(container, "envFrom")) > 0;
+}
+
+const char *template_init_reading_config(const cJSON *template)
+{
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_path(template, "spec", "initContainers", NULL))
+        if (!object_is_sidecar(container) &&
+            reads_config(container, json_path(template, "spec", "volumes", NULL)))
+            return json_str(container, "name");
+    return NULL;
+}
+
+void template_diff_done(struct template_diff *diff)
+{
+    for (size_t i = 0; i < diff->image_count; i++) {
+        free(diff->images[i].container);
+        free(diff->images[i].from);
+        free(diff->images[i].to);
+    }
+    free(diff->images);
+    json_delete(diff->labels);
+    json_delete(diff->annotations);
+    free(diff->recreate);
+    free(diff->checksum);
+    free(diff->resources);
+    json_delete(diff->from);
+    json_delete(diff->to);
+    *diff = (struct template_diff){0};
+}
+
+bool template_diff_has_metadata(const struct template_diff *diff)
+{
+    return diff->labels->child || diff->annotations->child;
+}
+
+bool template_diff_is_metadata(const struct template_diff *diff)
+{
+    return !diff->recreate && !diff->checksum && !diff->spec_differs;
+}
+
+char *template_diff_text(const struct template_diff *diff)
+{
+    if (diff->image_count > 0) {
+        const struct image_difference *first = &diff->images[0];
+        CLEANUP_FREE char *from = redact_image(first->from);
+        CLEANUP_FREE char *to = redact_image(first->to);
+        return xasprintf("image %s -> %s%s", from, to, diff->image_count > 1 ? " and others" : "");
+    }
+    const char *field = template_diff_field(diff);
+    return xstrdup(field ? field : "labels and annotations");
+}
+
+const char *template_diff_field(const struct template_diff *diff)
+{
+    return diff->recreate ? diff->recreate : diff->resources ? diff->resources : diff->checksum;
+}
