@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/model/joins.h"
 
-#include "audit/model/rules/resize.h"
+#include "audit/model/resize.h"
 #include "audit/query/records.h"
 #include "journal/history.h"
 

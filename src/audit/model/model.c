@@ -6,7 +6,7 @@
 #include "audit/model/causes.h"
 #include "audit/model/joins.h"
 #include "audit/model/notes.h"
-#include "audit/model/rules/resize.h"
+#include "audit/model/resize.h"
 #include "audit/model/unplanned.h"
 #include "audit/query/filter_values.h"
 #include "audit/report/rows.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "audit/model/rules/resize.h"
+#include "audit/model/resize.h"
 
 struct moment {
     struct model_run run;
