@@ -115,6 +115,14 @@ refuses "a patch of the name" "sets metadata" "$(set_of db)" -p 'metadata: {name
 refuses "a JSON patch" "not a merge patch" "$(set_of db)" -p '[{op: remove, path: /spec}]'
 refuses "an empty patch" "--patch is empty" "$(set_of db)" -p ' '
 refuses "a mistyped field" "spec.updateStratgy" "$(set_of db)" -p 'spec: {updateStratgy: {type: InPlace}}'
+refuses "a mistyped safeguard" "spec.updateStrategy.primry" "$(set_of db)" -p 'spec: {updateStrategy: {primry: {}}}'
+hook='{timeoutSeconds: 9, template: {spec: {containers: [{name: hook, image: "tools:1"}]}}}'
+hooks="hooks: {beforeUpdate: $hook, afterUpdate: $hook, beforeScaleDown: $hook}"
+is "a patch adds hooks" "tools:1 tools:1 tools:1" "$(set_of db | convert -p "spec: {$hooks}" | values image)"
+is "also a second time" "$(set_of db | convert -p "spec: {$hooks}")" "$(set_of db '' "$hooks" | convert | convert db -p "spec: {$hooks}")"
+refuses "a mistyped hook" "spec.hooks.beforeUpgrade" "$(set_of db)" -p "spec: {hooks: {beforeUpgrade: $hook}}"
+refuses "also in the input" "spec.hooks.beforeUpgrade" "$(set_of db '' "hooks: {beforeUpgrade: $hook}")"
+is "a chart's stray fields" NeoSet "$(set_of db '' 'strategy: {}, updateStrategy: {rollingUpdate: {maxSurge: 1}}' | convert | values kind)"
 
 refuses "a name that no NeoSet may have" "has a dot" "$(set_of a && set_of b.c)"
 refuses "a set without a name" "metadata.name is missing" '{apiVersion: apps/v1, kind: StatefulSet}'

@@ -6,6 +6,7 @@
 #include "cmd/neosetctl/yaml.h"
 #include "kube/object.h"
 #include "neoset/client/migration.h"
+#include "neoset/model/cache/spec.h"
 
 #define NEOSET_API_VERSION "apps.neo.io/v1alpha1"
 #define OPT_OUT_ANNOTATION "apps.neo.io/convert"
@@ -90,15 +91,42 @@ static void protect_from_deletion(cJSON *set)
     disable_argo_option(annotations, "Prune");
 }
 
+/* Owners and finalizers hinder only an adoption, and the other fields of spec may be a NeoSet's. */
+static cJSON *statefulset_part(const cJSON *set)
+{
+    static const char *const fields[] = {"replicas", "template", "volumeClaimTemplates"};
+    cJSON *part = json_new_object();
+    json_add_str(json_add_object(part, "metadata"), "name", kube_object_name(set));
+    cJSON *spec = json_add_object(part, "spec");
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+        if (json_path(set, "spec", fields[i], NULL))
+            json_add_item(spec, fields[i], json_copy(json_path(set, "spec", fields[i], NULL)));
+    return part;
+}
+
+static bool is_empty(const cJSON *member)
+{
+    return (cJSON_IsObject(member) || cJSON_IsArray(member)) && !member->child;
+}
+
+/* Charts put a Deployment's maxSurge into updateStrategy, which the API server drops for either kind. */
+static char *unknown_field(const cJSON *set)
+{
+    CLEANUP_JSON cJSON *spec = json_copy(json_get(set, "spec"));
+    json_remove(spec, "updateStrategy");
+    json_prune(spec, is_empty);
+    return neoset_spec_unknown_field(spec);
+}
+
 static int check_fields(const cJSON *set, struct error **err)
 {
-    /* Owners and finalizers hinder only an adoption. updateStrategy may hold NeoSet fields here. */
-    CLEANUP_JSON cJSON *copy = json_copy(set);
-    json_remove(json_get(copy, "metadata"), "ownerReferences");
-    json_remove(json_get(copy, "metadata"), "finalizers");
-    json_remove(json_get(copy, "spec"), "updateStrategy");
+    CLEANUP_JSON cJSON *part = statefulset_part(set);
     struct migration_list refusals;
-    migration_refuse(copy, &refusals);
+    migration_refuse(part, &refusals);
+    char *unknown = unknown_field(set);
+    if (unknown)
+        APPEND(refusals.items, refusals.count, xasprintf("%s: a NeoSet has no such field", unknown));
+    free(unknown);
     CLEANUP_FREE char *text = migration_list_text(&refusals);
     migration_list_done(&refusals);
     if (*text)

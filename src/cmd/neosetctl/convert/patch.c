@@ -4,6 +4,7 @@
 #include "base/documents.h"
 #include "cli/warnings.h"
 #include "env/file.h"
+#include "neoset/model/cache/spec.h"
 
 enum { PATCH_BYTES_MAX = 1 << 20 };
 
@@ -34,6 +35,14 @@ static int check(const cJSON *patch, const char *name, struct error **err)
                              "fields of spec (" EXAMPLE ")",
                              name, member->string);
     }
+    /* Helm and the API server would drop a mistyped safeguard, with a warning at most. */
+    CLEANUP_FREE char *unknown = neoset_spec_unknown_field(json_get(patch, "spec"));
+    if (unknown)
+        return error_set(
+            err, ERROR_INVALID,
+            "%s sets %s, which a NeoSet does not have: `kubectl explain neoset.spec --recursive` "
+            "lists the fields",
+            name, unknown);
     return 0;
 }
 
