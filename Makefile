@@ -55,9 +55,10 @@ TEST_LIBRARY_SOURCES := $(call sources,tests/lib/*.c) tests/replay/trace.c
 TEST_SOURCES := $(call sources,tests/unit/*/test_*.c tests/sim/test_*.c tests/power/test_*.c tests/hostile/test_*.c)
 FUZZ_SOURCES := $(call sources,tests/fuzz/fuzz_*.c)
 
-# A variant compiles only the files that use its macros. All of src/control does, through gateway/internal.h.
-VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANT\b|PLANTED|CRASH_POINT)
-VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) \
+# A variant compiles only the files that use its macros or get an injected bug. All of src/control does, through gateway/internal.h.
+VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANTED|CRASH_POINT)
+BUGGY_SOURCES := $(if $(filter planted crash,$(VARIANT)),$(shell sed -n 's/^file //p' tests/sim/bugs/*))
+VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) $(BUGGY_SOURCES) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
 GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(BASE)/gen/postmortem_style.h \
@@ -94,6 +95,11 @@ $(BASE)/obj/%.o: %.c | $(GENERATED)
 ifdef VARIANT
 $(BUILD)/obj/%.o: %.c | $(GENERATED)
 	$(call compile,$(VARIANT_FLAGS))
+$(BUGGY_SOURCES:%.c=$(BUILD)/obj/%.o): $(BUILD)/obj/%.o: $(BUILD)/bugs/%.c | $(GENERATED)
+	$(call compile,$(VARIANT_FLAGS) -Itests/lib -Wno-misleading-indentation)
+$(BUILD)/bugs/%.c: %.c tests/sim/inject-bugs $(wildcard tests/sim/bugs/*)
+	@mkdir -p $(@D)
+	@tests/sim/inject-bugs $< > $@
 endif
 
 define archive

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/preconditions.h"
 
-#include "base/injected_bug.h"
-
 bool preconditions_version_is_real(const char *version)
 {
     return version && *version && strcmp(version, "0") != 0;
@@ -18,8 +16,6 @@ static cJSON *delete_options(cJSON *body, const char *uid, const char *version)
     json_set_str(body, "apiVersion", "v1");
     json_set_str(body, "kind", "DeleteOptions");
     cJSON *preconditions = json_ensure_object(body, "preconditions");
-    if (PLANT("deletes-without-grace"))
-        json_add_int64(body, "gracePeriodSeconds", 0);
     json_set_str(preconditions, "uid", uid);
     json_set_str(preconditions, "resourceVersion", version);
     return body;

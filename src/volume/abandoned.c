@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/abandoned.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "volume/backup.h"
@@ -141,7 +140,7 @@ static void note_presence(struct kept_manifest *backup, const cJSON *set)
 static bool is_abandoned(const struct kept_manifest *backup)
 {
     const struct abandoned *abandoned = backup->abandoned;
-    return backup->presence != PRESENT && !PLANT("abandoned-stays-so") &&
+    return backup->presence != PRESENT &&
            env_boot_us(abandoned->services->env) - backup->since_boot_us >= abandoned->after_us;
 }
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/pods_settled.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "kube/object.h"
 
@@ -41,8 +40,6 @@ static char *pod_phrase(const struct pods_settled_input *wish, const cJSON *pod)
                          carries ? carries : "no revision", wish->revision);
     if (!wish->allows_unready && !kube_object_condition_is_true(pod, "Ready"))
         return xasprintf("%s is not ready", name);
-    if (PLANT("young-pods-do-not-matter"))
-        return NULL;
     int64_t created_us = kube_object_created_us(pod);
     if (created_us < 0 || wish->now_us - created_us < YOUNGEST_US)
         return xasprintf("%s is less than five seconds old", name);

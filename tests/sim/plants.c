@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "plants.h"
-
-#include "base/injected_bug.h"
+#include "injected_bug.h"
 
 static const struct plant plants[] = {
     {"budget-forgets-terminating", 1, "pods that are terminating do not count as unavailable"},
@@ -93,7 +92,7 @@ const struct plant *plant_find(const char *name)
 bool plant_set(const char *name)
 {
 #ifdef PLANTED
-    plant_choose(name);
+    injected_bug = name;
     return true;
 #else
     (void)name;

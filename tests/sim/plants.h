@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The planted bugs by name (src/base/injected_bug.h): what each one is, and which invariant it breaks. */
+ * The injected bugs by name: what each one is, and which invariant it breaks. Their code is in bugs/. */
 #pragma once
 
 #include "base/alloc.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The table of planted bugs: every invariant has at least two, and each one has a hook in the product. */
+ * The table of planted bugs: every invariant has at least two, and each one has its code in bugs/. */
 #include "plants.h"
 #include "whole_file.h"
 
@@ -36,12 +36,10 @@ static void each_name_is_there_once(void **state)
     assert_null(plant_find("no-such-plant"));
 }
 
-static void read_sources(struct buf *ret)
+static void read_bugs(struct buf *ret)
 {
     glob_t files = {0};
-    assert_int_equal(glob("src/*/*.c", 0, NULL, &files), 0);
-    assert_int_equal(glob("src/*/*/*.c", GLOB_APPEND, NULL, &files), 0);
-    assert_int_equal(glob("src/*/*/*/*.c", GLOB_APPEND, NULL, &files), 0);
+    assert_int_equal(glob("tests/sim/bugs/*", 0, NULL, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         CLEANUP_FREE char *text = whole_file(files.gl_pathv[i], NULL);
         assert_int_equal(buf_add_text(ret, text), 0);
@@ -53,11 +51,11 @@ static void each_plant_has_its_hook(void **state)
 {
     (void)state;
     CLEANUP_BUF struct buf sources = BUF_INIT(64 << 20);
-    read_sources(&sources);
+    read_bugs(&sources);
     for (size_t i = 0; i < plant_count(); i++) {
         CLEANUP_FREE char *hook = xasprintf("PLANT(\"%s\")", plant_at(i)->name);
         if (!strstr(buf_text(&sources), hook))
-            fail_msg("%s is nowhere in src/", hook);
+            fail_msg("%s is nowhere in tests/sim/bugs/", hook);
     }
 }
 

@@ -20,9 +20,9 @@
  * Usage: story-sim FOLDER [FAULTS]: kubeconfig, audit.log, journal.db and controller.log are put there. */
 #include "sim_server.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "control/crash.h"
+#include "injected_bug.h"
 #include "kube/client.h"
 #include "kubesim/http.h"
 #include "neoset/controller/controller.h"
@@ -229,7 +229,7 @@ static bool die_at(struct story *story, const char *edge)
 static bool plant(const char *name)
 {
 #ifdef PLANTED
-    plant_choose(xstrdup(name)); /* for as long as the process lives */
+    injected_bug = xstrdup(name); /* for as long as the process lives */
     return true;
 #else
     (void)name;

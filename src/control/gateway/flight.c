@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "control/gateway/internal.h"
 
-#include "base/injected_bug.h"
-
 #define TO(state) (1U << FLIGHT_##state)
 static const struct {
     const char *name;
@@ -148,10 +146,6 @@ static void take_answer(struct flight *flight, const struct kube_answer *answer)
     case RESPONSE_UNKNOWN:
         flight->unanswered = true;
         flight->unanswered_boot_us = flight->left_boot_us;
-        if (PLANT("resent-without-resolving")) {
-            take_again(flight, answer);
-            return;
-        }
         fall_in_doubt(flight, flight->unknowns == 0 && answer->retry_after_us < 0
                                   ? 0
                                   : backoff_us(flight, answer->retry_after_us));
@@ -220,10 +214,7 @@ void flight_send_when_durable(struct flight *flight, int64_t seq)
     PRE(flight->state == FLIGHT_INTENT || flight->state == FLIGHT_UNKNOWN);
     flight_set_in_flight(flight, true);
     flight->decided_boot_us = env_boot_us(flight->gateway->options.env);
-    if (PLANT("sent-before-durable"))
-        is_durable(flight);
-    else
-        journal_when_durable(flight->gateway->options.journal, seq, is_durable, flight);
+    journal_when_durable(flight->gateway->options.journal, seq, is_durable, flight);
 }
 
 int flight_newest_attempt(const struct flight *flight)
@@ -235,11 +226,6 @@ void flight_close_attempt(struct flight *flight)
 {
     if (!flight->attempt_is_open)
         return;
-    if (PLANT("attempts-not-closed")) {
-        flight->unknowns++;
-        flight->attempt_is_open = false;
-        return;
-    }
     struct journal *journal = flight->gateway->options.journal;
     const char *summary = flight->last_summary;
     CLEANUP_FREE char *audit_id = xasprintf("neo-%s-%d", flight->key, flight->unknowns + 1);

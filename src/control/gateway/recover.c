@@ -4,8 +4,6 @@
  * resolved with a GET. */
 #include "control/gateway/internal.h"
 
-#include "base/injected_bug.h"
-
 #include <utlist.h>
 
 /* A copy of an open step, because closing a step changes the journal's list. */
@@ -161,8 +159,6 @@ static bool find_resource(const struct open_copy *copy, enum kube_resource *ret)
 
 static void take_over(struct gateway *gateway, const struct open_copy *copy)
 {
-    if (PLANT("open-steps-forgotten"))
-        return;
     int kind = step_kind_of_text(copy->action);
     enum kube_resource resource;
     if (kind < 0 || !find_resource(copy, &resource)) {

@@ -4,7 +4,6 @@
  * manifest backup, and the adoption of its pods. None of them needs state from an earlier run. */
 #include "volume/converge/internal.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "volume/verify.h"
 
@@ -31,7 +30,7 @@ static bool is_changed_meanwhile(const cJSON *backup, const cJSON *set)
 {
     const char *noted = kube_object_annotation(backup, BACKUP_RETURN);
     CLEANUP_FREE char *text = backup_changes_text(backup, set);
-    return !PLANT("changes-on-its-way-out-are-lost") && !str_equal(text, noted ? noted : "");
+    return !str_equal(text, noted ? noted : "");
 }
 
 static bool anything_names(const struct converge *converge, const char *uid)
@@ -135,7 +134,7 @@ static void take_kept(struct converge *converge)
 
 void choose_deleted(struct converge *converge)
 {
-    if (!converge->backup || (!converge->went && PLANT("a-gap-of-others-is-left"))) {
+    if (!converge->backup) {
         converge_end(converge, converge->went ? ERROR_FAILED : ERROR_NONE,
                      converge->went
                          ? xasprintf("ALARM: StatefulSet %s is gone, and another client deleted its manifest "
@@ -260,8 +259,6 @@ static char *not_adopted(const struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set;
     const cJSON *stray = find_stray(converge);
-    if (PLANT("adoption-is-not-awaited"))
-        return NULL;
     if (!is_seen(set))
         return xasprintf("the StatefulSet controller has not observed %s yet", converge->name);
     if (stray)

@@ -4,7 +4,6 @@
  * protection (protect.c), the wait for settled pods, and the manifest backup. */
 #include "volume/converge/internal.h"
 
-#include "base/injected_bug.h"
 #include "volume/decide/quota.h"
 #include "volume/decide/recover.h"
 #include "volume/verify.h"
@@ -105,8 +104,6 @@ static char *not_quiet(const struct converge *converge, bool allows_unready)
 
 static bool is_fully_proven(const struct converge *converge)
 {
-    if (PLANT("grows-before-the-proof") && converge->decision.claims.count > 0)
-        return true;
     return str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set));
 }
 
@@ -252,8 +249,7 @@ void choose_before(struct converge *converge)
         return;
     }
     const struct volume_decision *decision = converge_decide(converge, converge->desired);
-    bool recovers = converge->options.recovers || PLANT("recovers-unasked");
-    if (recovers && !lead_back(converge))
+    if (converge->options.recovers && !lead_back(converge))
         return;
     if (decision->outcome == VOLUME_NOTHING) {
         choose_done(converge);

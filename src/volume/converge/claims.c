@@ -3,7 +3,6 @@
  * The PVCs of a resize: dry-runs each expansion, patches the PVCs, and waits for their progress. */
 #include "volume/converge/internal.h"
 
-#include "base/injected_bug.h"
 #include "volume/converge/claim_dry_run.h"
 
 /* How long to wait for the storage controller to respond to the first PVC of a StorageClass (README.md,
@@ -108,7 +107,7 @@ static void note_raised(struct converge *converge, const char *claim, const char
 static bool is_contested(const struct converge *converge, const struct volume_item *claim)
 {
     const char *raised = json_str(converge->raised, claim->name);
-    return raised && str_equal(raised, claim->uid ? claim->uid : "") && !PLANT("claims-are-fought-over");
+    return raised && str_equal(raised, claim->uid ? claim->uid : "");
 }
 
 static char *contested_text(const struct volume_item *claim)

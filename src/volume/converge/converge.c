@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/internal.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "control/change.h"
 #include "journal/history.h"
@@ -188,7 +187,7 @@ const struct volume_decision *converge_decide(struct converge *converge, const c
 static void choose_never_went(struct converge *converge)
 {
     const char *uid = kube_object_uid(converge->backup);
-    bool is_forestalled = (uid && str_equal(converge->blocked_uid, uid)) || PLANT("kept-is-dropped-at-once");
+    bool is_forestalled = uid && str_equal(converge->blocked_uid, uid);
     converge->is_complete = false; /* the patch leaves a step annotation, which must be removed too */
     converge->object = is_forestalled ? converge->backup : converge->snapshot->set;
     converge_go(converge, is_forestalled ? CONVERGE_DELETE_BACKUP : CONVERGE_BLOCK_DELETE);

@@ -4,7 +4,6 @@
  * delete. Also checks whether another field manager owns the sizes. */
 #include "volume/converge/internal.h"
 
-#include "base/injected_bug.h"
 #include "control/preconditions.h"
 
 /* The managedFields entries, except those of the status subresource. The caller frees them. */
@@ -57,12 +56,6 @@ static void take_manifest(struct converge *converge, const cJSON *answered)
     converge->manifest = json_copy(newest);
     json_set_item(converge->manifest, "spec", json_copy(json_get(live, "spec")));
     recreate_put_sizes(converge->manifest, converge->desired);
-    if (PLANT("template-as-declared"))
-        json_set_item(json_get(converge->manifest, "spec"), "template",
-                      json_copy(json_path(converge->desired, "spec", "template", NULL)));
-    if (PLANT("replicas-as-declared"))
-        json_set_item(json_get(converge->manifest, "spec"), "replicas",
-                      json_new_int64(json_int64_or(json_get(converge->desired, "spec"), "replicas", 1)));
     str_replace(&converge->check_uid, kube_object_uid(newest));
     str_replace(&converge->check_version, kube_object_version(newest));
 }

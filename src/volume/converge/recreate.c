@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/recreate.h"
 
-#include "base/injected_bug.h"
 #include "control/step.h"
 #include "kube/object.h"
 #include "volume/backup.h"
@@ -149,7 +148,7 @@ static bool is_canary(const cJSON *backup)
     bool has_newer =
         !str_equal(current, update) || !json_equal(json_path(again, "spec", "template", NULL),
                                                    json_path(manifest, "spec", "template", NULL));
-    return !PLANT("canary-in-one-step") && str_equal(json_str(strategy, "type"), "RollingUpdate") &&
+    return str_equal(json_str(strategy, "type"), "RollingUpdate") &&
            json_int64_or(json_get(strategy, "rollingUpdate"), "partition", 0) > 0 && current && update &&
            has_newer;
 }
@@ -226,8 +225,7 @@ static const cJSON *managers_of(const cJSON *backup)
 
 bool recreate_needs_managers(const cJSON *set, const cJSON *backup)
 {
-    return !PLANT("managers-are-not-given-back") && managers_of(backup) &&
-           kube_object_annotation(set, STEP_ANNOTATION);
+    return managers_of(backup) && kube_object_annotation(set, STEP_ANNOTATION);
 }
 
 const char *recreate_applier(const cJSON *set)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/decide/internal.h"
 
-#include "base/injected_bug.h"
 #include "kube/object.h"
 
 #include <uthash.h>
@@ -348,8 +347,6 @@ static bool is_below(const struct survey *survey, struct candidate *candidate)
     CLEANUP_ERROR struct error *err = NULL;
     int result =
         !node || cJSON_IsNull(node) ? 0 : quantity_read(node, &candidate->request, &candidate->text, &err);
-    if (result == 0 && PLANT("larger-claims-are-led-back"))
-        return quantity_compare(&candidate->request, &template->size) != 0;
     if (result == 0)
         return quantity_compare(&candidate->request, &template->size) < 0;
     /* A request that is too large to parse needs no expansion. */

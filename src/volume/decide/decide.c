@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/decide/internal.h"
 
-#include "base/injected_bug.h"
 #include "kube/object.h"
 #include "volume/decide/ownership.h"
 
@@ -86,8 +85,6 @@ static void add_resized(const struct deciding *deciding, int direction, struct v
         const struct volume_template *live = &deciding->live.items[i],
                                      *declared = &deciding->declared.items[i];
         int order = quantity_compare(&declared->size, &live->size);
-        if (direction < 0 && i > 0 && PLANT("later-templates-may-shrink"))
-            continue;
         if ((order > 0) - (order < 0) != direction)
             continue;
         struct volume_item *item = volume_items_add(items, declared->name);

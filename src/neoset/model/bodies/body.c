@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/body.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
 #include "neoset/model/rules/completion.h"
@@ -169,7 +168,7 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
     if (*set->service_name)
         json_add_str(spec, "subdomain", set->service_name);
     add_claim_volumes(spec, set, ordinal);
-    if (!set->spec.no_gate && !PLANT("no-gate-in-new-pods"))
+    if (!set->spec.no_gate)
         body_add_gate(spec, NEOSET_GATE);
     return pod;
 }
@@ -283,7 +282,7 @@ cJSON *body_update(const struct template_diff *diff, const char *revision, const
     json_set_str(json_get(metadata, "labels"), NEOSET_REVISION_LABEL, revision);
     json_add_item(metadata, "annotations", json_copy(diff->annotations));
     add_state(metadata, state);
-    for (size_t i = 0; i < diff->image_count && (i == 0 || !PLANT("only-first-image-patched")); i++) {
+    for (size_t i = 0; i < diff->image_count; i++) {
         const struct image_difference *image = &diff->images[i];
         json_add_str(add_container(body, image->role != ROLE_CONTAINER, image->container), "image",
                      image->to);

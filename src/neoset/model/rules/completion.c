@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/rules/completion.h"
 
-#include "base/injected_bug.h"
 #include "base/time_text.h"
 #include "neoset/model/rules/kubelet_reason.h"
 
@@ -158,9 +157,7 @@ static bool runs_spec_image(const struct container_baseline *baseline,
 static bool runs_latest_spec(const struct cached_pod *pod, const struct container_baseline *baseline,
                              const struct cached_container *container)
 {
-    if (PLANT("completion-by-image-id"))
-        return !str_equal(baseline->image_id, container->image_id);
-    return PLANT("completion-by-new-container") || is_witnessed(pod, container) || gate_handshake_done(pod) ||
+    return is_witnessed(pod, container) || gate_handshake_done(pod) ||
            (!handshake_is_possible(pod) && runs_spec_image(baseline, container));
 }
 
@@ -200,8 +197,6 @@ static enum completion_wait check_container(const struct cached_pod *pod,
         !container->container_id)
         return COMPLETION_CONTAINER;
     if (is_unchanged(baseline, container))
-        return COMPLETION_NOTHING;
-    if (PLANT("completion-by-waiting") && observation && observation->ready_boot_us != NEOSET_NEVER)
         return COMPLETION_NOTHING;
     if (baseline->container_id && str_equal(baseline->container_id, container->container_id))
         return COMPLETION_CONTAINER;

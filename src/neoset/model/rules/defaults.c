@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/rules/defaults.h"
 
-#include "base/injected_bug.h"
 #include "base/sha256.h"
 #include "neoset/model/rules/spelling.h"
 
@@ -250,8 +249,7 @@ static void digest_text(const char *text, char digest[static 65])
 void defaults_digest_template(const cJSON *template, char digest[static 65])
 {
     CLEANUP_JSON cJSON *normal = defaults_normalise_template(template);
-    CLEANUP_FREE char *text =
-        PLANT("noise-makes-revisions") ? json_print(template) : json_print_sorted(normal);
+    CLEANUP_FREE char *text = json_print_sorted(normal);
     digest_text(text, digest);
 }
 

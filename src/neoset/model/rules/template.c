@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/rules/template.h"
 
-#include "base/injected_bug.h"
 #include "base/redact.h"
 #include "kube/diff.h"
 #include "neoset/model/cache/object_read.h"
@@ -40,7 +39,7 @@ static cJSON *changed_keys(const cJSON *from, const cJSON *to)
     from = cJSON_IsObject(from) ? from : NULL;
     to = cJSON_IsObject(to) ? to : NULL;
     cJSON_ArrayForEach (member, from) {
-        if (!json_get(to, member->string) && !PLANT("removed-keys-stay"))
+        if (!json_get(to, member->string))
             json_add_item(changed, member->string, cJSON_CreateNull());
     }
     cJSON_ArrayForEach (member, to) {

@@ -4,8 +4,6 @@
  * until a real write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 #define RECHECK_US (15 * US_PER_S)
 
 static cJSON *dry_run_pod(const struct plan *plan, const struct cached_revision *revision, int ordinal)
@@ -133,7 +131,7 @@ bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct p
     for (size_t i = 0; images && i < change->patch.image_count; i++) {
         const struct image_difference *image = &change->patch.images[i];
         json_remove(images, image->container);
-        if (is_known && !PLANT("only-first-image-patched"))
+        if (is_known)
             json_set_str(images, image->container, image->to);
     }
     /* Selecting the pod need not wait, which saves a status write. Its first write does. */

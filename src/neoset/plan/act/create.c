@@ -3,7 +3,6 @@
  * Creates missing pods and their PVCs, and deletes pods that have ended so that they are created again. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
 #include "neoset/model/rules/selector.h"
 
 enum { BATCH_MAX = 500 };
@@ -159,11 +158,9 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     const struct cached_revision *revision = plan_revision_for(plan, slot);
     if (!ensure_claims(plan, slot, operation) || !revision || !revision->template_text)
         return;
-    CLEANUP_FREE char *name =
-        PLANT("second-name") ? xasprintf("%s-x%d", plan->set->name, slot->ordinal) : slot_name(plan, slot);
+    CLEANUP_FREE char *name = slot_name(plan, slot);
     struct step_request *request = plan_request(plan, STEP_CREATE_POD, KUBE_POD, name, NULL, NULL, operation);
-    request->body = body_pod(plan->set, revision->template_text, revision->name, slot->ordinal,
-                             PLANT("second-name") ? name : NULL);
+    request->body = body_pod(plan->set, revision->template_text, revision->name, slot->ordinal, NULL);
     request->fingerprint = fingerprint_of(revision->name);
     request->is_strict = is_first_of_revision(plan, revision);
     request->restores_service = is_selected(plan, slot);
@@ -322,8 +319,6 @@ void plan_create(struct plan *plan)
         else if (!slot_is_ours(slot))
             report_foreign(plan, slot);
         else if (slot->presence == PRESENCE_ENDED)
-            replace_ended(plan, slot);
-        else if (PLANT("unready-pods-replaced") && slot->failing)
             replace_ended(plan, slot);
         else if (slot->pod->phase == POD_PENDING)
             ensure_claims(plan, slot, "repair");

@@ -7,8 +7,6 @@
  * witness is one way to verify the update (model/rules/completion.h). */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 /* An old kubelet does not report which spec it has seen, so wait for the containers to restart. */
 static bool has_restarted(const struct cached_pod *pod)
 {
@@ -92,16 +90,12 @@ void plan_open_gates(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (!slot_is_live(slot) || slot->updating_now || waits_for_kubelet(slot) ||
-            (PLANT("no-upkeep-in-pause") && plan->spec->pause))
+        if (!slot_is_live(slot) || slot->updating_now || waits_for_kubelet(slot))
             continue;
         const struct cached_pod *pod = slot->pod;
         bool unfinished = pod->state && pod->state->step && !slot_is_verified(slot);
         bool needs_witness = unfinished && !pod->witnessed;
         bool is_closed = pod->has_gate && pod->gate != IS_TRUE && !is_starting(pod);
-        is_closed = is_closed && !(PLANT("no-gate-on-new-pod") && pod->gate == IS_UNKNOWN);
-        is_closed = is_closed && !(PLANT("abandoned-drain-stays") && pod->gate == IS_FALSE && !unfinished);
-        is_closed = is_closed || (PLANT("gate-written-again") && pod->has_gate && pod->ready == IS_TRUE);
         if (unfinished && needs_acknowledgement(slot))
             request_acknowledgement(plan, pod);
         else if (needs_witness || is_closed)

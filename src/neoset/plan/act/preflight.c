@@ -7,7 +7,6 @@
  * revision, nor when an updated pod is recreated (plan_recreate_overdue()), nor for scale-down and repair. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
 #include "neoset/model/rules/quota.h"
 
 /* --- the replacement ------------------------------------------------------------------------------------ */
@@ -62,7 +61,7 @@ static void report_rejection(struct plan *plan, const struct slot *slot, const c
 /* A recent dry run shows that the replacement will be admitted once this pod is gone. */
 bool plan_check_replacement(struct plan *plan, const struct slot *slot)
 {
-    if (!plan->snapshot->can_dry_run || PLANT("template-not-tried"))
+    if (!plan->snapshot->can_dry_run)
         return true;
     bool resized = changes_usage(plan, slot);
     if (resized && !slot->failing && is_replacement_pending(plan))

@@ -6,8 +6,6 @@
  * after a long hook, in the reconcile that takes the pod down. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 /* afterUpdate is stored as due before anything happens that it may have to undo. */
 static bool owe_after_update(struct plan *plan, const struct slot *slot)
 {
@@ -31,7 +29,7 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
     bool is_prepared = owe_after_update(plan, slot);
     if (plan_has_hook(plan, HOOK_BEFORE_UPDATE)) {
         plan_start_hook(plan, slot, HOOK_BEFORE_UPDATE);
-        is_prepared &= plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE) || PLANT("hook-not-awaited");
+        is_prepared &= plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
     }
     return is_prepared && !plan_must_switch_over(plan, slot);
 }

@@ -5,8 +5,6 @@
  * that is not done is ours. It is not watched, but read before and after each write. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 #define FRESH_US (2 * US_PER_S)
 #define POLL_FIRST_US (100 * US_PER_MS)
 #define POLL_MOST_US (5 * US_PER_S)
@@ -149,7 +147,7 @@ static void keep_waiting(struct plan *plan)
 /* A hook may have taken minutes. The entry may be gone since, or another pod down. */
 bool plan_reserve(struct plan *plan, struct slot *slot)
 {
-    if (!plan->set->budget || slot->pod->ready != IS_TRUE || PLANT("budget-not-reserved"))
+    if (!plan->set->budget || slot->pod->ready != IS_TRUE)
         return true;
     slot->wants_reservation = true;
     int64_t at_us = 0;

@@ -4,8 +4,6 @@
  * and trims the history. */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 static const char *operation_of(const struct plan *plan)
 {
     return plan->stored.present && plan->stored.current_was_available ? "rollout" : "scale";
@@ -114,7 +112,7 @@ static void renumber(struct plan *plan)
         if (snapshot->revisions[i] != plan->template_revision)
             highest = MAX(highest, snapshot->revisions[i]->number);
     int64_t number = number_after(highest);
-    if (plan->template_revision->number >= number && !PLANT("renumbered-each-turn"))
+    if (plan->template_revision->number >= number)
         return;
     struct step_request *request =
         plan_request(plan, STEP_PATCH, KUBE_REVISION, plan->template_revision->name,
@@ -155,7 +153,7 @@ static bool is_used(void *context, const char *name)
         str_equal(name, plan->next.current_revision) || str_equal(name, plan->next.update_revision) ||
         (plan->template_revision && str_equal(name, plan->template_revision->name)))
         return true;
-    for (size_t i = 0; i < plan->slot_count && !PLANT("history-cuts-used"); i++)
+    for (size_t i = 0; i < plan->slot_count; i++)
         /* Whoever owns the pod: it may be adopted in this reconcile. */
         if (plan->slots[i].pod && str_equal(plan->slots[i].pod->revision, name))
             return true;
@@ -168,7 +166,7 @@ void plan_trim_history(struct plan *plan)
         return;
     const struct neoset_snapshot *snapshot = plan->snapshot;
     /* Without a status, no revision is known to be unused. */
-    if (!plan->stored.present || PLANT("history-never-cut"))
+    if (!plan->stored.present)
         return;
     const struct cached_revision *oldest = revision_to_cut(snapshot->revisions, snapshot->revision_count,
                                                            plan->spec->history_limit, is_used, plan);

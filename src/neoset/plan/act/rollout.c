@@ -13,8 +13,6 @@
  * status, and makes the first write to each pod that passes plan_preflight() and plan_prepare(). */
 #include "neoset/plan/act/act.h"
 
-#include "base/injected_bug.h"
-
 /* A plan visits every pod, so a large NeoSet starts several updates in one. A small one starts one. */
 enum { REPLICAS_PER_START = 32, STARTS_MAX = 32 };
 
@@ -28,7 +26,7 @@ static bool is_within_partition(const struct plan *plan, const struct rollout_st
 /* Another pod is the canary, and the stored status does not show it as done yet. */
 static bool is_behind_canary(const struct plan *plan, const struct slot *slot)
 {
-    if (slot->failing || !plan_awaits_canary(plan, &plan->stored) || PLANT("no-canary"))
+    if (slot->failing || !plan_awaits_canary(plan, &plan->stored))
         return false;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *other = plan->order[i];
@@ -42,12 +40,9 @@ static bool is_behind_canary(const struct plan *plan, const struct slot *slot)
 static bool stored_status_allows(const struct plan *plan, const struct slot *slot)
 {
     const struct rollout_status *stored = &plan->stored;
-    if (PLANT("write-before-decision"))
-        return true;
     return stored->present && str_equal(stored->update_revision, plan->next.update_revision) &&
            ordinals_has(&stored->selected, slot->ordinal) && !is_behind_canary(plan, slot) &&
-           (is_within_partition(plan, stored, slot) ||
-            (PLANT("healing-crosses-fence") && plan_needs_fix(plan, slot)));
+           is_within_partition(plan, stored, slot);
 }
 
 /* The API server recently rejected a write of this update, so the pod stays in service. An invalid patch
@@ -142,17 +137,14 @@ static bool roles_allow(struct plan *plan, const struct slot *slot, const struct
 
 static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 {
-    if (!plan_has_room_to_fix(plan, &search->down) && !PLANT("healing-without-bound"))
+    if (!plan_has_room_to_fix(plan, &search->down))
         return NULL;
     /* A pod that is only unverified still serves, so it waits for the canary. */
     bool has_canary = plan->canary_due && search->down.in_progress > 0;
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];
         if (!slot->updated && !slot->updating_now &&
-            (has_canary ? slot->failing : plan_needs_fix(plan, slot)) &&
-            (!plan_is_held_back(plan, slot) || PLANT("healing-crosses-fence")) &&
-            (!PLANT("healing-held-to-stage") ||
-             plan_partition_allows(plan, plan->next.current_partition, slot)) &&
+            (has_canary ? slot->failing : plan_needs_fix(plan, slot)) && !plan_is_held_back(plan, slot) &&
             !plan_holds_pod(plan, slot) && roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
             return slot;
     }
@@ -191,7 +183,7 @@ static struct slot *find_available(struct plan *plan, struct search *search)
         struct slot *slot = plan->order[search->next_available++];
         if (!plan_partition_allows(plan, plan->next.current_partition, slot))
             return NULL;
-        if (!slot->available || slot->updating_now || (slot->updated && !PLANT("done-pods-moved-again")))
+        if (!slot->available || slot->updating_now || slot->updated)
             continue;
         if (may_start(plan, slot, search))
             return slot;
@@ -284,7 +276,7 @@ void plan_rollout(struct plan *plan)
     }
     if (plan->restoring || plan->snapshot->is_stopping)
         return;
-    if (plan->spec->pause && !PLANT("pause-ignored")) {
+    if (plan->spec->pause) {
         plan_report(plan, MESSAGE_PAUSED,
                     "paused: set spec.updateStrategy.pause to false to continue (neosetctl resume %s -n %s).",
                     plan->set->name, plan->set->namespace);

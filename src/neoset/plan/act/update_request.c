@@ -6,8 +6,6 @@
 /* Room in the state annotation for the step's key, which the gateway adds. */
 enum { STATE_KEY_ROOM = 256 };
 
-#include "base/injected_bug.h"
-
 struct step_request *plan_update_request(const struct plan *plan, const struct slot *slot,
                                          enum update_phase to, enum pod_write write)
 {
@@ -16,9 +14,7 @@ struct step_request *plan_update_request(const struct plan *plan, const struct s
                                            [WRITE_CLOSE_GATE] = STEP_GATE,
                                            [WRITE_PATCH] = STEP_UPDATE_IN_PLACE,
                                            [WRITE_DELETE] = STEP_DELETE};
-    PRE(phase_may_follow(slot->phase, to) || PLANT("write-before-decision") ||
-        PLANT("done-pods-moved-again") || PLANT("patched-until-proven") ||
-        PLANT("terminating-is-deleted-again"));
+    PRE(phase_may_follow(slot->phase, to));
     struct step_request *request = plan_pod_request(plan, kinds[write], slot->pod, "rollout");
     request->fingerprint = plan_fingerprint(write, plan->next.update_revision);
     request->lowers_availability = true;

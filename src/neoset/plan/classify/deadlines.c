@@ -8,8 +8,6 @@
  */
 #include "neoset/plan/classify/classify.h"
 
-#include "base/injected_bug.h"
-
 static bool has_wait(const struct plan *plan, const char *action, const char *pod)
 {
     return plan_find_wait(plan, action, KUBE_POD, pod, 0, NULL);
@@ -18,7 +16,7 @@ static bool has_wait(const struct plan *plan, const char *action, const char *po
 /* Time in a hook does not count. */
 static bool is_suspended(const struct plan *plan, const struct slot *slot)
 {
-    return (plan->spec->pause && !PLANT("deadline-runs-in-pause")) || (slot->settled && !slot->available);
+    return plan->spec->pause || (slot->settled && !slot->available);
 }
 
 static void keep_ready_wait(struct plan *plan, const struct slot *slot)

@@ -4,8 +4,6 @@
  * continuing one and scaling down count differently on purpose; each rule gives its reason. */
 #include "neoset/plan/classify/classify.h"
 
-#include "base/injected_bug.h"
-
 /* A pod that serves and only awaits an invalid hook does not count: it must not keep a fix from the failing
  * pods. */
 static bool is_down_for_update(const struct plan *plan, const struct slot *slot)
@@ -55,8 +53,7 @@ bool plan_is_stuck(struct plan *plan, const struct slot *slot)
 
 bool slot_is_leaving_service(const struct slot *slot)
 {
-    return slot->phase == PHASE_LEAVING_SERVICE ||
-           (PLANT("patched-until-proven") && slot->phase == PHASE_VERIFYING && slot->pod->gate == IS_FALSE);
+    return slot->phase == PHASE_LEAVING_SERVICE;
 }
 
 void plan_count_disruptions(struct plan *plan)
@@ -65,13 +62,11 @@ void plan_count_disruptions(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (!slot->is_desired) {
-            down->departing +=
-                (is_departing(plan, slot) || is_being_removed(plan, slot)) && !PLANT("departing-not-counted");
+            down->departing += is_departing(plan, slot) || is_being_removed(plan, slot);
             continue;
         }
         plan->available += slot->available || slot->undisturbed;
-        down->unavailable +=
-            !slot->available && !(PLANT("budget-forgets-terminating") && !slot_is_live(slot));
+        down->unavailable += !slot->available;
         down->began_unavailable += is_down_for_update(plan, slot);
         down->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
     }

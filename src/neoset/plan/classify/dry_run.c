@@ -5,8 +5,6 @@
  * starts or continues, and lost pods use the earlier revisions. */
 #include "neoset/plan/classify/classify.h"
 
-#include "base/injected_bug.h"
-
 void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision)
 {
     if (plan->out->dry_run_pod) {
@@ -21,7 +19,7 @@ void plan_request_dry_run(struct plan *plan, const char *template_text, const ch
 /* A live pod of the revision is as good as a dry run. */
 static struct dry_run result_of(const struct plan *plan, const char *revision)
 {
-    bool is_known = !plan->snapshot->can_dry_run || PLANT("template-not-tried");
+    bool is_known = !plan->snapshot->can_dry_run;
     for (size_t i = 0; i < plan->slot_count && !is_known; i++)
         is_known = slot_is_live(&plan->slots[i]) && str_equal(plan->slots[i].revision_name, revision);
     if (is_known)
@@ -104,7 +102,7 @@ void plan_dry_run_early(struct plan *plan, const char *revision)
 void plan_check_template(struct plan *plan)
 {
     if (!plan->template_revision || str_equal(plan->template_revision->name, plan->stored.update_revision) ||
-        !needs_dry_run(plan) || PLANT("target-before-trial"))
+        !needs_dry_run(plan))
         return;
     /* A rollback does not wait, so that lost pods can return. rollout.c still checks before it updates a pod.
      */

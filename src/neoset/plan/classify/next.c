@@ -4,8 +4,6 @@
  * updates few. */
 #include "neoset/plan/classify/classify.h"
 
-#include "base/injected_bug.h"
-
 #include <utlist.h>
 
 /* The kubelet starts to refresh the pod's configuration in a sync, and does not wait for it. */
@@ -73,11 +71,10 @@ static struct admission patch_admission(const struct plan *plan, const struct sl
 
 static struct change_input change_input_of(struct plan *plan, const struct slot *slot)
 {
-    bool is_from_current = PLANT("eligibility-from-stable") && slot->revision && plan->current_revision;
     struct change_input input = {
         .strategy = plan->spec->strategy,
         .options = plan->spec->in_place,
-        .diff = diff_from(plan, is_from_current ? plan->current_revision : slot->revision),
+        .diff = diff_from(plan, slot->revision),
         .pod = slot->pod,
         .is_unverified = !slot_is_verified(slot),
         .resize = slot->resize,

@@ -4,8 +4,6 @@
  * done, and currentPartition. rollout.c selects further pods, and advance.c stores the result. */
 #include "neoset/plan/classify/classify.h"
 
-#include "base/injected_bug.h"
-
 /* currentPartition of a NeoSet without replicas. It is lowered to replicas - 1 once there are some. */
 enum { PARTITION_CLOSED = INT32_MAX };
 /* Pods that become available within this time are recorded as done in one write. */
@@ -220,7 +218,7 @@ static void end_cold_start(struct plan *plan)
 static int first_partition(const struct plan *plan, const char *revision)
 {
     const struct neoset_spec *spec = plan->spec;
-    if (!plan->next.current_was_available || PLANT("no-canary"))
+    if (!plan->next.current_was_available)
         return spec->partition;
     if (str_equal(revision, plan->next.current_revision))
         return MAX(spec->partition, spec->replicas - spec->max_unavailable);
@@ -337,11 +335,10 @@ static void delay_done(struct plan *plan)
 static bool batch_is_available(const struct plan *plan, int partition)
 {
     if (plan->spec->replicas == 0 || plan_count_desired(plan, &plan->next.done) == 0)
-        return PLANT("stage-falls-over-nothing") && plan->spec->replicas > 0;
+        return false;
     for (int i = 0; partition_allows(plan->spec, partition, i); i++) {
         const struct slot *slot = plan->order[i];
-        if (!(slot->available && slot_has_revision(slot, plan->next.update_revision)) &&
-            !(PLANT("stage-falls-over-missing") && !slot->pod))
+        if (!(slot->available && slot_has_revision(slot, plan->next.update_revision)))
             return false;
     }
     return true;
@@ -427,5 +424,5 @@ void plan_progress(struct plan *plan)
     delay_done(plan);
     plan->complete = next->present && is_complete(plan);
     plan->active = next->present && is_active(plan);
-    plan->canary_due = plan_awaits_canary(plan, next) && !PLANT("no-canary");
+    plan->canary_due = plan_awaits_canary(plan, next);
 }

@@ -4,7 +4,6 @@
  * the stored status, and decides nothing. */
 #include "neoset/plan/facts/facts.h"
 
-#include "base/injected_bug.h"
 #include "neoset/model/rules/kubelet_reason.h"
 
 enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
@@ -91,7 +90,7 @@ static bool has_started_recently(const struct plan *plan, const struct cached_po
 /* How long the pod must stay ready: minReadySeconds, or longer for the canary and after crashes. */
 static int64_t min_ready_us(const struct plan *plan, const struct slot *slot)
 {
-    int64_t seconds = PLANT("window-forgets-min-ready") ? 0 : plan->spec->min_ready_seconds;
+    int64_t seconds = plan->spec->min_ready_seconds;
     const struct rollout_status *stored = &plan->stored;
     if (plan_awaits_canary(plan, stored) && str_equal(slot->revision_name, stored->update_revision))
         seconds = MAX(seconds, CANARY_WINDOW_S);
@@ -122,7 +121,7 @@ static void observe_availability(struct plan *plan, struct slot *slot)
     slot->available_boot_us = INT64_MAX;
     if (!slot->ready || slot_is_being_taken_down(slot) ||
         (slot->resize.restarts && slot->resize.state == RESIZE_PENDING) ||
-        (slot->pod->has_gate && slot->pod->gate != IS_TRUE && !PLANT("drained-counts-as-available")))
+        (slot->pod->has_gate && slot->pod->gate != IS_TRUE))
         return;
     int64_t restart_us = observed_restart_until(plan->snapshot->observed, slot->pod);
     if (plan->snapshot->boot_us < restart_us) {
@@ -199,7 +198,7 @@ static enum presence presence_of(const struct plan *plan, const struct cached_po
 {
     if (!str_equal(pod->owner_uid, plan->set->uid))
         return PRESENCE_FOREIGN;
-    if (pod->deleting && !PLANT("terminating-is-deleted-again"))
+    if (pod->deleting)
         return PRESENCE_TERMINATING;
     return pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED ? PRESENCE_ENDED : PRESENCE_LIVE;
 }

@@ -3,8 +3,6 @@
  * Questions about the NeoSet, its stored status and its slots. None of them changes the plan. */
 #include "neoset/plan/facts/facts.h"
 
-#include "base/injected_bug.h"
-
 char *slot_name(const struct plan *plan, const struct slot *slot)
 {
     return body_pod_name(plan->set, slot->ordinal);
@@ -110,9 +108,9 @@ const struct cached_revision *plan_revision_for(const struct plan *plan, const s
 {
     if (plan->spec->strategy == NEOSET_ON_DELETE)
         return plan->update_revision;
-    if (slot->is_desired && plan_is_held_back(plan, slot) && !PLANT("created-on-target-below-fence"))
+    if (slot->is_desired && plan_is_held_back(plan, slot))
         return plan->current_revision;
-    bool is_updated = !plan->stored.current_was_available || PLANT("created-on-unproven-target") ||
-                      ordinals_has(&plan->stored.selected, slot->ordinal);
+    bool is_updated =
+        !plan->stored.current_was_available || ordinals_has(&plan->stored.selected, slot->ordinal);
     return is_updated ? plan->update_revision : plan->current_revision;
 }

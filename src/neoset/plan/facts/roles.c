@@ -5,8 +5,6 @@
  * its label fails on the resourceVersion. */
 #include "neoset/plan/facts/facts.h"
 
-#include "base/injected_bug.h"
-
 void plan_observe_roles(struct plan *plan)
 {
     for (size_t i = 0; plan->spec->has_primary && i < plan->slot_count; i++) {
@@ -26,7 +24,7 @@ static struct ordered_pod describe_pod(const struct plan *plan, const struct slo
     bool runs_another = (is_selected || slot->revision) && slot_is_ours(slot) &&
                         !slot_has_revision(slot, plan->next.current_revision);
     return (struct ordered_pod){
-        .is_primary = slot->is_primary && !PLANT("primary-not-last"),
+        .is_primary = slot->is_primary,
         .is_failing = slot->failing && !slot_is_healthy(slot),
         .is_updated = slot_has_revision(slot, plan->next.update_revision),
         .is_under_way = is_coming || (is_selected && is_down) || slot->is_under_way,
@@ -65,12 +63,12 @@ static bool is_acting_primary(const struct slot *slot)
 bool plan_must_switch_over(const struct plan *plan, const struct slot *slot)
 {
     return plan->spec->awaits_switchover && plan->spec->replicas > (slot->is_desired ? 1 : 0) &&
-           is_acting_primary(slot) && !PLANT("primary-not-last");
+           is_acting_primary(slot);
 }
 
 bool plan_primary_is_early(const struct plan *plan, const struct slot *slot)
 {
-    if (!order_uses_roles(plan->spec) || !is_acting_primary(slot) || PLANT("primary-not-last"))
+    if (!order_uses_roles(plan->spec) || !is_acting_primary(slot))
         return false;
     for (int i = 0; i < plan->spec->replicas && !plan_is_held_back(plan, plan->order[i]); i++)
         if (!plan->order[i]->updated && !is_acting_primary(plan->order[i]))

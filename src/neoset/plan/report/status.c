@@ -4,8 +4,6 @@
  * `advance` step if there is one, so that it never contradicts the stored decision. */
 #include "neoset/plan/report/report.h"
 
-#include "base/injected_bug.h"
-
 #define OPEN_STEP_POLL_US (15 * US_PER_S)
 
 struct counts {
@@ -24,7 +22,7 @@ static struct counts count(const struct plan *plan)
         const struct slot *slot = &plan->slots[i];
         if (!slot_is_ours(slot))
             continue;
-        bool ready = (slot->pod->ready == IS_TRUE || PLANT("status-ahead")) && !slot->pod->deleting;
+        bool ready = slot->pod->ready == IS_TRUE && !slot->pod->deleting;
         bool updated = slot->updated && slot_is_verified(slot) && !is_new;
         counts.replicas++;
         counts.ready += ready;
@@ -169,8 +167,6 @@ static void add_available_revisions(const struct plan *plan, cJSON *status)
         const struct cached_revision *revision = snapshot->revisions[i];
         bool is_current =
             stored->current_was_available && str_equal(revision->name, stored->current_revision);
-        is_current = (is_current && !PLANT("stable-is-not-named")) ||
-                     (PLANT("target-is-named") && str_equal(revision->name, stored->update_revision));
         if (!revision->deleting && (is_current || json_has_str(old, revision->name)))
             available[count++] = revision;
     }
@@ -255,7 +251,7 @@ void plan_status(struct plan *plan)
     CLEANUP_JSON cJSON *summary = json_new_object();
     add_summary(plan, summary);
     CLEANUP_FREE char *text = neoset_summary_text(summary);
-    bool has_changed = !str_equal(text, plan->set->summary) || PLANT("status-written-each-turn");
+    bool has_changed = !str_equal(text, plan->set->summary);
     has_changed |= plan->set->has_retries_field && plan->set->retries_exhausted != plan->retries_exhausted;
     if (plan->advance || (has_changed && !plan->advance_is_near))
         write_status(plan, summary);
