@@ -9,6 +9,7 @@
  *   start | kill | stop  the controller; stop answers "stopped" or "killed"
  *   die-at EDGE          the controller dies at this edge of each of its writes from now on (see below)
  *   plant BUG            it has a bug from now on (tests/sim/plants.c)
+ *   port                 the answer is the port for the scenario's own requests (requests.h)
  *   deaths               the answer is how often it did
  *   end                  everything ends, as at the end of stdin
  *
@@ -18,6 +19,7 @@
  * an end to it: one object's writes of one kind cost DEATHS_MAX lives. Only in a build with crash points.
  *
  * Usage: story-sim FOLDER [FAULTS]: kubeconfig, audit.log, journal.db and controller.log are put there. */
+#include "requests.h"
 #include "sim_server.h"
 
 #include "base/time_text.h"
@@ -37,6 +39,7 @@ struct story {
     uv_loop_t loop;
     uv_poll_t commands;
     struct http_front *front;
+    struct requests *requests;
     struct env *env; /* the world's; the controller has a process of its own */
     struct sim_server *server;
     FILE *audit;
@@ -290,6 +293,8 @@ static void do_command(struct story *story, const char *command)
         puts(die_at(story, command + strlen("die-at ")) ? "it will" : "this build has no such crash point");
     else if (str_starts_with(command, "plant "))
         puts(plant(command + strlen("plant ")) ? "planted" : "this build has no planted bugs");
+    else if (str_equal(command, "port"))
+        printf("%d\n", requests_port(story->requests));
     else if (str_equal(command, "deaths"))
         printf("%d\n", story->deaths);
     else if (str_equal(command, "stop"))
@@ -402,6 +407,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "story-sim: %s\n", error_text(err));
         return EXIT_FAILURE;
     }
+    story.requests = requests_start(&story.loop, sim_server_kubesim(story.server), story.front);
     uv_poll_init(&story.loop, &story.commands, STDIN_FILENO);
     story.commands.data = &story;
     uv_poll_start(&story.commands, UV_READABLE, on_commands);
@@ -409,6 +415,7 @@ int main(int argc, char **argv)
     uv_run(&story.loop, UV_RUN_DEFAULT);
 
     end_controller(&story, NULL);
+    requests_stop(STEAL(story.requests));
     http_front_stop(STEAL(story.front));
     uv_close((uv_handle_t *)&story.commands, NULL);
     uv_run(&story.loop, UV_RUN_DEFAULT);

@@ -1,11 +1,18 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# What servers that live in real time share: the clock, and the controller as a process of the story's own.
+# What servers that live in real time share: the clock, requests with curl, and the controller as a process of the story's own.
 
 SERVER_HAS+=" one-life"
 story_began_us=${EPOCHREALTIME/./}
 now_ms() { now_ms=$(((${EPOCHREALTIME/./} - story_began_us) / 1000)); } # into the variable of its name: no process for that
 pause_for() { sleep "$1"; }
+
+request() { # method path [body content-type]
+    local arguments=(-sS --noproxy '*' --max-time 20 --fail-with-body -X "$1")
+    [ $# -lt 3 ] || arguments+=(--data-binary "$3" -H "Content-Type: $4")
+    in_network "${server_call[@]}" "${arguments[@]}" "$server_url$2"
+}
+query() { request GET "$1" | gojq -rc "$2"; } # path jq
 
 journal=$folder/journal.db
 [ ! -x "$build-crash/neoset-controller" ] || SERVER_HAS+=" crash-points" # another build of it

@@ -8,6 +8,9 @@ SERVER_HAS="faults behaviours claims storage-by-hand audit"
 # With CRASH_AT the controller dies at that edge of each of its writes: a build with crash points.
 story_sim=$build${CRASH_AT:+-crash}/story-sim
 
+# Go's threads and garbage collector only add to the cost of starting gojq.
+export GOMAXPROCS=1 GOGC=400
+
 open_server() { [ -x "$story_sim" ] || die "no $story_sim: make tests${CRASH_AT:+ VARIANT=crash}"; }
 close_server() { :; }
 
@@ -18,7 +21,9 @@ open_story() {
     # The shell closes its own when the process ends; these stay, and an answer that never comes is an end of file.
     exec {sim_in}>&"${sim[1]}" {sim_out}<&"${sim[0]}"
     background+=("$sim_PID")
-    wait_for 20 "the simulator" test -s "$folder/kubeconfig"
+    tell_sim port
+    request_port=$answer
+    [[ $request_port =~ ^[0-9]+$ ]] || fail "$story_sim is out of date: make tests${CRASH_AT:+ VARIANT=crash}"
     namespace=default
     server_url=$(sed -n 's/^ *server: *//p' "$folder/kubeconfig")
     server_call=(curl)
@@ -35,11 +40,25 @@ end_world() { # a sanitizer has its word at the end
     wait "$sim_PID" || fail "the simulator ends with $?: $(head -n 5 "$folder/sim.log")"
 }
 close_story() { :; }
-audit_of_story() { gojq -c 'select(.user.username != "person")' "$audit_log"; }
+audit_of_story() { grep -vF '"user":{"username":"person"}' "$audit_log"; }
 
 tell_sim() { # command: its answer is in `answer`
     echo "$1" >&"$sim_in" && read -r -t 60 answer <&"$sim_out" || fail "the simulator has ended: $(tail -n 5 "$folder/sim.log")"
 }
+# Scenarios poll hundreds of times, so these two start no process (../requests.h).
+request() { # method path [body content-type [jq]]
+    local socket response=''
+    exec {socket}<>"/dev/tcp/127.0.0.1/$request_port" || return 1
+    printf '%s\0' "$1" "$2" "${4:-}" "${3:-}" "${5:-}" >&"$socket"
+    read -r -t 60 -N 1000000000 response <&"$socket" || true # it reads to the end
+    exec {socket}>&-
+    printf %s "${response#*$'\n'}"
+    [[ $response != $'\n'* ]] || return 0
+    echo "$1 $2: ${response%%$'\n'*}" >&2
+    return 1
+}
+query() { request GET "$1" '' '' "$2"; }
+
 now_ms() { :; } # the variable is what the simulator said last
 pause_for() { # seconds, with a fraction
     tell_sim "run ${1}e3"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 # The words that stories are told in. Sourced by `one`, after the server's file. They speak to the API server alone, so a
-# story is the same on every server; only `pause_for` and the controller's words belong to the server.
+# story is the same on every server; only `request`, `query`, `pause_for` and the controller's words belong to the server.
 #
 # A word that asks ("phase_is db Completed") returns 0 or 1 and leaves what it saw in `seen`. Two words use them:
 #   wait_until [SECONDS] QUESTION...    until it is so; the story fails when the time is over
@@ -38,6 +38,11 @@ fail() {
 
 # --- the API server ---------------------------------------------------------------------------------------------
 path_of() { # kind [name] [subresource]
+    local path
+    set_path "$@"
+    echo "$path"
+}
+set_path() { # as path_of, but into the variable `path`, which saves a subshell
     local base
     case $1 in
     neoset) base=/apis/apps.neo.io/v1alpha1/namespaces/$namespace/neosets ;;
@@ -54,24 +59,20 @@ path_of() { # kind [name] [subresource]
     statefulset) base=/apis/apps/v1/namespaces/$namespace/statefulsets ;;
     *) fail "no kind named $1" ;;
     esac
-    echo "$base${2:+/$2}${3:+/$3}"
+    path=$base${2:+/$2}${3:+/$3}
 }
 # api METHOD PATH [BODY [CONTENT-TYPE]]: the answer's body; fails unless it is 2xx, then the body says why.
 api() {
     [ "$1" = GET ] || end_plan
-    # Starting curl is a third of what a story costs in virtual time; it is asked for why something failed.
-    [ "$SERVER $1" != "sim GET" ] || ! timeout 20 busybox wget -qY off -O - "$server_url$2" 2>/dev/null || return 0
-    local arguments=(-sS --noproxy '*' --max-time 20 --fail-with-body -X "$1")
-    [ $# -lt 3 ] || arguments+=(--data-binary "$3" -H "Content-Type: ${4:-application/json}")
-    in_network "${server_call[@]}" "${arguments[@]}" "$server_url$2"
+    if [ $# -lt 3 ]; then request "$1" "$2"; else request "$1" "$2" "$3" "${4:-application/json}"; fi
 }
 must() { # what api's arguments
     local what=$1 answer
     shift
     answer=$(api "$@") || fail "$what: $(gojq -r '.message // .' <<<"$answer" 2>/dev/null || echo "no answer")"
 }
-get() { api GET "$(path_of "$1" "$2")" | gojq -rc "${3:-.}"; }
-list() { api GET "$(path_of "$1")" | gojq -rc ".items | ${2:-.}"; }
+get() { local path && set_path "$1" "$2" && query "$path" "${3:-.}"; }
+list() { local path && set_path "$1" && query "$path" ".items | ${2:-.}"; }
 patch() { must "patch $1 $2" PATCH "$(path_of "$1" "$2" "${4:-}")" "$3" application/merge-patch+json; }
 json_patch() { must "patch $1 $2" PATCH "$(path_of "$1" "$2" "${4:-}")" "$3" application/json-patch+json; }
 create() { must "create $1" POST "$(path_of "$1")" "$2"; }
@@ -201,8 +202,9 @@ settled() { # nothing is left to do: as `completed`, or a new set that is comple
 }
 # pods NAME [JQ]: of one set, by ordinal
 pods() {
-    api GET "$(path_of pod)?labelSelector=app%3D$1" |
-        gojq -rc '[.items[] | . + {ordinal: (.metadata.name | capture("-(?<n>[0-9]+)$").n | tonumber)}] | sort_by(.ordinal) | '"${2:-.}"
+    local path && set_path pod
+    query "$path?labelSelector=app%3D$1" \
+        '[.items[] | . + {ordinal: (.metadata.name | capture("-(?<n>[0-9]+)$").n | tonumber)}] | sort_by(.ordinal) | '"${2:-.}"
 }
 pods_are() { is "$2" "$(pods "$1" 'map(.ordinal) | join(" ")')"; }
 images_are() { is "${*:2}" "$(pods "$1" 'map(.spec.containers[0].image) | join(" ")')"; }
@@ -227,7 +229,7 @@ neosetctl_ends_with() { # exit code, words: within ten seconds
     is "$code" "$?"
 }
 status_ends() { neosetctl_ends_with 0 status "$1" -w; } # the command that waits for a rollout has nothing to wait for
-exists() { api GET "$(path_of "$1" "$2")" >/dev/null 2>&1; }
+exists() { local path && set_path "$1" "$2" && api GET "$path" >/dev/null 2>&1; }
 gone() { ! exists "$1" "$2"; }
 claims_are() { is "$*" "$(list claim 'map(select(.metadata.deletionTimestamp == null) | .metadata.name) | sort | join(" ")')"; }
 revisions_are() { is "$2" "$(list revision "map(select(.metadata.ownerReferences[0].name == \"$1\")) | length")"; }
@@ -278,11 +280,11 @@ watch_everything() { # by `one`, when the server is there
 # The mark is a resourceVersion from the server. A position in a watch's file would not do: the file lags behind under load, and
 # earlier events would arrive after the mark.
 from_now() { pods_since=$(version_of pod) sets_since=$(version_of neoset); }
-version_of() { api GET "$(path_of "$1")" | gojq -r .metadata.resourceVersion; }
+version_of() { get "$1" '' .metadata.resourceVersion; }
 # watched KIND: the complete lines of its watch, once they include the newest object on the server (or after 10 s).
 watched() {
     local newest lines tries
-    newest=$(api GET "$(path_of "$1")" | gojq '[.items[].metadata.resourceVersion | tonumber] | max // 0')
+    newest=$(list "$1" 'map(.metadata.resourceVersion | tonumber) | max // 0')
     for ((tries = 0; tries < 100; tries++)); do
         lines=$(wc -l <"$folder/$1.watch")
         head -n "$lines" "$folder/$1.watch" | tail -n 1 |
