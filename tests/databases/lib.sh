@@ -18,15 +18,16 @@ keep_logs_unless_reported() {
 finish() { reported=yes && report; }
 
 start_databases() { # DATABASE...
-    local name archive archives
+    local name archives
     node_may_run || { rm -r "$state"; exit 77; }
     on_exit keep_logs_unless_reported
     tools/deps databases
     on_exit stop_node
-    NEOSET_E2E_SCHEDULER=1 NEOSET_E2E_SERVICES=1 start_node "$state"
+    NEOSET_E2E_SCHEDULER=1 NEOSET_E2E_SERVICES=1 start_nodes "$state" "${nodes:-1}"
     for name; do
         archives=$(tests/databases/images "$name")
-        for archive in $archives; do node_ctr images import "$archive" &>>"$state/log/import.log"; done
+        # shellcheck disable=SC2086 # a list of paths
+        import_images $archives
     done
     k apply --namespace '' --filename=deploy/{crd,rbac}.yaml >/dev/null
     wait_for_crds k

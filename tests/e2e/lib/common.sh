@@ -46,7 +46,7 @@ free_ports() {
     done
 }
 
-# in_network COMMAND... runs it in the cluster's network: the node's namespace, or here where there is none.
+# in_network COMMAND... runs it in the cluster's network: the control plane's namespace, or here without real nodes.
 in_network() {
     if [ -n "${E2E_HOLDER:-}" ]; then
         nsenter --net="/proc/$E2E_HOLDER/ns/net" -- "$@"

@@ -10,6 +10,7 @@
 
 E2E_VERSION=${NEOSET_E2E_KUBERNETES:-1.36.3}
 E2E_SERVICE_IP=10.96.0.1 # of the API server, for pods: the first of the range
+E2E_HUB_IP=10.99.0.1     # of the control plane, for real nodes
 
 use_cluster() {
     E2E_STATE=$(cd "$1" 2>/dev/null && pwd) || die "no cluster in '$1'"
@@ -41,18 +42,23 @@ start_etcd() {
 }
 
 start_api_server() {
-    local pki=$E2E_STATE/pki admission=() address=127.0.0.1
-    # A pod that no kubelet runs needs no token, and must not wait for its namespace to get an account.
-    [ "$E2E_NODES" = real ] || admission=(--disable-admission-plugins=ServiceAccount)
-    # Pods have a loopback of their own. The node's network leads nowhere else.
-    [ "$E2E_NODES" = simulated ] || address=0.0.0.0
+    local pki=$E2E_STATE/pki flags
+    if [ "$E2E_NODES" = real ]; then
+        # This network leads only to the nodes.
+        flags=(--bind-address=0.0.0.0 --advertise-address="$E2E_HUB_IP"
+            "--default-"{not-ready,unreachable}"-toleration-seconds=${NEOSET_E2E_TOLERATION_SECONDS:-300}")
+    else
+        # A pod that no kubelet runs needs no token, and must not wait for its namespace to get an account.
+        flags=(--bind-address=127.0.0.1 --advertise-address=127.0.0.1 --endpoint-reconciler-type=none
+            --disable-admission-plugins=ServiceAccount)
+    fi
     start_process kube-apiserver "$E2E_TOOLS/kube-apiserver" --etcd-servers="$E2E_ETCD" \
-        --bind-address="$address" --advertise-address=127.0.0.1 --secure-port="${E2E_SERVER##*:}" \
+        "${flags[@]}" --secure-port="${E2E_SERVER##*:}" \
         --tls-cert-file="$pki/server.crt" --tls-private-key-file="$pki/server.key" \
         --client-ca-file="$pki/ca.crt" --authorization-mode=Node,RBAC \
         --service-account-issuer=https://kubernetes.default.svc \
         --service-account-key-file="$pki/accounts.pub" --service-account-signing-key-file="$pki/accounts.key" \
-        --service-cluster-ip-range=10.96.0.0/16 --endpoint-reconciler-type=none "${admission[@]}" \
+        --service-cluster-ip-range=10.96.0.0/16 \
         --kubelet-preferred-address-types=InternalIP --goaway-chance="${NEOSET_E2E_GOAWAY:-0}" \
         --audit-policy-file="${E2E_AUDIT_POLICY:-$E2E_DIR/conf/audit-policy.yaml}" \
         --audit-log-path="$E2E_STATE/log/audit.log" \
@@ -71,6 +77,7 @@ start_controller_manager() {
     start_process kube-controller-manager "$E2E_TOOLS/kube-controller-manager" \
         --kubeconfig="$E2E_STATE/controller-manager.kubeconfig" --controllers="$controllers" \
         --leader-elect=false --secure-port=0 --kube-api-qps=200 --kube-api-burst=400 \
+        ${NEOSET_E2E_NODE_GRACE_SECONDS:+"--node-monitor-grace-period=${NEOSET_E2E_NODE_GRACE_SECONDS}s"} \
         --service-account-private-key-file="$E2E_STATE/pki/accounts.key" \
         --root-ca-file="$E2E_STATE/pki/ca.crt"
 }
@@ -91,7 +98,7 @@ make_credentials() {
     openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$pki/accounts.key" 2>>"$pki/openssl.log"
     openssl pkey -in "$pki/accounts.key" -pubout -out "$pki/accounts.pub"
     make_certificate server kube-apiserver '' \
-        "IP:127.0.0.1, DNS:localhost, DNS:kubernetes.default.svc, IP:$E2E_SERVICE_IP"
+        "IP:127.0.0.1, DNS:localhost, DNS:kubernetes.default.svc, IP:$E2E_SERVICE_IP, IP:$E2E_HUB_IP"
     # Users of the cluster. Only the controller's and the person's writes are audited; the controller has no right until
     # bind_controller.
     for user in "admin admin system:masters" "person person system:masters" "kubesim kubesim system:masters" \
@@ -125,7 +132,7 @@ run_control_plane() {
     if [ -e "$E2E_STATE/env" ]; then die "$E2E_STATE has a cluster already: end it and remove the directory first"; fi
     begin=$EPOCHREALTIME
     mapfile -t ports < <(free_ports 3)
-    # Where pods are real, the port of the Service `kubernetes`, whose address is the node's own: no proxy is needed.
+    # Where pods are real, the port of the Service `kubernetes`, whose address is the control plane's own: no proxy is needed.
     [ "$E2E_NODES" = simulated ] || ports[0]=443
     E2E_SERVER=https://127.0.0.1:${ports[0]}
     E2E_ETCD=http://127.0.0.1:${ports[1]}

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Storage for the real node: a CSI driver whose volumes are files with XFS on loop devices, with the provisioner and the
+# Storage for node-1: a CSI driver whose volumes are files with XFS on loop devices, with the provisioner and the
 # resizer that clusters run. Sourced after node.sh.
 #
 #   storage_may_run                  says why not and fails, where it may not (exit 77 is for the caller)
@@ -25,8 +25,8 @@ storage_may_run() {
 
 start_driver() { # largest pool
     start_in_node csi-loop "$E2E_CSI/csi-loop" -endpoint="$E2E_CSI_SOCKET" -data="$E2E_STATE/csi" -largest="$1" -pool="$2" \
-        -register="$E2E_STATE/kubelet/plugins_registry/$E2E_CSI_DRIVER.sock"
-    wait_ready csi-loop driver_is_registered
+        -register="$(node_dir)/kubelet/plugins_registry/$E2E_CSI_DRIVER.sock"
+    wait_ready csi-loop-1 driver_is_registered
 }
 driver_is_registered() {
     [[ " $(in_network kubectl get csinode node-1 -o 'jsonpath={.spec.drivers[*].name}') " == *" $E2E_CSI_DRIVER "* ]]
@@ -39,7 +39,7 @@ start_resizer() {
 
 start_storage() {
     E2E_CSI=$("$E2E_DIR/tools/build" csi-loop csi-provisioner csi-resizer) || return 1
-    E2E_CSI_SOCKET=$E2E_STATE/kubelet/plugins/$E2E_CSI_DRIVER/csi.sock
+    E2E_CSI_SOCKET=$(node_dir)/kubelet/plugins/$E2E_CSI_DRIVER/csi.sock
     start_driver "$1" "$2" || return 1
     in_network kubectl apply -f - >/dev/null <<EOF
 apiVersion: storage.k8s.io/v1
@@ -55,5 +55,5 @@ EOF
 stop_storage() {
     local name
     [ -n "${E2E_STATE:-}" ] || return 0
-    for name in csi-resizer csi-provisioner csi-loop; do end_process "$name"; done
+    for name in csi-resizer csi-provisioner csi-loop-1; do end_process "$name"; done
 }
