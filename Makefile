@@ -28,7 +28,7 @@ BASE := $(BUILD:%-$(VARIANT)=%)
 PREFIX ?= /usr/local
 VERSION := $(shell tools/version)
 
-PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd
+PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd zlib
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prototypes -Wmissing-prototypes \
             -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference $(if $(filter 1,$(WERROR)),-Werror)
 CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen

@@ -15,6 +15,7 @@
 #include "cmd/neosetctl/convert/convert.h"
 #include "cmd/neosetctl/edit.h"
 #include "cmd/neosetctl/options.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "cmd/neosetctl/release.h"
 #include "cmd/neosetctl/resize/continue.h"
@@ -329,7 +330,11 @@ static int choose_revision(struct program *program, struct ctl_undo *ret, struct
     r = ctl_get_set(server, set_name(program), &set, err);
     if (r == 0)
         r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
-    return r < 0 ? r : ctl_undo_choose(set, revisions, number, ret, err);
+    if (r == 0)
+        r = ctl_undo_choose(set, revisions, number, ret, err);
+    if (r == 0 && !ret->is_there)
+        other_tools_warn_of_gitops(server, set);
+    return r;
 }
 
 static void tell_undo(struct program *program, const struct ctl_undo *undo, bool is_dry)

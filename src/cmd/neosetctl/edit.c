@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/write.h"
 #include "control/change.h"
 #include "kube/object.h"
@@ -168,6 +169,8 @@ static int run(struct ctl_server *server, const char *name, struct edit *edit, b
     r = is_dry ? 0 : ctl_write(server, name, &change, &written, err);
     if (r < 0)
         return r;
+    if (written == CTL_WRITTEN && edit->images)
+        other_tools_warn_of_gitops(server, set);
     buf_add_text(&out->text, "neoset/");
     escape_plain(&out->text, name);
     buf_addf(&out->text, " %s%s\n", written == CTL_WRITTEN ? edit->result : "unchanged",

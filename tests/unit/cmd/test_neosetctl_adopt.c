@@ -60,6 +60,8 @@ static int setup_with(void **state, const char *faults)
     stage_setup(state);
     start_server(*state, faults);
     start_controller(*state);
+    stage_write(*state, "POST", "/api/v1/namespaces/default/services",
+                "{'metadata':{'name':'db'},'spec':{'clusterIP':'None','selector':{'app':'db'}}}");
     make_statefulset(*state);
     return 0;
 }

@@ -3,6 +3,7 @@
 
 #include "base/time_text.h"
 #include "cmd/neosetctl/managers.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/write.h"
 #include "cmd/neosetctl/yaml.h"
 #include "kube/manifest.h"
@@ -489,6 +490,9 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
         r = prove_neoset(adoption, &sight, err);
     if (r == 0 && !is_begun)
         r = adoption_try_delete(adoption, KUBE_STATEFULSET, sight.set, &proof, err);
+    CLEANUP_OTHER_TOOLS struct other_tools tools = {.server = adoption->wanted->server};
+    if (r == 0 && !is_begun)
+        other_tools_warn(&tools, sight.set);
     if (r == 0 && adoption->wanted->is_yaml) {
         CLEANUP_JSON cJSON *neoset = neoset_of(&sight);
         show_yaml(adoption, neoset);

@@ -3,6 +3,7 @@
 
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/convert/patch.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/yaml.h"
 #include "kube/object.h"
 #include "neoset/client/migration.h"
@@ -19,6 +20,7 @@ struct conversion {
     bool *is_changed; /* for each manifest */
     struct converted {
         const char *name, *namespace;
+        const cJSON *object;
     } * sets; /* borrowed from the manifests */
     size_t set_count;
 };
@@ -165,9 +167,9 @@ static int convert_sets(struct conversion *conversion, struct error **err)
         if (r < 0)
             return error_wrap(err, r, "cannot convert %s", text);
         conversion->is_changed[i] = true;
-        APPEND(
-            conversion->sets, conversion->set_count,
-            (struct converted){kube_object_name(manifest->object), kube_object_namespace(manifest->object)});
+        APPEND(conversion->sets, conversion->set_count,
+               (struct converted){kube_object_name(manifest->object), kube_object_namespace(manifest->object),
+                                  manifest->object});
     }
     return 0;
 }
@@ -273,6 +275,9 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
     if (conversion.set_count == 0)
         warn(context, "warning: the input has no StatefulSet to convert");
     repoint_autoscalers(&conversion);
+    CLEANUP_OTHER_TOOLS struct other_tools tools = {.manifests = &conversion.manifests};
+    for (size_t i = 0; i < conversion.set_count; i++)
+        other_tools_warn(&tools, conversion.sets[i].object);
     for (size_t i = 0; r == 0 && i < conversion.manifests.count; i++) {
         print(&out->text, &conversion.manifests.items[i], conversion.is_changed[i]);
         r = out_flush(out, err);

@@ -6,11 +6,17 @@
 #pragma once
 
 #include "cmd/neosetctl/apply/internal.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "neoset/client/forecast.h"
 
-/* `lists` is an object that keeps the lists of a namespace for the next workload. */
-int plan_workload(struct apply *apply, const struct apply_item *item, cJSON *lists, struct forecast *forecast,
+/* What the workloads of one plan share. */
+struct plan_shared {
+    struct apply *apply;
+    cJSON *lists; /* by namespace and resource */
+    struct other_tools tools;
+};
+int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                   struct error **err);
 
 /* The live object after the manifest is deployed, without the API server's defaults. The caller frees it. */

@@ -95,7 +95,9 @@ static void add_other_kind(const struct apply_item *item, struct forecast *forec
 
 static int plan_all(struct apply *apply, struct audit *journals, struct planned *planned, struct error **err)
 {
-    CLEANUP_JSON cJSON *lists = json_new_object();
+    struct plan_shared shared = {.apply = apply,
+                                 .lists = json_new_object(),
+                                 .tools = {.server = apply->wanted->server, .manifests = &apply->manifests}};
     for (size_t i = 0; i < apply->count; i++)
         if (is_workload(&apply->items[i]))
             apply->items[i].result = APPLY_CHANGED; /* so that it gets no server-side apply */
@@ -109,10 +111,12 @@ static int plan_all(struct apply *apply, struct audit *journals, struct planned 
         }
         planned[i].object =
             xasprintf("%s/%s", item->resource == KUBE_NEOSET ? "neoset" : "statefulset", item->name);
-        r = plan_workload(apply, item, lists, &planned[i].forecast, err);
+        r = plan_workload(&shared, item, &planned[i].forecast, err);
         if (r == 0 && journals && item->resource == KUBE_NEOSET)
             r = downtime_read(journals, item, &planned[i].forecast, planned[i].downtimes, err);
     }
+    json_delete(shared.lists);
+    other_tools_done(&shared.tools);
     return r;
 }
 

@@ -411,15 +411,16 @@ static void add_rows(struct workload *workload)
         add_other_change(workload);
 }
 
-int plan_workload(struct apply *apply, const struct apply_item *item, cJSON *lists, struct forecast *forecast,
+int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                   struct error **err)
 {
+    struct apply *apply = shared->apply;
     struct workload workload = {.apply = apply,
                                 .server = apply->wanted->server,
                                 .item = item,
                                 .manifest = item->manifest->object,
                                 .forecast = forecast,
-                                .lists = lists,
+                                .lists = shared->lists,
                                 .err = err};
     workload.input.context = &workload;
     workload.live = get(&workload, item->resource, true);
@@ -433,6 +434,8 @@ int plan_workload(struct apply *apply, const struct apply_item *item, cJSON *lis
         check_object(&workload);
     if (forecast->count == 0 && workload.result == 0)
         add_rows(&workload);
+    if (workload.object && workload.result == 0 && item->resource == KUBE_NEOSET)
+        other_tools_warn(&shared->tools, workload.object);
     json_delete(workload.live);
     json_delete(workload.object);
     json_delete(workload.pods);

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A new warning is a function and a row of the table at the end, and a row in deploy/docs/other-tools.md. */
+#include "cmd/neosetctl/other_tools/internal.h"
+
+#include "neoset/model/rules/selector.h"
+
+#define SAFE_TO_EVICT "cluster-autoscaler.kubernetes.io/safe-to-evict"
+
+static const struct kube_resource_info services = {"Service", "", "v1", "services", true};
+static const struct kube_resource_info vertical_autoscalers = {"VerticalPodAutoscaler", "autoscaling.k8s.io",
+                                                               "v1", "verticalpodautoscalers", true};
+
+static const cJSON *template_of(const cJSON *set)
+{
+    return json_path(set, "spec", "template", NULL);
+}
+
+static const cJSON *pod_labels(const cJSON *set)
+{
+    return json_path(template_of(set), "metadata", "labels", NULL);
+}
+
+static bool has_members(const cJSON *node)
+{
+    return node && node->child;
+}
+
+/* Without the field, an autoscaler may set any number. */
+static bool may_have_several_pods(const cJSON *set)
+{
+    return json_int64_or(json_get(set, "spec"), "replicas", 2) > 1;
+}
+
+/* --- the checks. Each returns what is wrong, or NULL. --------------------------------------------------- */
+
+static const char *reloader_annotation(const cJSON *object)
+{
+    const cJSON *annotation = NULL;
+    cJSON_ArrayForEach (annotation, json_path(object, "metadata", "annotations", NULL)) {
+        const char *key = annotation->string, *value = kube_object_annotation(object, key);
+        if (value && !str_equal(value, "false") && strstr(key, "reloader.stakater.com/") &&
+            (str_ends_with(key, "/auto") || str_ends_with(key, "/search") || str_ends_with(key, "/reload")))
+            return key;
+    }
+    return NULL;
+}
+
+static char *check_reloader(struct other_tools *tools, const cJSON *set)
+{
+    (void)tools;
+    const char *key = reloader_annotation(set);
+    key = key ? key : reloader_annotation(template_of(set));
+    return key ? xasprintf(
+                     "Reloader ignores %s on NeoSet %s, so a changed ConfigMap or Secret restarts no pod",
+                     key, kube_object_name(set))
+               : NULL;
+}
+
+static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
+{
+    const cJSON *target = json_path(autoscaler, "spec", "targetRef", NULL);
+    const char *kind = json_str(target, "kind");
+    const char *mode = json_path_str(autoscaler, "spec", "updatePolicy", "updateMode", NULL);
+    return (str_equal(kind, "NeoSet") || str_equal(kind, "StatefulSet")) &&
+           str_equal(json_str(target, "name"), kube_object_name(set)) && !str_equal(mode, "Off") &&
+           !str_equal(mode, "Initial");
+}
+
+static bool lacks_budget(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *budgets =
+        other_tools_objects(tools, kube_resource_info(KUBE_BUDGET), kube_object_namespace(set));
+    const cJSON *budget = NULL;
+    cJSON_ArrayForEach (budget, budgets) {
+        const cJSON *selector = json_path(budget, "spec", "selector", NULL);
+        CLEANUP_FREE char *text = cJSON_IsObject(selector) ? selector_print(selector) : NULL;
+        /* An empty selector selects every pod. */
+        if (str_equal(text, "") || selector_matches(selector, pod_labels(set)))
+            return false;
+    }
+    return budgets != NULL;
+}
+
+static char *check_vertical_autoscaler(struct other_tools *tools, const cJSON *set)
+{
+    if (!may_have_several_pods(set))
+        return NULL;
+    const cJSON *all = other_tools_objects(tools, &vertical_autoscalers, kube_object_namespace(set));
+    const cJSON *autoscaler = NULL;
+    cJSON_ArrayForEach (autoscaler, all)
+        if (kube_object_name(autoscaler) && evicts_pods_of(autoscaler, set) && lacks_budget(tools, set))
+            return xasprintf("VerticalPodAutoscaler %s may evict all pods of NeoSet %s at once",
+                             kube_object_name(autoscaler), kube_object_name(set));
+    return NULL;
+}
+
+static char *check_folded_values(struct other_tools *tools, const cJSON *set)
+{
+    const char *templates = other_tools_folded_templates(tools, set);
+    return *templates
+               ? xasprintf("with a post-renderer, Helm 4 adds blank lines to the folded values (>) with "
+                           "indented lines in %s, which can break a script",
+                           templates)
+               : NULL;
+}
+
+static bool has_broken_continuation(const cJSON *container)
+{
+    static const char *const fields[] = {"command", "args"};
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++) {
+        const cJSON *word = NULL;
+        cJSON_ArrayForEach (word, json_get(container, fields[i]))
+            if (cJSON_IsString(word) && strstr(word->valuestring, "\\\n\n "))
+                return true;
+    }
+    return false;
+}
+
+/* The output of a post-renderer no longer shows that a value was folded, but it shows the damage. */
+static char *check_damaged_script(struct other_tools *tools, const cJSON *set)
+{
+    static const char *const lists[] = {"initContainers", "containers"};
+    (void)tools;
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template_of(set), "spec", lists[i], NULL))
+            if (json_str(container, "name") && has_broken_continuation(container))
+                return xasprintf(
+                    "the command of container %s in NeoSet %s has a blank line after a backslash, "
+                    "as Helm 4 adds one to a folded value (>)",
+                    json_str(container, "name"), kube_object_name(set));
+    }
+    return NULL;
+}
+
+static bool service_selects(const cJSON *service, const cJSON *set)
+{
+    const cJSON *labels = json_path(service, "spec", "selector", NULL);
+    CLEANUP_JSON cJSON *selector = json_new_object();
+    if (labels)
+        json_add_item(selector, "matchLabels", json_copy(labels));
+    return selector_matches(selector, pod_labels(set));
+}
+
+/* The scheduler's default constraints use the selectors of Services, and of built-in workloads only. */
+static char *check_spreading(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *pod = json_get(template_of(set), "spec");
+    if (!may_have_several_pods(set) || has_members(json_get(pod, "topologySpreadConstraints")) ||
+        has_members(json_path(pod, "affinity", "podAntiAffinity", NULL)))
+        return NULL;
+    const cJSON *all = other_tools_objects(tools, &services, kube_object_namespace(set)), *service = NULL;
+    /* Manifests without any Service may be only a part of the application. */
+    if (!all || (!tools->server && !all->child))
+        return NULL;
+    cJSON_ArrayForEach (service, all)
+        if (service_selects(service, set))
+            return NULL;
+    return xasprintf(
+        "no Service selects the pods of NeoSet %s, so the scheduler may put them all on one node",
+        kube_object_name(set));
+}
+
+static char *check_cluster_autoscaler(struct other_tools *tools, const cJSON *set)
+{
+    if (kube_object_annotation(template_of(set), SAFE_TO_EVICT) || !other_tools_has_cluster_autoscaler(tools))
+        return NULL;
+    return xasprintf("by default, the cluster autoscaler never removes a node that has a pod of NeoSet %s",
+                     kube_object_name(set));
+}
+
+static char *check_on_delete(struct other_tools *tools, const cJSON *set)
+{
+    (void)tools;
+    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
+    const cJSON *after = json_path(set, "spec", "hooks", "afterUpdate", NULL);
+    const char *unused = NULL;
+    if (has_members(json_path(set, "spec", "hooks", "beforeUpdate", NULL)))
+        unused = "hooks.beforeUpdate";
+    else if (has_members(after) && !json_bool_or(after, "afterReplacement", false))
+        unused = "hooks.afterUpdate";
+    else if (has_members(json_get(strategy, "primary")))
+        unused = "updateStrategy.primary";
+    if (!unused || !str_equal(json_str(strategy, "type"), "OnDelete"))
+        return NULL;
+    return xasprintf("NeoSet %s has the update strategy OnDelete, so spec.%s does not apply to its updates",
+                     kube_object_name(set), unused);
+}
+
+/* --- the table ------------------------------------------------------------------------------------------ */
+
+#define FOLDED_REMEDY                                                                                        \
+    "Write the value with | in the chart, or deploy with Helm 3 or `helm template | neosetctl convert`"
+
+static const struct {
+    char *(*check)(struct other_tools *tools, const cJSON *set);
+    const char *remedy;
+} table[] = {
+    {check_reloader,
+     "Use a checksum/* annotation on the pod template or hashed names, or run `neosetctl restart`"},
+    {check_vertical_autoscaler, "Add a PodDisruptionBudget that selects the pods"},
+    {check_folded_values, FOLDED_REMEDY},
+    {check_damaged_script, FOLDED_REMEDY},
+    {check_spreading, "Add the headless Service, or topologySpreadConstraints"},
+    {check_cluster_autoscaler,
+     "Annotate the pod template with " SAFE_TO_EVICT ": \"true\", or \"false\" to keep the nodes"},
+    {check_on_delete, "Set spec.updateStrategy.type to RollingUpdate or InPlace"},
+};
+
+void other_tools_warn(struct other_tools *tools, const cJSON *set)
+{
+    PRE(kube_object_name(set));
+    if (!tools->cache)
+        tools->cache = json_new_object();
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_FREE char *problem = table[i].check(tools, set);
+        CLEANUP_FREE char *line = problem ? xasprintf("%s. %s", problem, table[i].remedy) : NULL;
+        if (line)
+            warnings_print(&tools->warnings, line);
+    }
+}
+
+/* --- GitOps --------------------------------------------------------------------------------------------- */
+
+static const struct {
+    const char *manager, *tool, *when;
+} gitops[] = {
+    {"argocd", "Argo CD", "at its next sync, or at once with self-heal"},
+    {"kustomize-controller", "Flux", "at its next reconciliation"},
+    {"helm-controller", "Flux", "at the next upgrade, or sooner with drift detection"},
+};
+
+void other_tools_warn_of_gitops(struct ctl_server *server, const cJSON *set)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL)) {
+        for (size_t i = 0; i < ARRAY_SIZE(gitops); i++) {
+            if (!str_starts_with(json_str(entry, "manager"), gitops[i].manager) ||
+                !json_path(entry, "fieldsV1", "f:spec", "f:template", "f:spec", NULL))
+                continue;
+            CLEANUP_FREE char *line = xasprintf(
+                "%s manages the pod template of NeoSet %s, and reverts this change %s. Make the same "
+                "change in Git",
+                gitops[i].tool, kube_object_name(set), gitops[i].when);
+            warnings_print(&server->warnings, line);
+        }
+    }
+}
