@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/body.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/manifest.h"
 #include "neoset/model/rules/completion.h"
@@ -29,17 +30,8 @@ cJSON *body_owner_pod(const struct cached_pod *pod)
 
 cJSON *body_owners(cJSON *adopt, const char *release)
 {
-    cJSON *body = json_new_object();
-    cJSON *owners = json_add_array(json_add_object(body, "metadata"), "ownerReferences");
-    if (adopt)
-        json_append_item(owners, adopt);
-    if (release) {
-        cJSON *gone = json_new_object();
-        json_add_str(gone, "$patch", "delete");
-        json_add_str(gone, "uid", release);
-        json_append_item(owners, gone);
-    }
-    return body;
+    cJSON *gone = release ? json_make("{$patch: delete, uid: %s}", release) : NULL;
+    return json_make("{metadata: {ownerReferences: [%p, %p]}}", adopt, gone);
 }
 
 cJSON *body_parse(const char *text)
@@ -80,9 +72,7 @@ void body_add_gate(cJSON *spec, const char *type)
         json_remove(spec, "readinessGates");
         gates = json_add_array(spec, "readinessGates");
     }
-    cJSON *gate = json_new_object();
-    json_add_str(gate, "conditionType", type);
-    json_append_item(gates, gate);
+    json_append_item(gates, json_make("{conditionType: %s}", type));
 }
 
 /* A PVC replaces the pod volume that has its volumeClaimTemplate's name. */
@@ -93,10 +83,8 @@ static void add_claim_volumes(cJSON *spec, const struct cached_set *set, int ord
     cJSON *volumes = json_new_array();
     for (size_t i = 0; i < set->claim_template_count; i++) {
         CLEANUP_FREE char *claim = body_claim_name(set, &set->claim_templates[i], ordinal);
-        cJSON *volume = json_new_object();
-        json_add_str(volume, "name", set->claim_templates[i].name);
-        json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", claim);
-        json_append_item(volumes, volume);
+        json_append_item(volumes, json_make("{name: %s, persistentVolumeClaim: {claimName: %s}}",
+                                            set->claim_templates[i].name, claim));
     }
     const cJSON *own = NULL;
     cJSON_ArrayForEach (own, json_get(spec, "volumes")) {
@@ -207,11 +195,8 @@ cJSON *body_claim(const struct cached_set *set, const struct claim_template *tem
 
 static char *gate_text(const char *update, const cJSON *witness)
 {
-    CLEANUP_JSON cJSON *message = json_new_object();
-    if (update) {
-        json_add_str(message, "update", update);
-        json_add_item(message, "containers", json_copy(witness));
-    }
+    CLEANUP_JSON cJSON *message =
+        update ? json_make("{update: %s, containers: %p}", update, json_copy(witness)) : json_new_object();
     return json_print_sorted(message);
 }
 
@@ -220,17 +205,10 @@ static cJSON *gate_body(const struct cached_pod *pod, const char *status, const 
 {
     char now[TIME_TEXT_SIZE];
     time_format_seconds(wall_us, now);
-    cJSON *body = json_new_object();
-    cJSON *condition = json_new_object();
-    json_append_item(json_add_array(json_add_object(body, "status"), "conditions"), condition);
-    json_add_str(condition, "type", NEOSET_GATE);
-    json_add_str(condition, "status", status);
-    json_add_str(condition, "reason", reason);
-    json_add_str(condition, "message", message);
     bool changes = pod->gate != (str_equal(status, "True") ? IS_TRUE : IS_FALSE);
-    if (changes)
-        json_add_str(condition, "lastTransitionTime", now);
-    return body;
+    return json_make(
+        "{status: {conditions: [{type: %s, status: %s, reason: %s, message: %s, lastTransitionTime: %p}]}}",
+        NEOSET_GATE, status, reason, message, changes ? json_new_str(now) : NULL);
 }
 
 cJSON *body_open_gate(const struct cached_pod *pod, const char *update, const cJSON *witness, int64_t wall_us)
@@ -249,8 +227,7 @@ cJSON *body_unknown_gate(const struct cached_pod *pod, int64_t wall_us)
 
 cJSON *body_close_gate(const struct cached_pod *pod, bool is_verified, const char *revision, int64_t wall_us)
 {
-    CLEANUP_JSON cJSON *why = json_new_object();
-    json_add_str(why, "target", revision);
+    CLEANUP_JSON cJSON *why = json_make("{target: %s}", revision);
     /* This write replaces the witness or the acknowledgement, which a restarted controller would need. */
     if (is_verified && pod->state && pod->state->step)
         json_add_str(why, "verified", pod->state->step);
@@ -262,8 +239,7 @@ cJSON *body_close_gate(const struct cached_pod *pod, bool is_verified, const cha
 static cJSON *add_container(cJSON *body, bool is_init, const char *name)
 {
     const char *key = is_init ? "initContainers" : "containers";
-    cJSON *spec = json_ensure_object(body, "spec"), *container = json_new_object();
-    json_add_str(container, "name", name);
+    cJSON *spec = json_ensure_object(body, "spec"), *container = json_make("{name: %s}", name);
     json_append_item(json_get(spec, key) ? json_get(spec, key) : json_add_array(spec, key), container);
     return container;
 }
@@ -276,11 +252,10 @@ static void add_state(cJSON *metadata, const struct in_place_state *state)
 
 cJSON *body_update(const struct template_diff *diff, const char *revision, const struct in_place_state *state)
 {
-    cJSON *body = json_new_object();
-    cJSON *metadata = json_add_object(body, "metadata");
-    json_add_item(metadata, "labels", json_copy(diff->labels));
+    cJSON *body = json_make("{metadata: {labels: %p, annotations: %p}}", json_copy(diff->labels),
+                            json_copy(diff->annotations));
+    cJSON *metadata = json_get(body, "metadata");
     json_set_str(json_get(metadata, "labels"), NEOSET_REVISION_LABEL, revision);
-    json_add_item(metadata, "annotations", json_copy(diff->annotations));
     add_state(metadata, state);
     for (size_t i = 0; i < diff->image_count; i++) {
         const struct image_difference *image = &diff->images[i];
@@ -299,8 +274,7 @@ cJSON *body_announcement(const struct in_place_state *state)
 
 cJSON *body_resize(const struct cached_pod *pod, const struct container_resize *resizes, size_t count)
 {
-    cJSON *body = json_new_object();
-    json_add_int64(json_add_object(body, "metadata"), "generation", pod->generation); /* for the resolver */
+    cJSON *body = json_make("{metadata: {generation: %jd}}", pod->generation); /* for the resolver */
     for (size_t i = 0; i < count; i++) {
         const struct container_resize *resize = &resizes[i];
         const struct cached_container *live = cached_pod_container(pod, resize->container);

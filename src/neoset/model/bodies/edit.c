@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/edit.h"
 
+#include "base/json_make.h"
 #include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object.h"
@@ -165,9 +166,7 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
 
 static cJSON *spec_with(const cJSON *template)
 {
-    cJSON *spec = json_new_object();
-    json_add_item(spec, "template", defaults_normalise_template(template));
-    return spec;
+    return json_make("{template: %p}", defaults_normalise_template(template));
 }
 
 cJSON *edit_describe_template(const struct change *change, const cJSON *before)

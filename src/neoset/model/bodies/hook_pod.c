@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/hook_pod.h"
 
+#include "base/json_make.h"
 #include "base/sha256.h"
 #include "neoset/model/bodies/body.h"
 
@@ -15,10 +16,7 @@ char *hook_pod_name(const struct cached_set *set, const struct hook_run *run)
 
 static void add_variable(cJSON *env, const char *name, const char *value)
 {
-    cJSON *variable = json_new_object();
-    json_add_str(variable, "name", name);
-    json_add_str(variable, "value", value ? value : "");
-    json_append_item(env, variable);
+    json_append_item(env, json_make("{name: %s, value: %s}", name, value ? value : ""));
 }
 
 /* Separated by spaces. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/prefetch_pod.h"
 
+#include "base/json_make.h"
 #include "kube/manifest.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/cache/object_read.h"
@@ -60,11 +61,9 @@ static void copy_field(cJSON *to, const cJSON *from, const char *key)
 
 static void set_resources(cJSON *container, const char *cpu, const char *memory)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
-        cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
-        json_add_str(side, "cpu", cpu);
-        json_add_str(side, "memory", memory);
-    }
+    for (size_t i = 0; i < ARRAY_SIZE(sides); i++)
+        json_add_item(json_ensure_object(container, "resources"), sides[i],
+                      json_make("{cpu: %s, memory: %s}", cpu, memory));
 }
 
 /* Leaves out devices and huge pages, which the running pod still holds. */
@@ -83,20 +82,16 @@ static void copy_resources(cJSON *container, const cJSON *original)
 static void make_minimal(cJSON *spec, const struct cached_pod *workload)
 {
     enum { NOBODY = 65534 };
-    cJSON *toleration = json_new_object();
-    json_add_str(toleration, "operator", "Exists");
-    json_append_item(json_add_array(spec, "tolerations"), toleration);
-    cJSON *context = json_add_object(spec, "securityContext");
-    json_add_bool(context, "runAsNonRoot", true);
-    json_add_int64(context, "runAsUser", NOBODY);
-    json_add_int64(context, "runAsGroup", NOBODY);
-    json_add_str(json_add_object(context, "seccompProfile"), "type", "RuntimeDefault");
+    json_add_item(spec, "tolerations", json_make("[{operator: Exists}]"));
+    json_add_item(spec, "securityContext",
+                  json_make("{runAsNonRoot: true, runAsUser: %d, runAsGroup: %d, "
+                            "seccompProfile: {type: RuntimeDefault}}",
+                            NOBODY, NOBODY));
     cJSON *container = NULL;
     cJSON_ArrayForEach (container, json_get(spec, "containers")) {
-        context = json_add_object(container, "securityContext");
-        json_add_bool(context, "allowPrivilegeEscalation", false);
-        json_add_bool(context, "readOnlyRootFilesystem", true);
-        json_append_str(json_add_array(json_add_object(context, "capabilities"), "drop"), "ALL");
+        json_add_item(container, "securityContext",
+                      json_make("{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, "
+                                "capabilities: {drop: [ALL]}}"));
         /* A compute quota demands explicit values. Zero fits a full quota and a full node. */
         if (workload->usage)
             set_resources(container, "0", "0");
@@ -139,13 +134,10 @@ static void imitate_labels(cJSON *labels, const struct cached_set *set, const cJ
 
 static void add_container(cJSON *containers, const struct prefetch_image *image)
 {
-    cJSON *container = json_new_object();
-    json_append_item(containers, container);
-    json_add_str(container, "name", image->container);
-    json_add_str(container, "image", image->image);
-    if (image->policy != PULL_UNSAID)
-        json_add_str(container, "imagePullPolicy", policies[image->policy]);
-    json_append_str(json_add_array(container, "command"), "/neoset-prefetch");
+    cJSON *policy = image->policy != PULL_UNSAID ? json_new_str(policies[image->policy]) : NULL;
+    json_append_item(containers,
+                     json_make("{name: %s, image: %s, imagePullPolicy: %p, command: [/neoset-prefetch]}",
+                               image->container, image->image, policy));
 }
 
 cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const char *name,
@@ -157,14 +149,11 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
     cJSON *metadata = json_get(pod, "metadata");
     cJSON *labels = json_add_object(metadata, "labels");
     json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
-    cJSON *spec = json_add_object(pod, "spec");
-    json_add_str(spec, "nodeName", workload->node);
-    json_add_str(spec, "restartPolicy", "Never");
-    body_add_gate(spec, NEOSET_HELPER_GATE);
-    json_add_str(spec, "hostname", "prefetch");
-    json_add_bool(spec, "automountServiceAccountToken", false);
-    json_add_bool(spec, "enableServiceLinks", false);
-    json_add_int64(spec, "terminationGracePeriodSeconds", 0);
+    cJSON *spec = json_make("{nodeName: %s, restartPolicy: Never, readinessGates: [{conditionType: %s}], "
+                            "hostname: prefetch, automountServiceAccountToken: false, "
+                            "enableServiceLinks: false, terminationGracePeriodSeconds: 0}",
+                            workload->node, NEOSET_HELPER_GATE);
+    json_add_item(pod, "spec", spec);
     for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++)
         copy_field(spec, template_spec, pull_fields[i]);
     copy_field(spec, template_spec, "priorityClassName"); /* quotas are scoped by it */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/bodies/revision.h"
 
+#include "base/json_make.h"
 #include "base/sha256.h"
 #include "kube/manifest.h"
 #include "kube/object.h"
@@ -40,8 +41,7 @@ cJSON *revision_object_of(const struct cached_set *set, const char *template_tex
     json_add_item(metadata, "labels", cJSON_IsObject(labels) ? json_copy(labels) : json_new_object());
     json_append_item(json_add_array(metadata, "ownerReferences"), body_owner_set(set, true));
     json_set_str(template, "$patch", "replace");
-    CLEANUP_JSON cJSON *data = json_new_object();
-    json_add_item(json_add_object(data, "spec"), "template", STEAL(template));
+    CLEANUP_JSON cJSON *data = json_make("{spec: {template: %p}}", STEAL(template));
     json_add_item(object, "data", kube_object_raw(data));
     json_add_int64(object, "revision", number);
     return object;
