@@ -3,6 +3,7 @@
  * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
 #include "audit/model/note_cache.h"
 #include "audit/report/rows.h"
+#include "journal/history.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -205,7 +206,8 @@ static bool note_found(void *context, const struct journal_operation_record *ope
 
 static bool note_unplanned(void *context, const struct journal_entry *entry)
 {
-    *(bool *)context = entry->operation == 0 && entry->object;
+    *(bool *)context =
+        entry->object && (entry->operation == 0 || str_equal(entry->action, HISTORY_NOTE_PRIMARY_DOWN));
     return false;
 }
 

@@ -34,7 +34,8 @@ static const struct option_command commands[] = {
                     .help = "list operations, newest first",
                     .more = "--since also shows operations that began earlier and were still running. "
                             "--troubled, --reason and --kind outage "
-                            "also show outages and trouble outside any operation."},
+                            "also show outages and trouble outside any operation. --kind failover shows the "
+                            "changes of a primary."},
     [INDEX_SHOW] = {.name = "show",
                     .arguments = "OP",
                     .help = "show the steps, waits and runs of one operation",
@@ -55,7 +56,7 @@ static const struct option_command commands[] = {
                           .arguments_max = 1},
     [INDEX_EXPORT] =
         {.name = "export",
-         .arguments = "[entries|operations|steps|outages|waits]",
+         .arguments = "[entries|operations|steps|outages|failovers|waits]",
          .help = "export the history as CSV or JSON lines, oldest first",
          .more = "Text that a spreadsheet could run as a formula gets a leading ' (not with --csv-raw); "
                  "control characters are escaped. Times are RFC 3339, durations are seconds, and missing "
@@ -69,7 +70,9 @@ static const struct option_command commands[] = {
                  "action, object, namespace, name, uid, version, begun, ended, duration_s, outcome, http, "
                  "attempts, reason, outcome_reason, version_after, digest, age_s, journal\noutages: pod, "
                  "namespace, owner, down, up, duration_s, bound, end, ready, replicas, operation, "
-                 "journal, reason, exit_code\nwaits: wait, operation, for, object, namespace, name, begun, "
+                 "journal, reason, exit_code, node\nfailovers: id, owner, namespace, kind, from, to, down, "
+                 "up, duration_s, bound, end, reason, exit_code, node, operation, journal\nwaits: wait, "
+                 "operation, for, object, namespace, name, begun, "
                  "ended, duration_s, "
                  "outcome, budget_s, spent_s, held, reason, journal",
          .arguments_max = 1},
@@ -77,7 +80,8 @@ static const struct option_command commands[] = {
                      .help = "summarize success, duration and outage by object or week",
                      .more =
                          "Success is the share of finished operations that completed. Durations are those of "
-                         "completed operations. An operation's outage is the sum over its pods."},
+                         "completed operations. An operation's outage is the sum over its pods. The kinds "
+                         "failover and no-primary count the times without a primary."},
     [INDEX_IN_DOUBT] = {.name = "in-doubt", .help = "list steps that have no outcome yet"},
     [INDEX_RUNS] = {.name = "runs", .help = "list controller runs and how each ended"},
     [INDEX_VERIFY] = {.name = "verify",

@@ -122,10 +122,12 @@ static int run_export(struct audit *audit, const struct options *options, const 
         return audit_export_steps(audit, filter, err);
     if (str_equal(what, "outages"))
         return audit_export_outages(audit, filter, err);
+    if (str_equal(what, "failovers"))
+        return audit_export_failovers(audit, filter, err);
     if (str_equal(what, "waits"))
         return audit_export_waits(audit, filter, err);
-    return error_set(err, ERROR_USAGE, "export takes entries, operations, steps, outages or waits, not %s",
-                     what);
+    return error_set(err, ERROR_USAGE,
+                     "export takes entries, operations, steps, outages, failovers or waits, not %s", what);
 }
 
 static int run_postmortem(struct audit *audit, const struct options *options,

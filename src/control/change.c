@@ -167,6 +167,19 @@ void change_free(struct change *change)
 
 /* --- descriptions --------------------------------------------------------------------------------------- */
 
+static bool is_cpu_or_memory(const char *pattern)
+{
+    static const char *const owners[] = {"spec.template.spec.containers[]",
+                                         "spec.template.spec.initContainers[]"};
+    static const char *const amounts[] = {".resources.requests.cpu", ".resources.requests.memory",
+                                          ".resources.limits.cpu", ".resources.limits.memory"};
+    for (size_t i = 0; i < ARRAY_SIZE(owners); i++)
+        for (size_t j = 0; str_starts_with(pattern, owners[i]) && j < ARRAY_SIZE(amounts); j++)
+            if (str_equal(pattern + strlen(owners[i]), amounts[j]))
+                return true;
+    return false;
+}
+
 /* The only fields whose values are recorded, each with everything below it. */
 static bool shows_value(const char *pattern)
 {
@@ -188,7 +201,7 @@ static bool shows_value(const char *pattern)
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
         if (str_starts_with(pattern, fields[i]) && strchr(".", pattern[strlen(fields[i])]))
             return true;
-    return false;
+    return is_cpu_or_memory(pattern);
 }
 
 static char *scalar_text(const cJSON *value)

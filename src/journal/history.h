@@ -44,17 +44,27 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_NOTE_UP "up"
 /* About a NeoSet: its condition Stalled turned True, or got another reason. */
 #define HISTORY_NOTE_STALLED "stalled"
+/* About a NeoSet: the start and end of a time without a Ready primary. They have the members of `down` and
+ * `up`, and name the pods in "from" and "to". */
+#define HISTORY_NOTE_PRIMARY_DOWN "primary-down"
+#define HISTORY_NOTE_PRIMARY_UP "primary-up"
 
 /* Reasons of an outage without trouble. */
 #define HISTORY_REASON_UPDATING "Updating"
 #define HISTORY_REASON_DELETED "Deleted"
 #define HISTORY_REASON_NOT_READY "NotReady"
+#define HISTORY_REASON_DEMOTED "Demoted" /* the primary stayed Ready and lost its label */
+/* Troubles that the controller names itself. */
+#define HISTORY_REASON_NO_LEADER                                                                             \
+    "NoLeader" /* the pod waited for the controller while no replica was the leader */
+#define HISTORY_REASON_NODE_LOST "NodeLost"
 
 /* Members of these notes' detail. */
 #define HISTORY_OWNER "owner" /* Kind/name */
 #define HISTORY_REASON "reason"
 #define HISTORY_MESSAGE "message" /* `stalled`: the message of the condition */
 #define HISTORY_CONTAINER "container"
+#define HISTORY_NODE "node" /* on which the pod went down */
 #define HISTORY_EXIT_CODE "exit_code"
 #define HISTORY_DOWN_US "down_us"
 #define HISTORY_UP_US "up_us"

@@ -141,6 +141,19 @@ tests:
               summary: NeoSet shop/db has no Ready pod.
               runbook: Run `neosetctl -n shop why db`, then describe the pods.
   - interval: 1m
+    input_series: # a failover within a minute, then none
+      - {series: 'neoset_set_primary_missing{namespace="shop",name="db"}', values: 0x9 1 0x18 1x40}
+    alert_rule_test:
+      - {alertname: NeoSetNoPrimary, eval_time: 10m, exp_alerts: []}
+      - {alertname: NeoSetNoPrimary, eval_time: 11m, exp_alerts: []}
+      - alertname: NeoSetNoPrimary
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, name: db}
+            exp_annotations:
+              summary: NeoSet shop/db has no Ready primary.
+              runbook: Run `neosetctl -n shop why db`, then check the database and the pods' labels.
+  - interval: 1m
     input_series:
       - {series: 'neoset_set_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
     alert_rule_test:

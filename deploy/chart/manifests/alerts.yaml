@@ -84,6 +84,13 @@ groups:
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has no Ready pod.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
+      - alert: NeoSetNoPrimary
+        expr: max by (namespace, name) (neoset_set_primary_missing) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has no Ready primary.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetStalled
         expr: max by (namespace, name) (neoset_set_stalled) == 1
         for: 5m

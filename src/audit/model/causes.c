@@ -109,7 +109,7 @@ int causes_find(struct causes *causes, const char *identity, const char **ret, s
     return 0;
 }
 
-void causes_done(struct causes *causes)
+void causes_clear(struct causes *causes)
 {
     struct later_cause *cause = causes->by_edit;
     HASH_CLEAR(hh, causes->by_edit);

@@ -13,6 +13,6 @@ struct causes {
     bool is_read;
 };
 
-/* identity is the operation's. *ret is NULL without such a cause, else valid until causes_done(). */
+/* identity is the operation's. *ret is NULL without such a cause, else valid until causes_clear(). */
 int causes_find(struct causes *causes, const char *identity, const char **ret, struct error **err);
-void causes_done(struct causes *causes);
+void causes_clear(struct causes *causes);

@@ -197,7 +197,10 @@ static void sum_outages(struct model_operation *operation)
         operation->outage_bound |= outage.bound;
     }
     notes->outage_count = kept;
-    if (str_equal(operation->record.outcome, MODEL_HANDED_OVER))
+    /* Up to 0.3, only the end of an outage tied it to its repair. */
+    bool awaits_outage =
+        !operation->record.outcome && str_equal(operation->record.kind, "repair") && kept == 0;
+    if (awaits_outage || str_equal(operation->record.outcome, MODEL_HANDED_OVER))
         operation->outage_bound |= BOUND_AT_LEAST;
 }
 
@@ -299,6 +302,10 @@ void model_operation_done(struct model_operation *operation)
 
 bool model_is_troubled(const struct model_operation *operation)
 {
+    const struct model_outage *failover = model_failover_of(operation);
+    if (failover)
+        return failover->up_us - failover->down_us >= MODEL_LONG_FAILOVER_US ||
+               model_outage_has_trouble(failover);
     /* A new replica is normally Unschedulable until its volume or its node is provisioned. */
     bool is_routine = str_equal(operation->reason, "Unschedulable") && operation->notes.outage_count == 0 &&
                       str_equal(operation->record.outcome, "completed");
@@ -328,7 +335,7 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
     if (r == 0)
         r = summarize(audit, &causes, join ? join : &(struct join){.parts = &only, .count = 1}, ret, err);
     joins_done(&joins);
-    causes_done(&causes);
+    causes_clear(&causes);
     free(only.record);
     return r;
 }
@@ -428,6 +435,6 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
     if (r == 0)
         r = records_read(audit, RECORD_OPERATION, &parts, newest_first, visit_part, &search, err);
     joins_done(&search.joins);
-    causes_done(&search.causes);
+    causes_clear(&search.causes);
     return r < 0 ? r : search.result;
 }

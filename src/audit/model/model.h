@@ -7,6 +7,7 @@
 
 #include "audit/audit.h"
 #include "base/json.h"
+#include "base/time_text.h"
 #include "journal/arena.h"
 
 enum { MODEL_UNKNOWN = -1, MODEL_OUTAGE_TEXT_SIZE = 48 };
@@ -34,11 +35,15 @@ struct model_run {
     int64_t id;
 };
 
-/* A time during which one pod was not Ready. */
+/* A time during which one pod was not Ready. Or a failover: a time during which a NeoSet had no Ready
+ * primary, which has no length if another pod had the primary's label already. */
 struct model_outage {
     const char *namespace;
-    const char *pod;
-    const char *owner; /* Kind/name */
+    const char *pod; /* of a failover: the NeoSet */
+    const char *node;
+    bool is_failover;
+    const char *from, *to; /* of a failover: the primaries */
+    const char *owner;     /* Kind/name */
     int64_t down_us;
     int64_t up_us; /* if is_open: the last time at which the pod is known to have been down */
     enum model_bound bound;
@@ -57,6 +62,13 @@ struct model_outage {
     int64_t noted_us;
     bool has_down_note;
 };
+
+/* A switchover is shorter, and clients that retry do not notice it. */
+#define MODEL_LONG_FAILOVER_US (5 * US_PER_S)
+/* MODEL_KIND_FAILOVER if another pod became the primary, else MODEL_KIND_NO_PRIMARY. */
+const char *model_failover_kind(const struct model_outage *failover);
+/* "db-2 -> db-0" with this arrow, "db-2 -> none" or "db-2 again". The caller frees it. */
+char *model_failover_text(const struct model_outage *failover, const char *arrow);
 
 /* A wait for a pod that did not become Ready, and that is longer than a usual start. */
 bool model_never_started(const struct journal_wait_record *wait);
@@ -79,10 +91,12 @@ struct model_trouble {
     const struct model_outage *outage; /* during which it was noted; only model_read_notes() sets this */
 };
 
-/* Both lists are oldest first. */
+/* All lists are oldest first. */
 struct model_notes {
     struct model_outage *outages;
     size_t outage_count;
+    struct model_outage *failovers;
+    size_t failover_count;
     struct model_trouble *troubles;
     size_t trouble_count;
     struct arena arena;
@@ -91,6 +105,9 @@ struct model_notes {
  * The filter's object is a pod or its owner. Call model_notes_done() in any case. */
 int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                      struct error **err);
+/* The same for failovers alone, which is faster. */
+int model_read_failovers(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
+                         struct error **err);
 void model_notes_done(struct model_notes *notes);
 
 struct model_operation {
@@ -140,9 +157,24 @@ bool model_matches(const struct audit_filter *filter, const struct model_operati
 /* Kinds of what happened outside any operation. */
 #define MODEL_KIND_OUTAGE "outage"
 #define MODEL_KIND_TROUBLE "trouble"
-/* Each outage and trouble outside any operation, in the shape of an operation without steps, oldest first.
- * Its id is that of its first note, and its strings belong to notes. Call model_operation_done() on each,
- * then free(). */
+#define MODEL_KIND_FAILOVER "failover"
+#define MODEL_KIND_NO_PRIMARY "no-primary"
+static inline bool model_is_failover_kind(const char *kind)
+{
+    return str_equal(kind, MODEL_KIND_FAILOVER) || str_equal(kind, MODEL_KIND_NO_PRIMARY);
+}
+/* The failover that this event stands for, or NULL. */
+static inline const struct model_outage *model_failover_of(const struct model_operation *event)
+{
+    return event->is_unplanned && event->notes.failover_count > 0 ? event->notes.failovers : NULL;
+}
+/* Each failover that matches, as an event, oldest first. Times select as in model_each_operation(). each must
+ * not keep the event. */
+int model_each_failover(struct audit *audit, const struct audit_filter *filter, model_operation_each *each,
+                        void *context, struct error **err);
+/* Each failover, and each outage and trouble outside any operation, in the shape of an operation without
+ * steps, oldest first. Its id is that of its first note, and its strings belong to notes. Call
+ * model_operation_done() on each, then free(). */
 struct model_operation *model_find_unplanned(struct model_notes *notes, size_t *ret_count);
 /* model_each_operation(), newest first. A filter for trouble, a reason or one of MODEL_KIND_* also finds what
  * happened outside any operation; that takes a scan of the time range. each must not keep the operation. */

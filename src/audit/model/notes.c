@@ -38,12 +38,28 @@ bool model_outage_has_trouble(const struct model_outage *outage)
 {
     return outage->reason && !str_equal(outage->reason, HISTORY_REASON_UPDATING) &&
            !str_equal(outage->reason, HISTORY_REASON_DELETED) &&
-           !str_equal(outage->reason, HISTORY_REASON_NOT_READY);
+           !str_equal(outage->reason, HISTORY_REASON_NOT_READY) &&
+           !str_equal(outage->reason, HISTORY_REASON_DEMOTED);
+}
+
+const char *model_failover_kind(const struct model_outage *failover)
+{
+    return failover->to && !str_equal(failover->from, failover->to) ? MODEL_KIND_FAILOVER
+                                                                    : MODEL_KIND_NO_PRIMARY;
+}
+
+char *model_failover_text(const struct model_outage *failover, const char *arrow)
+{
+    if (failover->to && str_equal(failover->from, failover->to))
+        return xasprintf("%s again", failover->to);
+    return xasprintf("%s %s %s", failover->from ? failover->from : "unknown", arrow,
+                     failover->to ? failover->to : "none");
 }
 
 void model_notes_done(struct model_notes *notes)
 {
     free(notes->outages);
+    free(notes->failovers);
     free(notes->troubles);
     arena_done(&notes->arena);
     *notes = (struct model_notes){0};
@@ -96,6 +112,10 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
            (struct model_outage){
                .namespace = arena_copy_text(&notes->arena, entry->namespace),
                .pod = arena_copy_text(&notes->arena, entry->name),
+               .node = arena_copy_text(&notes->arena, json_str(detail, HISTORY_NODE)),
+               .is_failover = str_equal(entry->object, "NeoSet"),
+               .from = arena_copy_text(&notes->arena, json_str(detail, HISTORY_FROM)),
+               .to = arena_copy_text(&notes->arena, json_str(detail, HISTORY_TO)),
                .owner = arena_copy_text(&notes->arena, json_str(detail, HISTORY_OWNER)),
                .reason = arena_copy_text(&notes->arena, json_str(detail, HISTORY_REASON)),
                .exit_code = (int)json_int64_or(detail, HISTORY_EXIT_CODE, MODEL_UNKNOWN),
@@ -121,8 +141,10 @@ void notes_add(struct model_notes *notes, const struct audit_journal *journal,
 {
     if (!entry->object || !entry->namespace || !entry->name)
         return;
-    bool is_down = str_equal(entry->action, HISTORY_NOTE_DOWN);
-    if (is_down || str_equal(entry->action, HISTORY_NOTE_UP))
+    bool is_down =
+        str_equal(entry->action, HISTORY_NOTE_DOWN) || str_equal(entry->action, HISTORY_NOTE_PRIMARY_DOWN);
+    if (is_down || str_equal(entry->action, HISTORY_NOTE_UP) ||
+        str_equal(entry->action, HISTORY_NOTE_PRIMARY_UP))
         add_transition(notes, journal, entry, is_down);
     else if (str_equal(entry->action, HISTORY_NOTE_TROUBLE) || str_equal(entry->action, HISTORY_NOTE_STALLED))
         add_trouble(notes, journal, entry);
@@ -159,7 +181,9 @@ int notes_compare_pods(const void *a, const void *b)
 {
     const struct model_outage *left = a;
     const struct model_outage *right = b;
-    int order = strcmp(left->pod, right->pod);
+    int order = left->is_failover - right->is_failover;
+    if (order == 0)
+        order = strcmp(left->pod, right->pod);
     return order != 0 ? order : strcmp(left->namespace, right->namespace);
 }
 
@@ -193,6 +217,9 @@ static void take_end(struct model_outage *outage, const struct model_outage *oth
     outage->is_open = other->is_open;
     outage->is_removed = other->is_removed;
     outage->ready_up = other->ready_up;
+    outage->to = other->to;
+    outage->from = outage->from ? outage->from : other->from;
+    outage->node = outage->node ? outage->node : other->node;
     if (!model_outage_has_trouble(outage) && (!outage->reason || model_outage_has_trouble(other))) {
         outage->reason = other->reason;
         outage->exit_code = other->exit_code;
@@ -221,7 +248,8 @@ static bool merge_across_journals(struct model_outage *outage, const struct mode
 {
     bool starts_together = next->down_us - outage->down_us < SLACK_US;
     bool overlaps = next->down_us < outage->up_us || next->down_us == outage->down_us ||
-                    (outage->is_open && starts_together);
+                    (outage->is_open && starts_together) ||
+                    (starts_together && next->to && str_equal(outage->to, next->to));
     /* The next leader found the pod down and could not tell since when. */
     bool resumes =
         outage->is_open && next->bound == BOUND_AT_LEAST && next->down_us - outage->up_us < NEARBY_US;
@@ -318,6 +346,9 @@ static int reread(struct audit *audit, struct arena *arena, struct model_outage 
         whole.pod = outage->pod;
         whole.owner = outage->owner;
         whole.reason = arena_copy_text(arena, whole.reason);
+        whole.node = arena_copy_text(arena, whole.node);
+        whole.from = arena_copy_text(arena, whole.from);
+        whole.to = arena_copy_text(arena, whole.to);
         *outage = whole;
     }
     model_notes_done(&all);
@@ -359,6 +390,19 @@ static int compare_troubles(const void *a, const void *b)
     return order != 0 ? order : COMPARE(left->seq, right->seq);
 }
 
+/* Until here, failovers are joined like outages and share their list. */
+static void separate_failovers(struct model_notes *notes)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        if (notes->outages[i].is_failover)
+            APPEND(notes->failovers, notes->failover_count, notes->outages[i]);
+        else
+            notes->outages[kept++] = notes->outages[i];
+    }
+    notes->outage_count = kept;
+}
+
 int notes_finish(struct audit *audit, struct model_notes *notes, struct error **err)
 {
     merge_outages(audit, notes);
@@ -366,6 +410,7 @@ int notes_finish(struct audit *audit, struct model_notes *notes, struct error **
     for (size_t i = 0; r == 0 && i < notes->outage_count; i++)
         r = complete(audit, &notes->arena, &notes->outages[i], err);
     merge_sorted(notes, by_time, merge_within_journal);
+    separate_failovers(notes);
     if (notes->trouble_count > 1)
         qsort(notes->troubles, notes->trouble_count, sizeof *notes->troubles, compare_troubles);
     return r;
@@ -441,15 +486,35 @@ static void link_troubles(struct model_notes *notes)
     }
 }
 
-int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
-                     struct error **err)
+/* Keeps those in the filter's time range, and names the first part of their operations. */
+static int select_outages(struct audit *audit, const struct audit_filter *filter,
+                          struct model_outage *outages, size_t *count, struct error **err)
+{
+    struct joins joins = {.audit = audit};
+    size_t kept = 0;
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < *count; i++) {
+        if (!record_overlaps(filter, outages[i].down_us, outages[i].is_open ? 0 : outages[i].up_us))
+            continue;
+        r = name_first_part(&joins, &outages[i], err);
+        outages[kept++] = outages[i];
+    }
+    *count = kept;
+    joins_done(&joins);
+    return r;
+}
+
+/* object: only the notes about objects of this kind, or NULL. */
+static int read_selected(struct audit *audit, const struct audit_filter *filter, const char *object,
+                         struct model_notes *ret, struct error **err)
 {
     *ret = (struct model_notes){0};
     int r = 0;
     for (size_t i = 0; r == 0 && i < MAX(filter->object_count, 1); i++) {
         struct audit_filter one = audit_filter_at(filter, i);
         /* An outage can begin long before the range, or be noted long after it. */
-        struct journal_entry_filter entries = {.namespace = one.namespace,
+        struct journal_entry_filter entries = {.object = object,
+                                               .namespace = one.namespace,
                                                .about = one.name,
                                                .about_kind = one.object,
                                                .since_us = one.since_us ? one.since_us - SEARCH_US : 0,
@@ -458,19 +523,30 @@ int model_read_notes(struct audit *audit, const struct audit_filter *filter, str
     }
     if (r == 0)
         r = notes_finish(audit, ret, err);
-    struct joins joins = {.audit = audit};
-    size_t kept = 0;
-    for (size_t i = 0; r == 0 && i < ret->outage_count; i++) {
-        struct model_outage *outage = &ret->outages[i];
-        if (!record_overlaps(filter, outage->down_us, outage->is_open ? 0 : outage->up_us))
-            continue;
-        r = name_first_part(&joins, outage, err);
-        ret->outages[kept++] = *outage;
-    }
-    ret->outage_count = kept;
-    joins_done(&joins);
+    if (r == 0)
+        r = select_outages(audit, filter, ret->outages, &ret->outage_count, err);
+    if (r == 0)
+        r = select_outages(audit, filter, ret->failovers, &ret->failover_count, err);
+    return r;
+}
+
+int model_read_failovers(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
+                         struct error **err)
+{
+    *ret = (struct model_notes){0};
+    if (filter->object && !journal_object_matches(filter->object, "NeoSet"))
+        return 0;
+    int r = read_selected(audit, filter, "NeoSet", ret, err);
+    ret->trouble_count = 0;
+    return r;
+}
+
+int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
+                     struct error **err)
+{
+    int r = read_selected(audit, filter, NULL, ret, err);
     link_troubles(ret);
-    kept = 0;
+    size_t kept = 0;
     for (size_t i = 0; i < ret->trouble_count; i++) {
         const struct model_trouble *trouble = &ret->troubles[i];
         bool is_repeat = kept > 0 && compare_troubles(trouble, &ret->troubles[kept - 1]) == 0;
@@ -520,8 +596,11 @@ char *notes_reason(const struct model_notes *notes, bool with_outages, bool with
     for (size_t i = 0; with_outages && i < notes->outage_count; i++)
         if (model_outage_has_trouble(&notes->outages[i]))
             add_reason(&reasons, notes->outages[i].reason, notes->outages[i].exit_code);
+    /* The sentences after the first are advice, which was for that moment. */
+    const char *advice = stall ? strstr(stall, ". ") : NULL;
     if (stall)
-        buf_addf(&reasons.text, "%sStalled, %s", reasons.count ? "; " : "", stall);
+        buf_addf(&reasons.text, "%sStalled, %.*s", reasons.count ? "; " : "",
+                 (int)(advice ? (size_t)(advice + 1 - stall) : strlen(stall)), stall);
     char *text = reasons.text.length ? buf_take(&reasons.text) : NULL;
     buf_done(&reasons.text);
     return text;

@@ -5,12 +5,12 @@
 
 #include "audit/model/model.h"
 
-/* Ignores entries that are not a well-formed down, up, trouble or stalled note. */
+/* Ignores entries that are not a well-formed note of an outage, a failover, a trouble or a stall. */
 void notes_add(struct model_notes *notes, const struct audit_journal *journal,
                const struct journal_entry *entry);
 /* Joins the notes into outages, looks up their missing ends in all journals, and sorts by time. */
 int notes_finish(struct audit *audit, struct model_notes *notes, struct error **err);
 /* The distinct troubles, such as "Error (exit code 3), CrashLoopBackOff", or NULL. The caller frees it. */
 char *notes_reason(const struct model_notes *notes, bool with_outages, bool with_stall);
-/* Orders two outages by pod. */
+/* Orders two outages by pod, and two failovers by NeoSet. */
 int notes_compare_pods(const void *a, const void *b);

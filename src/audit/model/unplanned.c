@@ -70,6 +70,24 @@ static struct model_operation of_trouble(struct model_notes *notes, const struct
     return event;
 }
 
+static struct model_operation of_failover(struct model_notes *notes, const struct model_outage *failover)
+{
+    struct model_operation event =
+        make(notes, model_failover_kind(failover), failover->owner, failover->namespace, failover->pod,
+             (struct model_part){failover->journal, failover->seq});
+    event.record.come_from = failover->from ? failover->from : "";
+    event.record.go_to = failover->to ? failover->to : "";
+    event.record.begun_us = failover->down_us;
+    event.record.ended_us = failover->is_open ? 0 : failover->up_us;
+    event.record.outcome = failover->is_open ? NULL : failover->is_removed ? "cancelled" : "completed";
+    event.replicas = failover->replicas;
+    event.reason = failover->reason;
+    event.outage_us = failover->up_us - failover->down_us;
+    event.outage_bound = failover->bound;
+    APPEND(event.notes.failovers, event.notes.failover_count, *failover);
+    return event;
+}
+
 static int by_start(const void *a, const void *b)
 {
     const struct model_operation *left = a, *right = b;
@@ -160,6 +178,8 @@ struct model_operation *model_find_unplanned(struct model_notes *notes, size_t *
         if (reason)
             events[i].reason = arena_copy_text(&notes->arena, reason);
     }
+    for (size_t i = 0; i < notes->failover_count; i++)
+        APPEND(events, count, of_failover(notes, &notes->failovers[i]));
     if (count > 1)
         qsort(events, count, sizeof *events, by_start);
     *ret_count = count;
@@ -213,6 +233,25 @@ int unplanned_read(struct audit *audit, struct model_part part, struct model_ope
                      "no operation %" PRId64 ": run `neoset-audit list` to see all operations", part.id);
 }
 
+int model_each_failover(struct audit *audit, const struct audit_filter *filter, model_operation_each *each,
+                        void *context, struct error **err)
+{
+    if (filter->kind && !model_is_failover_kind(filter->kind))
+        return 0;
+    struct model_notes notes;
+    int r = model_read_failovers(audit, filter, &notes, err);
+    bool more = r == 0;
+    for (size_t i = 0; more && i < notes.failover_count; i++) {
+        struct model_operation event = of_failover(&notes, &notes.failovers[i]);
+        if ((filter->overlaps || record_overlaps(filter, event.record.begun_us, event.record.begun_us)) &&
+            (!filter->kind || str_equal(filter->kind, event.record.kind)) && model_matches(filter, &event))
+            more = each(context, &event);
+        model_operation_done(&event);
+    }
+    model_notes_done(&notes);
+    return r;
+}
+
 /* --- together with operations ----------------------------------------------------------------------- */
 
 struct merge {
@@ -255,8 +294,9 @@ int model_each_event(struct audit *audit, const struct audit_filter *filter, mod
     int r = audit_check_event_kind(audit, filter->kind, err);
     if (r < 0)
         return r;
-    bool is_only_unplanned =
-        str_equal(filter->kind, MODEL_KIND_OUTAGE) || str_equal(filter->kind, MODEL_KIND_TROUBLE);
+    bool is_only_unplanned = str_equal(filter->kind, MODEL_KIND_OUTAGE) ||
+                             str_equal(filter->kind, MODEL_KIND_TROUBLE) ||
+                             model_is_failover_kind(filter->kind);
     if (!is_only_unplanned && (filter->kind || filter->actor || !(filter->is_troubled || filter->reason)))
         return model_each_operation(audit, filter, true, each, context, err);
     struct model_notes notes;

@@ -33,7 +33,8 @@ static const struct {
     [MARK_WAIT] = {"wait", NULL, 21, 1},        [MARK_BOUND] = {"bound", NULL, 5, 13},
     [MARK_DOWN] = {"down", NULL, 5, 13},        [MARK_WRITE] = {"write", NULL, 19, 5},
     [MARK_EDIT] = {"sign", "◆", 17, 0},         [MARK_WARNING] = {"sign warn", "△", 16, 0},
-    [MARK_ERROR] = {"sign bad", "✕", 16, 0},
+    [MARK_ERROR] = {"sign bad", "✕", 16, 0},    [MARK_NO_PRIMARY] = {"no-primary", NULL, 5, 13},
+    [MARK_NEW_PRIMARY] = {"sign", "●", 16, 0},
 };
 
 static size_t column_of(const struct chart *chart, int64_t at_us)
@@ -125,7 +126,8 @@ static size_t add_marks(const struct chart *chart, const struct mark *marks, siz
         buf_addf(out, " (and %zu more)", used - 1);
     buf_add_text(out, "</title>");
     add_shape(out, kind, first, last);
-    if ((kind == MARK_EDIT || kind == MARK_GAP) && !add_label(chart, last, next, "minor", marks->text))
+    if ((kind == MARK_EDIT || kind == MARK_GAP || kind == MARK_NEW_PRIMARY) &&
+        !add_label(chart, last, next, "minor", marks->text))
         add_label(chart, first, last, "minor", marks->text);
     buf_add_text(out, "</g>");
     return used;

@@ -8,8 +8,9 @@
 enum { COLUMNS = 60 };
 
 static const char signs[MARK_KIND_COUNT] = {
-    [MARK_GAP] = '/',   [MARK_OPERATION] = '=', [MARK_WAIT] = '-',    [MARK_BOUND] = '?', [MARK_DOWN] = '#',
-    [MARK_WRITE] = '.', [MARK_EDIT] = '*',      [MARK_WARNING] = '!', [MARK_ERROR] = 'X',
+    [MARK_GAP] = '/',   [MARK_OPERATION] = '=',  [MARK_WAIT] = '-',        [MARK_BOUND] = '?',
+    [MARK_DOWN] = '#',  [MARK_WRITE] = '.',      [MARK_EDIT] = '*',        [MARK_WARNING] = '!',
+    [MARK_ERROR] = 'X', [MARK_NO_PRIMARY] = '0', [MARK_NEW_PRIMARY] = 'P',
 };
 
 static void add_lane(struct buf *out, const struct lanes *lanes, const struct lane *lane)

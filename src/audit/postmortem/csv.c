@@ -28,6 +28,9 @@ static const struct sheet_column downtime_columns[] = {
     COLUMN("bound", SHEET_TEXT),
     COLUMN("outages", SHEET_NUMBER),
     COLUMN("reasons", SHEET_TEXT),
+    COLUMN("no_primary_s", SHEET_DURATION),
+    COLUMN("no_primary_bound", SHEET_TEXT),
+    COLUMN("failovers", SHEET_NUMBER),
 };
 static const struct sheet_column restart_columns[] = {
     COLUMN("last_entry", SHEET_TIME), COLUMN("leader", SHEET_TEXT),      COLUMN("end", SHEET_TEXT),
@@ -46,6 +49,12 @@ static bool operation_row(const struct incident *incident, size_t i, struct audi
 static bool outage_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
     audit_row_of_outage(incident->audit, &incident->notes.outages[i], row);
+    return true;
+}
+
+static bool failover_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    audit_row_of_failover(incident->audit, &incident->notes.failovers[i], row);
     return true;
 }
 
@@ -82,7 +91,9 @@ static bool downtime_row(const struct incident *incident, size_t i, struct audit
         .cells = {cell_text(downtime->owner), cell_text(downtime->namespace),
                   cell_number(downtime->none_ready_us), cell_number(downtime->below_desired_us),
                   cell_text(model_bound_name(downtime->bound)), cell_number((int64_t)downtime->outage_count),
-                  cell_text(downtime->reasons)}};
+                  cell_text(downtime->reasons), cell_number(downtime->no_primary_us),
+                  cell_text(model_bound_name(downtime->primary_bound)),
+                  cell_number((int64_t)downtime->failover_count)}};
     return true;
 }
 
@@ -155,6 +166,7 @@ int postmortem_csv(const struct incident *incident, const char *directory, struc
          incident->downtime_count,
          downtime_row},
         {"outages", audit_outage_sheet, incident->notes.outage_count, outage_row},
+        {"failovers", audit_failover_sheet, incident->notes.failover_count, failover_row},
         {"steps", audit_step_sheet, incident->activity_count, step_row},
         {"waits", audit_wait_sheet, incident->activity_count, wait_row},
         {"errors", {error_columns, ARRAY_SIZE(error_columns)}, incident->problem_count, error_row},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * For each NeoSet, the time with no Ready pod and the time below its desired count. Unlike a sum of outages,
- * these count a minute once, however many pods were down in it. */
+ * For each NeoSet, the time with no Ready pod, with no primary, and below its desired count. Unlike a sum of
+ * outages, these count a minute once, however many pods were down in it. */
 #include "audit/postmortem/incident.h"
 
 #include "journal/history.h"
@@ -31,7 +31,8 @@ static int compare_edges(const void *a, const void *b)
 static int worst_first(const void *a, const void *b)
 {
     const struct downtime *left = a, *right = b;
-    int order = COMPARE(right->none_ready_us, left->none_ready_us);
+    int order = COMPARE(MAX(right->none_ready_us, right->no_primary_us),
+                        MAX(left->none_ready_us, left->no_primary_us));
     if (order == 0)
         order = COMPARE(right->below_desired_us, left->below_desired_us);
     return order ? order : strcmp(left->owner, right->owner);
@@ -133,6 +134,23 @@ static void add_shortages(struct incident *incident, struct model_outage **list,
     }
 }
 
+static void add_failover(struct incident *incident, const struct model_outage *failover)
+{
+    const char *owner = failover->owner ? failover->owner : "unknown";
+    size_t row = 0;
+    while (row < incident->downtime_count &&
+           !(str_equal(incident->downtimes[row].owner, owner) &&
+             str_equal(incident->downtimes[row].namespace, failover->namespace)))
+        row++;
+    if (row == incident->downtime_count)
+        APPEND(incident->downtimes, incident->downtime_count,
+               (struct downtime){.namespace = failover->namespace, .owner = owner, .reasons = ""});
+    struct downtime *sum = &incident->downtimes[row];
+    sum->no_primary_us += within_range(incident, failover->up_us) - within_range(incident, failover->down_us);
+    sum->failover_count += str_equal(model_failover_kind(failover), MODEL_KIND_FAILOVER);
+    sum->primary_bound |= failover->bound;
+}
+
 void incident_sum_downtime(struct incident *incident)
 {
     const struct model_notes *notes = &incident->notes;
@@ -153,5 +171,7 @@ void incident_sum_downtime(struct incident *incident)
             end++;
         APPEND(incident->downtimes, incident->downtime_count, sum_of(incident, &edges[first], end - first));
     }
+    for (size_t i = 0; i < notes->failover_count; i++)
+        add_failover(incident, &notes->failovers[i]);
     SORT(incident->downtimes, incident->downtime_count, worst_first);
 }

@@ -45,6 +45,10 @@ static int read_asked(struct reading *reading, const char *text, struct error **
         since_us = MIN(since_us, operation.notes.outages[i].down_us);
         until_us = MAX(until_us, operation.notes.outages[i].up_us);
     }
+    for (size_t i = 0; i < operation.notes.failover_count; i++) {
+        since_us = MIN(since_us, operation.notes.failovers[i].down_us);
+        until_us = MAX(until_us, operation.notes.failovers[i].up_us);
+    }
     incident->scope = (struct audit_filter){.object = operation.record.object,
                                             .namespace = operation.record.namespace,
                                             .name = operation.record.name,
@@ -89,21 +93,47 @@ static int compare_operations(const void *a, const void *b)
     return order ? order : COMPARE(left->record.id, right->record.id);
 }
 
-static int severity_class(const struct model_operation *operation)
+enum severity {
+    SEVERITY_EDIT,
+    SEVERITY_SECONDARY, /* it accompanies the operation that a reader asks about */
+    SEVERITY_ROUTINE,
+    SEVERITY_NOTABLE,
+    SEVERITY_TROUBLE,
+    SEVERITY_NO_PRIMARY,
+};
+
+static enum severity severity_of_failover(const struct model_outage *failover)
 {
-    if (model_is_troubled(operation))
-        return operation->is_undo ? 3 : 4;
-    /* Hooks and cleanups accompany the operation that a reader asks about. */
-    bool is_secondary =
-        str_equal(operation->record.kind, "hooks") || str_equal(operation->record.kind, "cleanup");
-    if (str_equal(operation->record.kind, HISTORY_KIND_DELETE))
-        return 3;
-    return operation->is_edit ? 0 : 2 - is_secondary;
+    if (failover->is_open || failover->up_us - failover->down_us >= MODEL_LONG_FAILOVER_US)
+        return SEVERITY_NO_PRIMARY;
+    bool is_planned = failover->operation.id != 0 || str_equal(failover->reason, HISTORY_REASON_DEMOTED);
+    return is_planned ? SEVERITY_SECONDARY : SEVERITY_NOTABLE;
+}
+
+/* A pod that was drained from its node and is Ready again did no more harm than an update. */
+static bool is_routine_drain(const struct model_operation *event)
+{
+    return str_equal(event->reason, "EvictionByEvictionAPI") && event->record.ended_us &&
+           event->failures == 0;
+}
+
+static enum severity severity_class(const struct model_operation *event)
+{
+    const char *kind = event->record.kind;
+    if (model_failover_of(event))
+        return severity_of_failover(model_failover_of(event));
+    if (model_is_troubled(event) && !is_routine_drain(event))
+        return event->is_undo ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
+    if (str_equal(kind, HISTORY_KIND_DELETE))
+        return SEVERITY_NOTABLE;
+    if (event->is_edit)
+        return SEVERITY_EDIT;
+    return str_equal(kind, "hooks") || str_equal(kind, "cleanup") ? SEVERITY_SECONDARY : SEVERITY_ROUTINE;
 }
 
 int incident_compare_severity(const struct model_operation *a, const struct model_operation *b)
 {
-    int order = severity_class(a) - severity_class(b);
+    int order = COMPARE(severity_class(a), severity_class(b));
     if (order == 0)
         order = COMPARE(a->outage_us, b->outage_us);
     return order ? order : compare_operations(a, b);
@@ -192,7 +222,7 @@ static size_t downtime_row(const struct incident *incident, const struct model_o
 static bool is_worse(const struct incident *incident, const struct model_operation *a,
                      const struct model_operation *b)
 {
-    int order = severity_class(a) - severity_class(b);
+    int order = COMPARE(severity_class(a), severity_class(b));
     if (order == 0 && incident_is_wide(incident)) {
         size_t a_row = downtime_row(incident, a), b_row = downtime_row(incident, b);
         order = COMPARE(b_row, a_row);
@@ -237,6 +267,8 @@ static int find_namespace(struct incident *incident, struct error **err)
         r = take_namespace(&incident->scope, incident->notes.outages[i].namespace, err);
     for (size_t i = 0; r == 0 && i < incident->notes.trouble_count; i++)
         r = take_namespace(&incident->scope, incident->notes.troubles[i].namespace, err);
+    for (size_t i = 0; r == 0 && i < incident->notes.failover_count; i++)
+        r = take_namespace(&incident->scope, incident->notes.failovers[i].namespace, err);
     return r;
 }
 
@@ -252,8 +284,9 @@ static int check_known(const struct incident *incident, struct error **err)
     const struct audit_filter *scope = &incident->scope;
     struct journal_entry_filter any = {
         .object = scope->object, .namespace = scope->namespace, .name = scope->name, .limit = 1};
-    bool is_known =
-        incident->operation_count + incident->notes.outage_count + incident->notes.trouble_count > 0;
+    bool is_known = incident->operation_count + incident->notes.outage_count + incident->notes.trouble_count +
+                        incident->notes.failover_count >
+                    0;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_known && i < incident->audit->count; i++)
         r = journal_read_entries(incident->audit->journals[i].reader, &any, note_found, &is_known, err);
@@ -385,6 +418,8 @@ static void find_extent(struct incident *incident)
                incident_end_us(incident, &incident->operations[i]));
     for (size_t i = 0; i < notes->outage_count; i++)
         extend(incident, notes->outages[i].down_us, notes->outages[i].up_us);
+    for (size_t i = 0; i < notes->failover_count; i++)
+        extend(incident, notes->failovers[i].down_us, notes->failovers[i].up_us);
     for (size_t i = 0; i < notes->trouble_count; i++)
         extend(incident, notes->troubles[i].at_us, notes->troubles[i].at_us);
 }

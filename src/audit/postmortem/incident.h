@@ -33,13 +33,18 @@ struct problem {
     struct model_part operation; /* the part that it belongs to; id 0: none */
 };
 
-/* The time that one NeoSet lacked pods, within the range. */
+#define PROBLEM_LONG_WAIT "long wait"
+
+/* The time that one NeoSet lacked pods or a primary, within the range. */
 struct downtime {
     const char *namespace, *owner;
     int64_t none_ready_us, below_desired_us;
     size_t outage_count;
     enum model_bound bound;
     const char *reasons; /* the distinct ones of its outages */
+    int64_t no_primary_us;
+    size_t failover_count; /* times that another pod became the primary */
+    enum model_bound primary_bound;
 };
 
 /* A change of leader. A restart is one too. */
@@ -128,13 +133,15 @@ static inline int64_t incident_end_us(const struct incident *incident,
     const struct journal_operation_record *record = &operation->record;
     const struct audit_journal *last = operation->parts[operation->part_count - 1].journal;
     const struct model_notes *notes = &operation->notes;
+    if (model_failover_of(operation))
+        return model_failover_of(operation)->up_us;
     if (operation->is_unplanned)
         return MAX(record->begun_us, notes->outage_count ? notes->outages[notes->outage_count - 1].up_us : 0);
     return MAX(record->begun_us,
                record->ended_us ? record->ended_us : incident_known_until_us(incident, last));
 }
 
-/* Positive if a matters more to a review than b: by trouble, then by outage, then the newer. */
+/* Positive if a matters more to a review than b: by the kind of harm, then by outage, then the newer. */
 int incident_compare_severity(const struct model_operation *a, const struct model_operation *b);
 /* The operation that has this part, or NULL. */
 const struct model_operation *incident_find_operation(const struct incident *incident,

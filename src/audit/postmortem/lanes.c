@@ -102,6 +102,24 @@ static void place_objects(struct layout *layout, const struct incident *incident
     }
 }
 
+/* A report on several objects has one such lane for each NeoSet, among those of the pods. */
+static void place_failovers(struct layout *layout, const struct incident *incident)
+{
+    for (size_t i = 0; i < incident->notes.failover_count; i++) {
+        const struct model_outage *failover = &incident->notes.failovers[i];
+        struct lane_key key = {LANE_PRIMARY, "", "Primary", ""};
+        if (incident_is_wide(incident))
+            key = object_key(incident, "Primary", failover->namespace, failover->pod);
+        place(layout, key,
+              (struct mark){MARK_NO_PRIMARY, failover->down_us, failover->up_us, "no primary", NULL},
+              failover->bound);
+        if (failover->to)
+            place(layout, key,
+                  (struct mark){MARK_NEW_PRIMARY, failover->up_us, failover->up_us, failover->to, NULL},
+                  BOUND_EXACT);
+    }
+}
+
 static void place_context(struct layout *layout, const struct incident *incident)
 {
     static const struct lane_key edits = {LANE_EDITS, "", "Edits", ""},
@@ -178,7 +196,7 @@ static void add_mark(struct lane *lane, struct mark mark, enum model_bound bound
     lane->bound |= bound;
     if (mark.kind == MARK_WAIT)
         lane->wait_us += mark.until_us - mark.since_us;
-    if (mark.kind == MARK_DOWN || mark.kind == MARK_BOUND) {
+    if (mark.kind == MARK_DOWN || mark.kind == MARK_BOUND || mark.kind == MARK_NO_PRIMARY) {
         lane->outage_us += mark.until_us - mark.since_us;
         lane->outage_count++;
     }
@@ -210,6 +228,7 @@ void lanes_make(const struct incident *incident, int64_t since_us, int64_t until
     *ret = (struct lanes){.since_us = since_us, .until_us = until_us};
     struct layout layout = {.lanes = ret};
     place_context(&layout, incident);
+    place_failovers(&layout, incident);
     place_objects(&layout, incident);
     SORT(layout.marks, layout.count, compare_keys);
     for (size_t first = 0, i = 0; first < layout.count; first = i) {
@@ -277,8 +296,10 @@ const char *lanes_legend(const struct lanes *lanes, enum mark_kind kind)
         [MARK_WAIT] = "wait",
         [MARK_BOUND] = "not Ready, length is a bound",
         [MARK_DOWN] = "not Ready",
+        [MARK_NO_PRIMARY] = "no primary",
         [MARK_WRITE] = "write",
         [MARK_EDIT] = "edit",
+        [MARK_NEW_PRIMARY] = "a pod became the primary",
         [MARK_WARNING] = "warning",
         [MARK_ERROR] = "error",
     };

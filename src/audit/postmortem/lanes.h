@@ -12,8 +12,10 @@ enum mark_kind {
     MARK_WAIT,
     MARK_BOUND,
     MARK_DOWN,
+    MARK_NO_PRIMARY,
     MARK_WRITE,
     MARK_EDIT,
+    MARK_NEW_PRIMARY,
     MARK_WARNING,
     MARK_ERROR,
     MARK_KIND_COUNT,
@@ -26,7 +28,7 @@ struct mark {
     const struct model_operation *operation; /* of MARK_OPERATION and MARK_EDIT */
 };
 
-enum lane_group { LANE_EDITS, LANE_OPERATIONS, LANE_CONTROLLER, LANE_OBJECT, LANE_OTHERS };
+enum lane_group { LANE_EDITS, LANE_OPERATIONS, LANE_CONTROLLER, LANE_PRIMARY, LANE_OBJECT, LANE_OTHERS };
 
 struct lane {
     enum lane_group group;

@@ -113,6 +113,13 @@ char *phrase_goal(const struct model_operation *operation)
 
 char *phrase_event(const struct model_operation *event)
 {
+    const struct model_outage *failover = model_failover_of(event);
+    if (failover) {
+        CLEANUP_FREE char *change = model_failover_text(failover, "→");
+        return xasprintf(
+            "%s: %s", str_equal(event->record.kind, MODEL_KIND_FAILOVER) ? "change of primary" : "no primary",
+            change);
+    }
     if (event->is_unplanned && event->notes.outage_count > 1)
         return xasprintf("%s went down %zu times", event->record.go_to, event->notes.outage_count);
     if (event->is_unplanned)

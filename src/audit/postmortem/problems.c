@@ -3,6 +3,7 @@
  * Collects what went wrong, from troubles, waits, steps and outcomes, into one list. */
 #include "audit/postmortem/phrases.h"
 
+#include "journal/history.h"
 #include "neoset/model/observed/waits.h"
 
 /* A shorter wait for a role or a PodDisruptionBudget is a normal part of a rollout. */
@@ -22,6 +23,8 @@ static void add_trouble(struct incident *incident, const struct model_trouble *t
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     if (trouble->message)
         buf_add_text(&text, trouble->message);
+    if (str_equal(trouble->reason, HISTORY_REASON_NO_LEADER))
+        buf_add_text(&text, "the pod waited for the controller, which had no leader");
     if (trouble->container)
         buf_addf(&text, "container %s", trouble->container);
     if (trouble->exit_code != MODEL_UNKNOWN)
@@ -118,7 +121,7 @@ static void add_wait(struct incident *incident, const struct activity *activity)
             continue;
         CLEANUP_FREE char *text = xasprintf("waited %s %s", phrase_duration(waited_us, activity->bound).text,
                                             begin->reason ? begin->reason : begin->action);
-        add(incident, problem_of(activity, "long wait", TONE_WARN), text);
+        add(incident, problem_of(activity, PROBLEM_LONG_WAIT, TONE_WARN), text);
     }
 }
 

@@ -5,7 +5,7 @@
 #include "audit/report/rows.h"
 #include "journal/history.h"
 
-enum { CHANGES_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
+enum { CHANGES_SHOWN = 3, WAITS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
 
 /* One of the four answers. Its first line is the headline. */
 struct answer {
@@ -31,11 +31,22 @@ static bool is_pod_repair(const struct model_operation *operation)
     return str_equal(operation->record.kind, "repair") && str_equal(operation->record.object, "NeoSet");
 }
 
+/* The rollout that took the primary of this failover down, or NULL. */
+static const struct model_operation *rollout_of(const struct incident *incident,
+                                                const struct model_operation *event)
+{
+    const struct model_outage *failover = model_failover_of(event);
+    return failover ? incident_find_operation(incident, failover->operation) : NULL;
+}
+
 static void answer_who(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
+    const struct model_operation *rollout = focus ? rollout_of(incident, focus) : NULL;
+    if (rollout)
+        focus = rollout;
     if (focus && focus->is_unplanned) {
-        say(answer, "No change to this pod was under way");
+        say(answer, "No change to %s was under way", model_failover_of(focus) ? "the primary" : "this pod");
         return;
     }
     say(answer, "%s", text_or(focus ? focus->actor : NULL, "Not recorded"));
@@ -69,6 +80,11 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     say(answer, "%s", event);
     if (incident_is_wide(incident))
         say(answer, "Of %s", object);
+    const struct model_operation *rollout = rollout_of(incident, focus);
+    if (rollout) {
+        CLEANUP_FREE char *during = phrase_event(rollout);
+        say(answer, "During %s", during);
+    }
     if (is_pod_repair(focus))
         say(answer, "The controller replaced a pod or PVC that was deleted or had terminated");
     int64_t more = json_int64_or(focus->detail, HISTORY_MORE_CHANGES, 0);
@@ -106,17 +122,65 @@ static const struct problem *first_error(const struct incident *incident, const 
     return NULL;
 }
 
+static void say_failover_reason(struct answer *answer, const struct model_outage *failover)
+{
+    const char *from = text_or(failover->from, "The primary");
+    if (str_equal(failover->reason, HISTORY_REASON_DEMOTED))
+        say(answer, "%s lost the primary's label", from);
+    else if (failover->reason && failover->exit_code != MODEL_UNKNOWN)
+        say(answer, "%s went down: %s (exit code %d)", from, failover->reason, failover->exit_code);
+    else if (failover->reason)
+        say(answer, "%s went down: %s", from, failover->reason);
+    else
+        say(answer, "The primary was lost while no controller was watching");
+    if (failover->node)
+        say(answer, "On node %s", failover->node);
+}
+
+static void say_long_waits(struct answer *answer, const struct incident *incident)
+{
+    size_t count = 0;
+    for (size_t i = 0; incident->focus && i < incident->problem_count; i++) {
+        const struct problem *problem = &incident->problems[i];
+        if (str_equal(problem->label, PROBLEM_LONG_WAIT) && is_of_event(incident, problem, incident->focus) &&
+            count++ < WAITS_SHOWN)
+            say(answer, "%s %s", problem->name, problem->text);
+    }
+    if (count > WAITS_SHOWN)
+        say(answer, "And %s", phrase_count(count - WAITS_SHOWN, "more long wait").text);
+}
+
+static void say_nodes(struct answer *answer, const struct model_notes *notes)
+{
+    for (size_t i = 0; i < notes->outage_count; i++) {
+        const struct model_outage *outage = &notes->outages[i];
+        if (outage->node && str_equal(outage->reason, HISTORY_REASON_NODE_LOST)) {
+            say(answer, "Node %s stopped responding", outage->node);
+            return;
+        }
+    }
+}
+
 static void answer_why(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
+    if (focus && model_failover_of(focus)) {
+        say_failover_reason(answer, model_failover_of(focus));
+        return;
+    }
     bool is_troubled = focus && model_is_troubled(focus);
     const struct problem *first = first_error(incident, focus);
     if (is_troubled)
         say(answer, "%s", text_or(focus->reason, "No reason recorded"));
     else if (first)
         say(answer, "%s%s%s", first->label, *first->text ? ": " : "", first->text);
-    else
+    say_long_waits(answer, incident);
+    if (!is_troubled && !first)
         say(answer, "%s", focus && !focus->is_recorded ? "Pod trouble not recorded" : "No failure recorded");
+    if (is_troubled && strstr(text_or(focus->reason, ""), HISTORY_REASON_NO_LEADER))
+        say(answer, "A pod stayed out of service because the controller had no leader");
+    if (is_troubled)
+        say_nodes(answer, &focus->notes);
     if (first)
         say(answer, "On %s/%s, first seen at %s", first->object, first->name,
             phrase_time(incident, first->at_us).text);
@@ -158,12 +222,27 @@ static void say_outages(struct answer *answer, const struct incident *incident,
         say(answer, "Fewest Ready pods: %d of %d", lowest->ready_down, lowest->replicas);
 }
 
+static void say_failovers(struct answer *answer, const struct model_notes *notes)
+{
+    unsigned bound = BOUND_EXACT;
+    int64_t total_us = 0;
+    for (size_t i = 0; i < notes->failover_count; i++) {
+        total_us += notes->failovers[i].up_us - notes->failovers[i].down_us;
+        bound |= notes->failovers[i].bound;
+    }
+    say(answer, "%s without a primary", phrase_duration(total_us, (enum model_bound)bound).text);
+    if (notes->failovers[notes->failover_count - 1].is_open)
+        say(answer, "No new primary recorded");
+}
+
 static void answer_how_long(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
     bool has_outages = focus && focus->notes.outage_count > 0;
     if (has_outages)
         say_outages(answer, incident, &focus->notes);
+    if (focus && focus->notes.failover_count > 0)
+        say_failovers(answer, &focus->notes);
     if (focus && focus->absent_us)
         say(answer, "%s without a working StatefulSet", phrase_duration(focus->absent_us, BOUND_EXACT).text);
     if (focus && focus->is_unplanned)
@@ -172,7 +251,7 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
         say(answer, "Recorded at %s", phrase_time(incident, focus->record.begun_us).text);
     else if (focus)
         say(answer, "The %s took %s", phrase_kind(focus), phrase_took(incident, focus).text);
-    if (!has_outages)
+    if (!has_outages && !(focus && model_failover_of(focus)))
         say(answer, "%s", incident->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
 }
 
@@ -192,9 +271,11 @@ static void add_subtitle(struct document *document, const struct incident *incid
     if (focus && !incident->is_about_operation)
         document_text(document, " %s, %zu with recorded trouble.",
                       phrase_count(incident->operation_count, "operation").text, troubled);
-    if (incident->unplanned_count > 0 && !incident->is_about_operation)
-        document_text(document, " %s outside any operation.",
-                      phrase_count(incident->unplanned_count, "event").text);
+    size_t outside = 0;
+    for (size_t i = 0; i < incident->unplanned_count; i++)
+        outside += rollout_of(incident, &incident->unplanned[i]) == NULL;
+    if (outside > 0 && !incident->is_about_operation)
+        document_text(document, " %s outside any operation.", phrase_count(outside, "event").text);
     document_markup(document, "</p>\n", "\n");
 }
 

@@ -4,6 +4,7 @@
 #include "audit/postmortem/sections.h"
 #include "audit/report/rows.h"
 #include "journal/history.h"
+#include "neoset/model/observed/waits.h"
 
 #include <inttypes.h>
 
@@ -46,20 +47,34 @@ static void object_cell(struct document *document, const struct incident *incide
     document_cell(document, "%s", text);
 }
 
+static void harm_cell(struct document *document, int64_t duration_us, enum model_bound bound)
+{
+    if (duration_us > 0)
+        document_badge_cell(document, TONE_BAD, phrase_duration(duration_us, bound).text);
+    else
+        document_cell(document, "none");
+}
+
 void postmortem_downtime(struct document *document, const struct incident *incident)
 {
     static const char *const titles[] = {"Workload",    "No Ready pod", "Below desired count",
                                          "Pod outages", "Reasons",      NULL};
-    if (!begin_table(document, "Downtime", incident->downtime_count, titles))
+    static const char *const titles_with_primary[] = {
+        "Workload",    "No primary", "Failovers", "No Ready pod", "Below desired count",
+        "Pod outages", "Reasons",    NULL};
+    bool has_failovers = incident->notes.failover_count > 0;
+    if (!begin_table(document, "Downtime", incident->downtime_count,
+                     has_failovers ? titles_with_primary : titles))
         return;
     for (size_t i = 0; i < MIN(incident->downtime_count, WORKLOADS_SHOWN); i++) {
         const struct downtime *downtime = &incident->downtimes[i];
         enum model_bound bound = downtime->bound | (incident->lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
         object_cell(document, incident, NULL, downtime->namespace, downtime->owner);
-        if (downtime->none_ready_us > 0)
-            document_badge_cell(document, TONE_BAD, phrase_duration(downtime->none_ready_us, bound).text);
-        else
-            document_cell(document, "none");
+        if (has_failovers) {
+            harm_cell(document, downtime->no_primary_us, downtime->primary_bound);
+            document_cell(document, "%zu", downtime->failover_count);
+        }
+        harm_cell(document, downtime->none_ready_us, bound);
         document_cell(document, "%s", phrase_duration(downtime->below_desired_us, bound).text);
         document_cell(document, "%zu", downtime->outage_count);
         document_cell(document, "%s", downtime->reasons);
@@ -101,8 +116,9 @@ void postmortem_other_events(struct document *document, const struct incident *i
         document_cell(document, "%s", text_or(event->actor, ""));
         document_cell(document, "%s", text_or(event->reason, ""));
         document_cell(document, "%s",
-                      event->notes.outage_count ? phrase_duration(event->outage_us, event->outage_bound).text
-                                                : "");
+                      event->notes.outage_count || model_failover_of(event)
+                          ? phrase_duration(event->outage_us, event->outage_bound).text
+                          : "");
         document_cell(document, "%s", phrase_id(incident, event->parts[0]).text);
     }
     end_table(document, EVENTS_SHOWN, count, "the worst", "operations.csv with outages.csv and errors.csv");
@@ -211,6 +227,24 @@ static int longest_first(const void *a, const void *b)
     return order ? order : COMPARE(left->index, right->index);
 }
 
+static void add_ends(struct document *document, const struct incident *incident,
+                     const struct model_outage *outage)
+{
+    document_cell(document, "%s", phrase_time(incident, outage->down_us).text);
+    document_cell(document, "%s%s",
+                  outage->is_open ? "no recovery recorded" : phrase_time(incident, outage->up_us).text,
+                  outage->is_removed ? " (removed)" : "");
+}
+
+static void reason_cell(struct document *document, const struct model_outage *outage)
+{
+    document_cell(document, "%s%s%s", text_or(outage->reason, ""),
+                  !outage->node    ? ""
+                  : outage->reason ? " on "
+                                   : "On ",
+                  text_or(outage->node, ""));
+}
+
 static void add_outages(struct document *document, const struct incident *incident)
 {
     static const char *const titles[] = {"Pod",        "Down for",  "From",   "Until",
@@ -231,18 +265,54 @@ static void add_outages(struct document *document, const struct incident *incide
         const struct model_outage *outage = &notes->outages[rows[i].index];
         object_cell(document, incident, NULL, outage->namespace, outage->pod);
         document_cell(document, "%s", phrase_duration(rows[i].duration_us, outage->bound).text);
-        document_cell(document, "%s", phrase_time(incident, outage->down_us).text);
-        document_cell(document, "%s%s",
-                      outage->is_open ? "no recovery recorded" : phrase_time(incident, outage->up_us).text,
-                      outage->is_removed ? " (removed)" : "");
+        add_ends(document, incident, outage);
         if (outage->ready_down >= 0 && outage->replicas >= 0)
             document_cell(document, "%d of %d", outage->ready_down, outage->replicas);
         else
             document_cell(document, "unknown");
         document_cell(document, "%s", text_or(phrase_id(incident, outage->operation).text, "none"));
-        document_cell(document, "%s", text_or(outage->reason, ""));
+        reason_cell(document, outage);
     }
     end_table(document, OUTAGES_SHOWN, notes->outage_count, "the longest", "outages.csv");
+}
+
+static void add_failovers(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Primary",   "No primary for", "From", "Until",
+                                         "Operation", "Reason",         NULL};
+    const struct model_notes *notes = &incident->notes;
+    if (notes->failover_count == 0)
+        return;
+    begin_table(document, "Changes of primary", notes->failover_count, titles);
+    CLEANUP_FREE struct ranked *rows = xcalloc(notes->failover_count, sizeof *rows);
+    for (size_t i = 0; i < notes->failover_count; i++)
+        rows[i] = (struct ranked){notes->failovers[i].up_us - notes->failovers[i].down_us, i};
+    SORT(rows, notes->failover_count, longest_first);
+    for (size_t i = 0; i < MIN(notes->failover_count, OUTAGES_SHOWN); i++) {
+        const struct model_outage *failover = &notes->failovers[rows[i].index];
+        CLEANUP_FREE char *change = model_failover_text(failover, "→");
+        object_cell(document, incident, NULL, failover->namespace, change);
+        document_cell(document, "%s", phrase_duration(rows[i].duration_us, failover->bound).text);
+        add_ends(document, incident, failover);
+        document_cell(document, "%s", text_or(phrase_id(incident, failover->operation).text, "none"));
+        reason_cell(document, failover);
+    }
+    end_table(document, OUTAGES_SHOWN, notes->failover_count, "the longest", "failovers.csv");
+}
+
+/* The journal says "dropped" of any wait that ended for another reason than its own goal. */
+static const char *wait_outcome(const struct incident *incident, const struct activity *activity)
+{
+    const struct journal_wait_record *wait = activity->wait;
+    if (!str_equal(wait->outcome, "dropped"))
+        return text_or(wait->outcome, "open");
+    if (activity->bound == BOUND_AT_MOST)
+        return "handed over";
+    if (str_equal(wait->begin.action, WAIT_RETRY) && wait->spent_us >= wait->budget_us)
+        return "done";
+    const struct model_operation *operation =
+        incident_find_operation(incident, (struct model_part){activity->journal, wait->begin.operation});
+    return operation && str_equal(operation->record.outcome, "completed") ? "ended" : "abandoned";
 }
 
 static void add_waits(struct document *document, const struct incident *incident)
@@ -265,9 +335,9 @@ static void add_waits(struct document *document, const struct incident *incident
                       phrase_duration(rows[i].duration_us, incident->activities[rows[i].index].bound).text);
         document_cell(document, "%s", phrase_time(incident, wait->begin.at_us).text);
         document_cell(document, "%s", text_or(wait->begin.reason, wait->begin.action));
-        document_badge_cell(document, audit_tone_of(wait->outcome),
-                            str_equal(wait->outcome, "dropped") ? "abandoned"
-                                                                : text_or(wait->outcome, "open"));
+        const char *outcome = wait_outcome(incident, &incident->activities[rows[i].index]);
+        document_badge_cell(document, str_equal(outcome, "ended") ? TONE_GOOD : audit_tone_of(outcome),
+                            outcome);
     }
     end_table(document, WAITS_SHOWN, count, "the longest", "waits.csv");
 }
@@ -314,6 +384,7 @@ void postmortem_tables(struct document *document, const struct incident *inciden
 {
     add_operations(document, incident);
     add_errors(document, incident);
+    add_failovers(document, incident);
     add_outages(document, incident);
     add_waits(document, incident);
     add_restarts(document, incident);

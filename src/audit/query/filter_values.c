@@ -92,7 +92,8 @@ static int check_kind(const struct audit *audit, const struct words *kinds, cons
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err)
 {
 #define X(text) text,
-    static const char *const kinds[] = {OPERATION_KINDS(X) MODEL_KIND_OUTAGE, MODEL_KIND_TROUBLE};
+    static const char *const kinds[] = {OPERATION_KINDS(X) MODEL_KIND_OUTAGE, MODEL_KIND_TROUBLE,
+                                        MODEL_KIND_FAILOVER, MODEL_KIND_NO_PRIMARY};
 #undef X
     return check_kind(audit, &(struct words){kinds, ARRAY_SIZE(kinds)}, kind, err);
 }

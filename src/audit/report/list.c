@@ -113,24 +113,41 @@ int audit_export_waits(struct audit *audit, const struct audit_filter *filter, s
     return finish(&printing, r, audit_is_filtered(filter) ? "no waits match the filters" : "no waits", err);
 }
 
-int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err)
+static int export_downtime(struct audit *audit, const struct audit_filter *filter, bool is_failovers,
+                           struct error **err)
 {
+    const char *what = is_failovers ? "failovers" : "outages";
     if (filter->kind || filter->outcome || filter->operation_kind)
         return error_set(
             err, ERROR_USAGE,
-            "outages have no kind or outcome: filter with --for, --namespace, --since or --until");
+            "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
+            what);
     struct model_notes notes;
-    int r = model_read_notes(audit, filter, &notes, err);
+    int r = (is_failovers ? model_read_failovers : model_read_notes)(audit, filter, &notes, err);
     if (r == 0)
         r = model_each_gap(audit, filter->since_us, filter->until_us, say_gap, audit, err);
-    struct printing printing = begin(audit, &audit_outage_sheet);
+    struct printing printing = begin(audit, is_failovers ? &audit_failover_sheet : &audit_outage_sheet);
     bool more = r == 0;
-    for (size_t i = 0; more && i < notes.outage_count; i++) {
-        audit_row_of_outage(audit, &notes.outages[i], &printing.row);
+    for (size_t i = 0; more && i < (is_failovers ? notes.failover_count : notes.outage_count); i++) {
+        if (is_failovers)
+            audit_row_of_failover(audit, &notes.failovers[i], &printing.row);
+        else
+            audit_row_of_outage(audit, &notes.outages[i], &printing.row);
         more = sheet_row(printing.sheet, printing.row.cells) && (int64_t)i + 1 != filter->limit;
     }
     model_notes_done(&notes);
-    return finish(&printing, r, "no outages were recorded", err);
+    CLEANUP_FREE char *nothing = xasprintf("no %s were recorded", what);
+    return finish(&printing, r, nothing, err);
+}
+
+int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return export_downtime(audit, filter, false, err);
+}
+
+int audit_export_failovers(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return export_downtime(audit, filter, true, err);
 }
 
 /* --- in doubt --------------------------------------------------------------------------------------- */

@@ -110,8 +110,9 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "recreated", "%d %s", operation->recreations,
                         operation->recreations == 1 ? "pod" : "pods");
     if (operation->outage_us != MODEL_UNKNOWN)
-        story_add_field(out, "outage", "%s, summed over pods",
-                        model_outage_text(operation->outage_us, operation->outage_bound, outage));
+        story_add_field(out, "outage", "%s%s",
+                        model_outage_text(operation->outage_us, operation->outage_bound, outage),
+                        model_failover_of(operation) ? " without a primary" : ", summed over pods");
     else if (str_equal(operation->record.kind, "rollout"))
         story_add_field(out, "outage", "not recorded; the waits below are not pod downtime");
 }

@@ -4,15 +4,9 @@
  * columns are an API (golden tests hold them): new ones go at the end. */
 #include "audit/report/rows.h"
 
-#include <stdio.h>
+#include "audit/report/columns.h"
 
-#define COLUMN(key, heading, kind, shown, at, narrows)                                                       \
-    {                                                                                                        \
-        .name = (key), .title = (heading), .type = (kind), .where = (shown), .place = (at),                  \
-        .narrow = (narrows)                                                                                  \
-    }
-#define SHOWN(key, heading, kind) COLUMN(key, heading, kind, IN_ALL, 0, (kind) == SHEET_TEXT ? NARROW_CUT : 0)
-#define DATA(key, kind) COLUMN(key, key, kind, IN_DATA, 0, 0)
+#include <stdio.h>
 
 void audit_row_done(struct audit_row *row)
 {
@@ -63,11 +57,6 @@ static struct sheet_cell cell_with_tone(struct sheet_cell cell, enum sheet_tone 
 {
     cell.tone = tone;
     return cell;
-}
-
-static struct sheet_cell journal_cell(const struct audit_journal *journal)
-{
-    return cell_text(journal->meta->journal_id);
 }
 
 /* --- entries ---------------------------------------------------------------------------------------- */
@@ -265,11 +254,6 @@ static char *parts_text(const struct audit *audit, const struct model_operation 
     return buf_take(&text);
 }
 
-static struct sheet_cell cell_if_known(int64_t number)
-{
-    return number == MODEL_UNKNOWN ? cell_null() : cell_number(number);
-}
-
 static void fill_summary(const struct audit *audit, const struct model_operation *operation,
                          struct audit_row *row)
 {
@@ -290,7 +274,8 @@ static void fill_summary(const struct audit *audit, const struct model_operation
     cells[OP_PARTS] = cell_text(row->parts);
     const char *outage =
         has_outage ? model_outage_text(operation->outage_us, operation->outage_bound, row->outage) : NULL;
-    bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_bound == BOUND_EXACT;
+    bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&
+                   operation->outage_bound == BOUND_EXACT;
     cells[OP_OUTAGE_TEXT] = cell_text(is_none ? "none" : outage);
 }
 
@@ -565,109 +550,4 @@ void audit_row_of_run(const struct audit *audit, const struct audit_journal *jou
     cells[RUN_LAST_SEQ] = cell_number(run->last_seq);
     cells[RUN_OPEN_STEPS] = cell_number(run->open_steps);
     cells[RUN_JOURNAL] = journal_cell(journal);
-}
-
-/* --- outages ---------------------------------------------------------------------------------------- */
-
-enum {
-    OUTAGE_POD,
-    OUTAGE_NAMESPACE,
-    OUTAGE_OWNER,
-    OUTAGE_DOWN,
-    OUTAGE_UP,
-    OUTAGE_DURATION,
-    OUTAGE_BOUND,
-    OUTAGE_END,
-    OUTAGE_READY,
-    OUTAGE_REPLICAS,
-    OUTAGE_OPERATION,
-    OUTAGE_JOURNAL,
-    OUTAGE_REASON,
-    OUTAGE_EXIT_CODE,
-    OUTAGE_COLUMNS
-};
-
-static const struct sheet_column outage_columns[OUTAGE_COLUMNS] = {
-    [OUTAGE_POD] = SHOWN("pod", "POD", SHEET_TEXT),
-    [OUTAGE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
-    [OUTAGE_OWNER] = COLUMN("owner", "OWNER", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(6)),
-    [OUTAGE_DOWN] = SHOWN("down", "DOWN", SHEET_TIME),
-    [OUTAGE_UP] = COLUMN("up", "UP", SHEET_TIME, IN_ALL, 0, NARROW_DROP(7)),
-    [OUTAGE_DURATION] = SHOWN("duration_s", "DURATION", SHEET_DURATION),
-    [OUTAGE_BOUND] = COLUMN("bound", "BOUND", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(1)),
-    [OUTAGE_END] = COLUMN("end", "END", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(2)),
-    [OUTAGE_READY] = COLUMN("ready", "READY", SHEET_NUMBER, IN_ALL, 0, NARROW_DROP(4)),
-    [OUTAGE_REPLICAS] = COLUMN("replicas", "REPLICAS", SHEET_NUMBER, IN_ALL, 0, NARROW_DROP(5)),
-    [OUTAGE_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(3)),
-    [OUTAGE_JOURNAL] = DATA("journal", SHEET_TEXT),
-    [OUTAGE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
-    [OUTAGE_EXIT_CODE] = DATA("exit_code", SHEET_NUMBER),
-};
-const struct audit_sheet audit_outage_sheet = {outage_columns, OUTAGE_COLUMNS};
-
-void audit_row_of_outage(const struct audit *audit, const struct model_outage *outage, struct audit_row *row)
-{
-    struct sheet_cell *cells = row->cells;
-    cells[OUTAGE_POD] = cell_text(outage->pod);
-    cells[OUTAGE_NAMESPACE] = cell_text(outage->namespace);
-    cells[OUTAGE_OWNER] = cell_text(outage->owner);
-    cells[OUTAGE_DOWN] = cell_number(outage->down_us);
-    cells[OUTAGE_UP] = outage->is_open ? cell_null() : cell_number(outage->up_us);
-    cells[OUTAGE_DURATION] = cell_number(outage->up_us - outage->down_us);
-    cells[OUTAGE_BOUND] = cell_text(model_bound_name(outage->bound));
-    cells[OUTAGE_END] = cell_text(outage->is_open ? "open" : (outage->is_removed ? "removed" : "ready"));
-    cells[OUTAGE_READY] = cell_if_known(outage->ready_down);
-    cells[OUTAGE_REPLICAS] = cell_if_known(outage->replicas);
-    cells[OUTAGE_OPERATION] =
-        audit_id_cell(audit, outage->operation.journal, outage->operation.id, &row->ids[0]);
-    cells[OUTAGE_REASON] = cell_text(outage->reason);
-    cells[OUTAGE_EXIT_CODE] = cell_if_known(outage->exit_code);
-    cells[OUTAGE_JOURNAL] = journal_cell(outage->journal);
-}
-
-/* --- troubles --------------------------------------------------------------------------------------- */
-
-enum {
-    TROUBLE_AT,
-    TROUBLE_OBJECT,
-    TROUBLE_NAMESPACE,
-    TROUBLE_NAME,
-    TROUBLE_CONTAINER,
-    TROUBLE_REASON,
-    TROUBLE_EXIT_CODE,
-    TROUBLE_OPERATION,
-    TROUBLE_JOURNAL,
-    TROUBLE_MESSAGE,
-    TROUBLE_COLUMNS
-};
-
-static const struct sheet_column trouble_columns[TROUBLE_COLUMNS] = {
-    [TROUBLE_AT] = SHOWN("at", "AT", SHEET_TIME),
-    [TROUBLE_OBJECT] = SHOWN("object", "OBJECT", SHEET_TEXT),
-    [TROUBLE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
-    [TROUBLE_NAME] = SHOWN("name", "NAME", SHEET_TEXT),
-    [TROUBLE_CONTAINER] = SHOWN("container", "CONTAINER", SHEET_TEXT),
-    [TROUBLE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
-    [TROUBLE_EXIT_CODE] = SHOWN("exit_code", "EXIT-CODE", SHEET_NUMBER),
-    [TROUBLE_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
-    [TROUBLE_JOURNAL] = DATA("journal", SHEET_TEXT),
-    [TROUBLE_MESSAGE] = DATA("message", SHEET_TEXT),
-};
-const struct audit_sheet audit_trouble_sheet = {trouble_columns, TROUBLE_COLUMNS};
-
-void audit_row_of_trouble(const struct audit *audit, const struct model_trouble *trouble,
-                          struct audit_row *row)
-{
-    struct sheet_cell *cells = row->cells;
-    cells[TROUBLE_AT] = cell_number(trouble->at_us);
-    cells[TROUBLE_OBJECT] = cell_text(trouble->object);
-    cells[TROUBLE_NAMESPACE] = cell_text(trouble->namespace);
-    cells[TROUBLE_NAME] = cell_text(trouble->name);
-    cells[TROUBLE_CONTAINER] = cell_text(trouble->container);
-    cells[TROUBLE_REASON] = cell_text(trouble->reason);
-    cells[TROUBLE_EXIT_CODE] = cell_if_known(trouble->exit_code);
-    cells[TROUBLE_OPERATION] =
-        audit_id_cell(audit, trouble->operation.journal, trouble->operation.id, &row->ids[0]);
-    cells[TROUBLE_MESSAGE] = cell_text(trouble->message);
-    cells[TROUBLE_JOURNAL] = journal_cell(trouble->operation.journal);
 }

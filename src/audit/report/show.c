@@ -126,8 +126,17 @@ static void add_incident(const struct audit *audit, const struct stories *storie
         char took[MODEL_OUTAGE_TEXT_SIZE];
         model_outage_text(outage->up_us - outage->down_us, outage->bound, took);
         add_timed_line(audit, "Outages", i, outage->down_us,
-                       xasprintf("Pod/%s: not Ready for %s%s", outage->pod, took,
+                       xasprintf("Pod/%s: not Ready for %s%s%s%s", outage->pod, took,
+                                 outage->node ? " on node " : "", outage->node ? outage->node : "",
                                  outage->is_open ? "; no end was recorded" : ""));
+    }
+    for (size_t i = 0; i < notes->failover_count; i++) {
+        const struct model_outage *failover = &notes->failovers[i];
+        char took[MODEL_OUTAGE_TEXT_SIZE];
+        model_outage_text(failover->up_us - failover->down_us, failover->bound, took);
+        CLEANUP_FREE char *change = model_failover_text(failover, "->");
+        add_timed_line(audit, "Primary", i, failover->down_us,
+                       xasprintf("%s, with none for %s", change, took));
     }
 }
 
@@ -340,6 +349,12 @@ static void show_document(const struct audit *audit, const struct stories *stori
     section(&document, "outages", &audit_outage_sheet);
     for (size_t i = 0; i < notes->outage_count; i++) {
         audit_row_of_outage(audit, &notes->outages[i], &row);
+        section_row(&document, &row);
+    }
+    section_end(&document);
+    section(&document, "failovers", &audit_failover_sheet);
+    for (size_t i = 0; i < notes->failover_count; i++) {
+        audit_row_of_failover(audit, &notes->failovers[i], &row);
         section_row(&document, &row);
     }
     section_end(&document);

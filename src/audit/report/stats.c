@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `stats`: one row for each kind of operation and each object or week. */
+ * `stats`: one row for each kind of operation or failover, and each object or week. */
 #include "audit/report/rows.h"
 #include "base/time_text.h"
 
@@ -217,8 +217,10 @@ int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++)
         r = journal_reader_hold(audit->journals[i].reader, err);
-    if (r == 0)
+    if (r == 0 && !model_is_failover_kind(filter->kind))
         r = model_each_operation(audit, filter, false, count_operation, &stats, err);
+    if (r == 0)
+        r = model_each_failover(audit, filter, count_operation, &stats, err);
     for (size_t i = 0; i < audit->count; i++)
         journal_reader_release(audit->journals[i].reader);
     if (r == 0)

@@ -295,8 +295,8 @@ static void add_outage(const struct picture *picture, const struct model_outage 
     const struct sheet_look *look = &picture->story->audit->look;
     const char *const *glyphs = look->has_utf8 ? utf8_glyphs : ascii_glyphs;
     CLEANUP_BUF struct buf label = BUF_INIT(1024 * 1024);
-    buf_add_text(&label, "outage ");
-    escape_plain(&label, outage->pod);
+    buf_add_text(&label, outage->is_failover ? "no primary" : "outage ");
+    escape_plain(&label, outage->is_failover ? "" : outage->pod);
     add_padded(picture, buf_text(&label), picture->label_width, false);
     CLEANUP_FREE unsigned char *bar = xcalloc(picture->bar_width, 1);
     int64_t up_us = wall_position_us(picture, outage->up_us);
@@ -379,6 +379,11 @@ static bool draw(struct audit *audit, const struct stories *stories, const struc
     for (size_t i = 0; i < notes->outage_count; i++)
         if (is_object_shown(picture.story, filter, "Pod", notes->outages[i].pod))
             add_outage(&picture, &notes->outages[i]);
+    for (size_t i = 0; i < notes->failover_count; i++) {
+        add_outage(&picture, &notes->failovers[i]);
+        CLEANUP_FREE char *change = model_failover_text(&notes->failovers[i], "->");
+        add_mark(&picture, notes->failovers[i].up_us, xasprintf("primary: %s", change));
+    }
     draw_story(&picture);
     for (size_t i = 1; i < stories->count; i++) {
         picture.story = &stories->items[i];
@@ -386,7 +391,7 @@ static bool draw(struct audit *audit, const struct stories *stories, const struc
         struct id_text id;
         audit_id_text(audit, picture.story->journal, part->id, &id);
         add_marks_before(&picture, part->begun_us);
-        add_mark(&picture, part->begun_us, xasprintf("failover: continued as %s", id.text));
+        add_mark(&picture, part->begun_us, xasprintf("new leader: continued as %s", id.text));
         draw_story(&picture);
     }
     add_marks_before(&picture, INT64_MAX);
@@ -463,16 +468,51 @@ static bool add_rows(struct sheet *sheet, const struct model_operation *operatio
 
 /* --- which ------------------------------------------------------------------------------------------ */
 
+struct chosen {
+    struct model_part part;
+    int64_t begun_us;
+};
+
 struct choice {
-    struct model_part *items;
+    struct chosen *items;
     size_t count;
 };
 
 static bool choose(void *context, struct model_operation *operation)
 {
     struct choice *choice = context;
-    APPEND(choice->items, choice->count, operation->parts[0]);
+    APPEND(choice->items, choice->count, (struct chosen){operation->parts[0], operation->record.begun_us});
     return true;
+}
+
+/* A rollout's own picture has the others. */
+static bool choose_failover(void *context, struct model_operation *event)
+{
+    return event->notes.failovers[0].operation.id != 0 || choose(context, event);
+}
+
+static int newest_first(const void *a, const void *b)
+{
+    const struct chosen *left = a, *right = b;
+    int order = COMPARE(right->begun_us, left->begun_us);
+    return order ? order : COMPARE(right->part.id, left->part.id);
+}
+
+/* For the pictures of one NeoSet. */
+static int add_failovers(struct audit *audit, const struct audit_filter *filter, struct choice *choice,
+                         struct error **err)
+{
+    size_t operations = choice->count;
+    int r = model_each_failover(audit, filter, choose_failover, choice, err);
+    if (choice->count > operations)
+        qsort(choice->items, choice->count, sizeof *choice->items, newest_first);
+    choice->count = MIN(choice->count, (size_t)filter->limit);
+    return r;
+}
+
+static bool is_drawn(const struct audit *audit)
+{
+    return audit->look.format == SHEET_TABLE || audit->look.format == SHEET_WIDE;
 }
 
 /* Newest first. */
@@ -486,13 +526,15 @@ static int choose_operations(struct audit *audit, const char *operation, const s
         if (r < 0)
             return r;
         ret->items = xcalloc(1, sizeof *ret->items);
-        ret->items[ret->count++] = (struct model_part){.journal = journal, .id = id};
+        ret->items[ret->count++].part = (struct model_part){.journal = journal, .id = id};
         return 0;
     }
     struct audit_filter bounded = *filter;
     if (bounded.limit == 0)
         bounded.limit = audit_is_filtered(filter) ? OPERATIONS_DEFAULT : 1;
     int r = model_each_operation(audit, &bounded, true, choose, ret, err);
+    if (r == 0 && filter->object && is_drawn(audit))
+        r = add_failovers(audit, &bounded, ret, err);
     if (r == 0 && ret->count == 0 && filter->object)
         return error_set(err, ERROR_NOT_FOUND,
                          "no operation involves %s/%s: run `neoset-audit list` to see all operations",
@@ -506,15 +548,14 @@ int audit_timeline(struct audit *audit, const char *operation, const struct audi
                    struct error **err)
 {
     struct choice choice = {0};
-    bool is_text = audit->look.format == SHEET_TABLE || audit->look.format == SHEET_WIDE;
     int r = choose_operations(audit, operation, filter, &choice, err);
     struct sheet *sheet = NULL;
-    if (r == 0 && !is_text)
+    if (r == 0 && !is_drawn(audit))
         sheet = sheet_begin(audit->out, &audit->look, part_columns, PART_COLUMNS);
     bool goes_on = true;
     for (size_t i = choice.count; r == 0 && goes_on && i-- > 0;) {
         struct stories stories;
-        r = stories_read(audit, choice.items[i], &stories, err);
+        r = stories_read(audit, choice.items[i].part, &stories, err);
         if (r == 0 && !sheet)
             goes_on = draw(audit, &stories, operation ? NULL : filter);
         for (size_t j = 0; r == 0 && sheet && j < stories.count; j++)

@@ -95,6 +95,9 @@ void gateway_observe_key(struct gateway *gateway, const char *key);
  * step. Ignored while this process is not the leader. */
 void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_resource resource,
                            const char *namespace, const char *name, const char *outcome, const char *reason);
+/* Begins the operation that this request names, without a step. Does nothing if the journal is full or this
+ * process is not the leader. */
+void gateway_begin_operation(struct gateway *gateway, const struct step_request *request);
 /* Records an operation without steps. detail holds "from", "to" and members of journal/history.h. Does
  * nothing if one of this kind is open on the object, the journal is full, or this process is not the leader.
  */

@@ -182,15 +182,25 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
     return append_begin(gateway, request->operation_kind, &ref, detail);
 }
 
+static bool may_record(const struct gateway *gateway)
+{
+    enum journal_health health = journal_health(gateway->options.journal);
+    return is_leader(gateway) && health != JOURNAL_FULL && health != JOURNAL_DEAD;
+}
+
+void gateway_begin_operation(struct gateway *gateway, const struct step_request *request)
+{
+    if (may_record(gateway) && gateway_take_operation(gateway, request))
+        journal_commit_soon(gateway->options.journal);
+}
+
 void gateway_record_operation(struct gateway *gateway, const char *kind, const struct kube_ref *object,
                               const cJSON *detail)
 {
     PRE(step_is_operation_kind(kind));
     struct journal *journal = gateway->options.journal;
-    enum journal_health health = journal_health(journal);
-    if (!is_leader(gateway) || health == JOURNAL_FULL || health == JOURNAL_DEAD ||
-        journal_open_operation_find(journal, kind, kube_resource_id(object->resource), object->namespace,
-                                    object->name))
+    if (!may_record(gateway) || journal_open_operation_find(journal, kind, kube_resource_id(object->resource),
+                                                            object->namespace, object->name))
         return;
     append_end(gateway, append_begin(gateway, kind, object, detail), "completed", NULL);
 }

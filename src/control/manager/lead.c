@@ -255,3 +255,8 @@ void manager_start(struct manager *manager)
     journal_require_reserve(manager->services.journal);
     start_to_lead(manager);
 }
+
+int64_t manager_leaderless_us(const struct manager *manager)
+{
+    return manager->lease ? lease_vacancy_us(manager->lease) : 0;
+}

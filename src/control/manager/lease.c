@@ -56,7 +56,9 @@ struct lease {
     bool standby_has_offered;     /* LEASE_OFFER_ANNOTATION names this term */
     bool has_handover_annotation; /* either, of any term */
     int64_t seen_boot_us;         /* when its current resourceVersion was first seen */
+    int64_t renew_time_us;        /* by its holder's clock, or 0 */
     int64_t taking_epoch;
+    int64_t vacancy_us;
 
     env_callback *given_back;
     void *given_back_context;
@@ -140,6 +142,9 @@ static void take_object(struct lease *lease, const cJSON *object)
     lease->transitions = MAX(0, json_int64_or(spec, "leaseTransitions", 0));
     int64_t length_s = json_int64_or(spec, "leaseDurationSeconds", LEASE_US / US_PER_S);
     lease->length_us = MIN(MAX(length_s, 1), 3600) * US_PER_S;
+    const char *renew_time = json_str(spec, "renewTime");
+    if (!renew_time || time_parse_rfc3339(renew_time, &lease->renew_time_us, NULL) < 0)
+        lease->renew_time_us = 0;
     lease->pending_us = published_pending_us(lease, object);
     lease->has_vanished = false;
     take_handover_annotations(lease, object);
@@ -359,6 +364,8 @@ static void write_lease(struct lease *lease, const cJSON *body, int64_t timeout_
 static void take(struct lease *lease)
 {
     lease->state = TAKING;
+    lease->vacancy_us =
+        lease->version && lease->renew_time_us ? env_wall_us(lease->options.env) - lease->renew_time_us : 0;
     lease->taking_epoch = MAX(journal_epoch(lease->options.journal), lease->transitions) + 1;
     CLEANUP_JSON cJSON *body = lease_body(lease, true);
     write_lease(lease, body, REQUEST_TIMEOUT_US, taken);
@@ -508,6 +515,11 @@ void lease_free(struct lease *lease)
 bool lease_is_ours(const struct lease *lease)
 {
     return lease->state == HOLDING && now_us(lease) < lease->renewed_boot_us + RENEW_DEADLINE_US;
+}
+
+int64_t lease_vacancy_us(const struct lease *lease)
+{
+    return lease->vacancy_us;
 }
 
 int64_t lease_left_us(const struct lease *lease)

@@ -169,6 +169,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
             set->name, set->namespace);
     if (is_rolling || set->template_waits || has_waiting_pod(pods, true))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
+    if (pod_views_lack_primary(set, pods))
+        return set_view_next_of_roles(set);
     if (set->volumes_grow)
         return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m",
                          set->name, set->namespace);

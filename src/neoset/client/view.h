@@ -126,6 +126,9 @@ struct pod_views {
  * objects, yield hook_pod and hook_logs. */
 void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t now_us, struct pod_views *ret);
 void pod_views_done(struct pod_views *pods);
+/* The NeoSet needs a primary, and no Ready pod is one. False until its pods have started for the first time.
+ */
+bool pod_views_lack_primary(const struct set_view *set, const struct pod_views *pods);
 /* The pod that the controller names as waited for, otherwise the one in the worst state; or NULL. */
 const struct pod_view *pod_views_waited_for(const struct set_view *set, const struct pod_views *pods);
 

@@ -222,9 +222,7 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
     const char *wait = set->database_wait;
     PRE(wait);
     if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA))
-        return xasprintf("kubectl get pods -n %s --show-labels   (compare them with "
-                         "spec.updateStrategy.primary.selector)",
-                         set->namespace);
+        return set_view_next_of_roles(set);
     CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))
         return xasprintf("kubectl get pdb -n %s   (%s must select the pods and allow a disruption)",
@@ -248,4 +246,20 @@ char *set_view_primaries(const struct set_view *set)
     if (text.length == 0)
         buf_add_text(&text, "none");
     return buf_take(&text);
+}
+
+bool pod_views_lack_primary(const struct set_view *set, const struct pod_views *pods)
+{
+    for (size_t i = 0; i < pods->count; i++)
+        if (pods->items[i].is_primary && pods->items[i].is_ready)
+            return false;
+    return set->spec.has_primary && !set->spec.primary_is_optional && set->desired > 0 && !set->is_deleting &&
+           !set->is_invalid && cJSON_GetArraySize(set->available_revisions) > 0;
+}
+
+char *set_view_next_of_roles(const struct set_view *set)
+{
+    return xasprintf("kubectl get pods -n %s --show-labels   (compare them with "
+                     "spec.updateStrategy.primary.selector)",
+                     set->namespace);
 }

@@ -14,3 +14,5 @@ void pod_views_place(const struct set_view *set, struct pod_views *pods);
 void pod_views_add_database(const struct set_view *set, const cJSON *objects, struct pod_views *pods);
 /* The command that helps while set->database_wait is set. */
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods);
+/* The command that shows why no pod is the primary, or every pod. */
+char *set_view_next_of_roles(const struct set_view *set);

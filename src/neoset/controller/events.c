@@ -22,6 +22,12 @@ static void emit(struct controller *controller, const struct set_group *group, b
                  warning, reason, note);
 }
 
+void follow_warning(struct controller *controller, const struct set_group *group, const char *reason,
+                    const char *note)
+{
+    emit(controller, group, true, reason, note, KUBE_NEOSET, group->name, group->set->uid);
+}
+
 static bool was_recorded(const struct set_state *state, const char *text)
 {
     for (size_t i = 0; i < state->said_count; i++)
@@ -54,10 +60,10 @@ void follow_events(struct controller *controller, struct set_group *group,
     state->said_count = count;
     if (manager_journal_went_back(controller->manager) && !state->told_went_back) {
         state->told_went_back = true;
-        emit(controller, group, true, "JournalWentBack",
-             "The controller's journal is an older or forked copy. Its open steps were closed, and the "
-             "controller continues from the cluster's state.",
-             KUBE_NEOSET, group->name, group->set->uid);
+        follow_warning(
+            controller, group, "JournalWentBack",
+            "The controller's journal is an older or forked copy. Its open steps were closed, and the "
+            "controller continues from the cluster's state.");
     }
 }
 
@@ -108,7 +114,7 @@ void follow_step_outcome(struct controller *controller, struct set_group *group,
     struct set_state *state = group->state;
     if (!state || outcome->kind == JOURNAL_UNKNOWN)
         return;
-    controller_record_rejection(controller, group, outcome);
+    controller_record_creation(controller, group, outcome);
     struct after_event *after = NULL, *next = NULL;
     DL_FOREACH_SAFE (state->after, after, next) {
         if (!is_after(after, outcome->target.resource, outcome->target.name, outcome->fingerprint))

@@ -606,3 +606,20 @@ void history_follow(struct controller *controller, struct set_group *group, stru
     add_late_cause(&recording, decision);
     store_baseline(&recording, decision->status_patch);
 }
+
+void history_continue(struct controller *controller, struct set_group *group,
+                      const struct neoset_decision *decision)
+{
+    if (!group->set->uid || !gateway_has_seen_other_leader(controller->gateway))
+        return;
+    const struct recording recording = {controller, group->set, history_of(group)};
+    for (size_t i = 0; i < decision->unfinished_count; i++) {
+        struct step_request *operation = decision->unfinished[i];
+        const cJSON *detail = json_get(recording.history->running, operation->operation_kind);
+        if ((!json_get(detail, INHERITED) && !json_get(detail, BEGUN)) ||
+            find_open(&recording, operation->operation_kind))
+            continue;
+        describe_step(&recording, operation, false);
+        gateway_begin_operation(controller->gateway, operation);
+    }
+}

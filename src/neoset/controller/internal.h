@@ -200,11 +200,16 @@ void controller_untrack(struct controller *controller, const struct set_group *g
 void controller_record_outages(struct controller *controller, const struct set_group *group);
 void controller_record_troubles(struct controller *controller, const struct set_group *group,
                                 const struct neoset_decision *decision);
-/* After each step: a pod that the API server refuses to create is trouble. */
-void controller_record_rejection(struct controller *controller, const struct set_group *group,
-                                 const struct step_outcome *outcome);
+/* In a new leader's first reconcile: a pod that had to wait for it is trouble. */
+void controller_record_takeover(struct controller *controller, const struct set_group *group);
+/* After each step. A pod's outage belongs to the repair that creates it, and a rejection is trouble. */
+void controller_record_creation(struct controller *controller, const struct set_group *group,
+                                const struct step_outcome *outcome);
 /* The sum of the NeoSet's outages whose end this run recorded. */
 int64_t controller_outage_us(const struct controller *controller, const struct set_group *group);
+
+/* primary.c */
+bool controller_lacks_primary(const struct controller *controller, const struct set_group *group);
 
 /* operations.c */
 /* Ends operations. Some must end before the reconcile's steps are submitted, because those begin the next
@@ -217,6 +222,9 @@ void follow_set_gone(struct controller *controller, struct set_group *group);
 /* Emits the decision's Events. One that belongs to a step waits until the step is applied. */
 void follow_events(struct controller *controller, struct set_group *group,
                    const struct neoset_decision *decision);
+/* Emits a warning about the NeoSet at once. */
+void follow_warning(struct controller *controller, const struct set_group *group, const char *reason,
+                    const char *note);
 void follow_step_event(struct controller *controller, struct set_group *group,
                        const struct neoset_event *event, const struct step_request *step);
 void follow_step_outcome(struct controller *controller, struct set_group *group,

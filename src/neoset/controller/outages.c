@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Journals the outages of pods and the deletion of a NeoSet. A standby tracks outages too, and writes them
- * once it leads. */
+ * Journals the outages of pods, the failovers and the deletion of a NeoSet. A standby tracks outages too, and
+ * writes them once it leads. */
 #include "neoset/controller/tracking.h"
 
 #include "control/trouble.h"
@@ -41,6 +41,7 @@ static struct tracked_set *find_or_add(struct controller *controller, const char
 static void tracked_free(struct tracked_set *tracked)
 {
     outages_done(&tracked->outages);
+    outages_done(&tracked->failovers.outages);
     free(tracked->key);
     free(tracked->uid);
     free(tracked);
@@ -65,12 +66,11 @@ static int64_t operation_of_outage(const struct controller *controller, const st
     return is_of_rollout ? operation : 0;
 }
 
-static void write_note(struct controller *controller, const struct set_group *group,
-                       const struct tracked_set *tracked, const struct outage *outage, bool is_up)
+static cJSON *describe(const struct set_group *group, const struct tracked_set *tracked,
+                       const struct outage *outage, bool is_up)
 {
     CLEANUP_FREE char *owner = xasprintf("NeoSet/%s", group->name);
-    CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
-    CLEANUP_JSON cJSON *detail = json_new_object();
+    cJSON *detail = json_new_object();
     json_add_str(detail, HISTORY_OWNER, owner);
     json_add_int64(detail, HISTORY_DOWN_US, outage->down_us);
     if (is_up)
@@ -79,6 +79,8 @@ static void write_note(struct controller *controller, const struct set_group *gr
         json_add_str(detail, HISTORY_OWNER_UID, tracked->uid);
     if (outage->reason)
         json_add_str(detail, HISTORY_REASON, outage->reason);
+    if (outage->node)
+        json_add_str(detail, HISTORY_NODE, outage->node);
     if (outage->has_exit_code)
         json_add_int64(detail, HISTORY_EXIT_CODE, outage->exit_code);
     if (outage->bound != OUTAGE_EXACT)
@@ -89,14 +91,54 @@ static void write_note(struct controller *controller, const struct set_group *gr
         json_add_int64(detail, HISTORY_FLAPS, outage->flaps);
     if (is_up && outage->was_removed)
         json_add_bool(detail, HISTORY_REMOVED, true);
-    json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
     json_add_int64(detail, HISTORY_REPLICAS, tracked->replicas);
+    return detail;
+}
+
+static void write_note(struct controller *controller, const struct set_group *group,
+                       const struct tracked_set *tracked, struct outage *outage, bool is_up)
+{
+    CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
+    CLEANUP_JSON cJSON *detail = describe(group, tracked, outage, is_up);
+    json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
+    int64_t operation = operation_of_outage(controller, group, outage);
+    outage->has_operation |= operation != 0;
+    /* A `down` note is repeated only to name its operation. */
+    if (!is_up && outage->down_recorded && !operation)
+        return;
     journal_note(controller->journal,
-                 (struct journal_entry){.operation = operation_of_outage(controller, group, outage),
+                 (struct journal_entry){.operation = operation,
                                         .action = is_up ? HISTORY_NOTE_UP : HISTORY_NOTE_DOWN,
                                         .object = "Pod",
                                         .namespace = group->namespace,
                                         .name = name},
+                 detail);
+}
+
+static void add_pod(cJSON *detail, const char *key, const struct set_group *group, int ordinal)
+{
+    CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, ordinal);
+    if (ordinal != FAILOVER_NO_POD)
+        json_add_str(detail, key, name);
+}
+
+/* Only a rollout explains a failover. A repair follows from the same cause. */
+static void write_failover_note(struct controller *controller, const struct set_group *group,
+                                const struct tracked_set *tracked, struct outage *failover, bool is_up)
+{
+    CLEANUP_JSON cJSON *detail = describe(group, tracked, failover, is_up);
+    add_pod(detail, HISTORY_FROM, group, failover->ordinal);
+    add_pod(detail, HISTORY_TO, group, is_up ? failover->successor : FAILOVER_NO_POD);
+    int64_t rollout = tracking_open_operation(controller, group, "rollout");
+    if (!is_up)
+        failover->has_operation = rollout && failover->ordinal != FAILOVER_NO_POD &&
+                                  operation_of_outage(controller, group, failover) == rollout;
+    journal_note(controller->journal,
+                 (struct journal_entry){.operation = failover->has_operation ? rollout : 0,
+                                        .action = is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN,
+                                        .object = "NeoSet",
+                                        .namespace = group->namespace,
+                                        .name = group->name},
                  detail);
 }
 
@@ -107,7 +149,7 @@ void controller_record_outages(struct controller *controller, const struct set_g
         return;
     while (tracked->outages.unrecorded) {
         struct outage *outage = tracked->outages.unrecorded;
-        if (!outage->down_recorded)
+        if (!outage->down_recorded || !outage->has_ended)
             write_note(controller, group, tracked, outage, false);
         if (outage->has_ended) {
             write_note(controller, group, tracked, outage, true);
@@ -115,6 +157,15 @@ void controller_record_outages(struct controller *controller, const struct set_g
             controller->outage_us += outage->up_us - outage->down_us;
         }
         outages_dequeue(&tracked->outages, outage);
+    }
+    struct outages *failovers = &tracked->failovers.outages;
+    while (failovers->unrecorded) {
+        struct outage *failover = failovers->unrecorded;
+        if (!failover->down_recorded)
+            write_failover_note(controller, group, tracked, failover, false);
+        if (failover->has_ended)
+            write_failover_note(controller, group, tracked, failover, true);
+        outages_dequeue(failovers, failover);
     }
 }
 
@@ -124,22 +175,27 @@ int64_t controller_outage_us(const struct controller *controller, const struct s
     return tracked ? tracked->outage_us : 0;
 }
 
-static void trim_backlog(const struct controller *controller, struct tracked_set *tracked, int64_t now_us)
+static void trim(struct outages *outages, size_t count_max, int64_t stale_before_us)
 {
-    struct outages *outages = &tracked->outages;
-    bool is_standby = !manager_may_reconcile(controller->manager);
-    if (is_standby == tracked->was_standby && llabs(now_us - tracked->trimmed_us) < US_PER_S)
-        return;
-    tracked->trimmed_us = now_us;
     struct outage *outage = NULL, *next = NULL;
     DL_FOREACH_SAFE (outages->unrecorded, outage, next) {
         if (!outage->has_ended || outage->down_recorded)
             continue;
-        bool is_stale = (is_standby || tracked->was_standby) && now_us - outage->seen_us > STANDBY_KEEPS_US;
-        if (!is_stale && outages->unrecorded_count <= BACKLOG_MAX + (size_t)tracked->replicas)
+        if (outage->seen_us >= stale_before_us && outages->unrecorded_count <= count_max)
             break;
         outages_dequeue(outages, outage);
     }
+}
+
+static void trim_backlog(const struct controller *controller, struct tracked_set *tracked, int64_t now_us)
+{
+    bool is_standby = !manager_may_reconcile(controller->manager);
+    if (is_standby == tracked->was_standby && llabs(now_us - tracked->trimmed_us) < US_PER_S)
+        return;
+    tracked->trimmed_us = now_us;
+    int64_t stale_before_us = is_standby || tracked->was_standby ? now_us - STANDBY_KEEPS_US : INT64_MIN;
+    trim(&tracked->outages, BACKLOG_MAX + (size_t)tracked->replicas, stale_before_us);
+    trim(&tracked->failovers.outages, BACKLOG_MAX, stale_before_us);
     tracked->was_standby = is_standby;
 }
 
@@ -171,6 +227,7 @@ void controller_untrack(struct controller *controller, const struct set_group *g
     if (controller->watched[WATCHED_SETS].listed)
         record_deletion(controller, group, tracked);
     outages_expire(&tracked->outages, NULL, is_watched(controller, tracked), env_wall_us(controller->env));
+    failovers_close(&tracked->failovers, is_watched(controller, tracked), env_wall_us(controller->env));
     controller_record_outages(controller, group);
     HASH_DEL(controller->tracked, tracked);
     tracked_free(tracked);
@@ -197,7 +254,11 @@ void controller_track_outages(struct controller *controller, const struct set_gr
         tracked->mark = controller->watched[WATCHED_PODS].mark;
         tracked->has_unrecorded_troubles = true;
         outages_resync(&tracked->outages, group, now_us);
+        failovers_resync(&tracked->failovers, &tracked->outages, group, now_us);
     }
+    if (tracked->generation != group->set->generation)
+        failovers_follow_spec(&tracked->failovers, &tracked->outages, group, now_us);
+    tracking_check_primary(controller, group, tracked);
     if (now_us >= tracked->outages.expire_us || tracked->generation != group->set->generation)
         outages_expire(&tracked->outages, group->set, true, now_us);
     tracked->generation = group->set->generation;
@@ -221,6 +282,7 @@ static void pod_changing(void *context, const struct set_group *group, struct po
         trouble_forget(manager_services(controller->manager)->troubles, "Pod", group->namespace,
                        before->name);
     outages_observe(&tracked->outages, group->set, slot, after, now_us);
+    failovers_observe(&tracked->failovers, &tracked->outages, group, before, after, now_us);
     if (!after || !after->trouble)
         return;
     if (tracking_may_record(controller))
@@ -244,32 +306,65 @@ static void restore_stall(struct controller *controller, const struct journal_en
     tracked->uid = xstrndup(scope, strcspn(scope, "/"));
 }
 
+static void restore_outage(struct tracked_set *tracked, struct outages *outages, int ordinal,
+                           const struct journal_entry *note, const cJSON *detail)
+{
+    if (str_equal(note->action, HISTORY_NOTE_UP) || str_equal(note->action, HISTORY_NOTE_PRIMARY_UP) ||
+        !detail) {
+        outages_restore(outages, ordinal, NULL);
+        return;
+    }
+    const char *bound = json_str(detail, HISTORY_BOUND);
+    CLEANUP_FREE char *node = xstrdup_or_null(json_str(detail, HISTORY_NODE));
+    str_replace(&tracked->uid, json_str(detail, HISTORY_OWNER_UID));
+    outages_restore(outages, ordinal,
+                    &(struct outage){.down_us = json_int64_or(detail, HISTORY_DOWN_US, note->at_us),
+                                     .seen_us = note->at_us,
+                                     .node = node,
+                                     .successor = FAILOVER_NO_POD,
+                                     .bound = !bound                                    ? OUTAGE_EXACT
+                                              : str_equal(bound, HISTORY_BOUND_AT_MOST) ? OUTAGE_AT_MOST
+                                                                                        : OUTAGE_AT_LEAST,
+                                     .is_flapping = json_bool_or(detail, HISTORY_FLAPPING, false),
+                                     .has_operation = note->operation != 0});
+}
+
+static void restore_failover(struct controller *controller, const struct journal_entry *note)
+{
+    CLEANUP_JSON cJSON *detail = NULL;
+    (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
+    CLEANUP_FREE char *key = xasprintf("%s/%s", note->namespace, note->name);
+    struct tracked_set *tracked = find_or_add(controller, key);
+    const char *from = json_str(detail, HISTORY_FROM);
+    size_t length = 0;
+    int ordinal = FAILOVER_NO_POD;
+    if (from)
+        (void)neoset_split_pod_name(from, &length, &ordinal);
+    outages_done(&tracked->failovers.outages);
+    restore_outage(tracked, &tracked->failovers.outages, ordinal, note, detail);
+}
+
 static void restore(void *context, const struct journal_entry *note)
 {
-    if (str_equal(note->action, HISTORY_NOTE_STALLED) && note->namespace)
+    if (!note->namespace)
+        return;
+    if (str_equal(note->action, HISTORY_NOTE_STALLED))
         restore_stall(context, note);
-    bool is_up = str_equal(note->action, HISTORY_NOTE_UP);
+    if (str_equal(note->action, HISTORY_NOTE_PRIMARY_DOWN) ||
+        str_equal(note->action, HISTORY_NOTE_PRIMARY_UP))
+        restore_failover(context, note);
+    bool is_down = str_equal(note->action, HISTORY_NOTE_DOWN);
     size_t length = 0;
     int ordinal = -1;
-    if ((!is_up && !str_equal(note->action, HISTORY_NOTE_DOWN)) || !note->namespace ||
+    if ((!is_down && !str_equal(note->action, HISTORY_NOTE_UP)) ||
         !neoset_split_pod_name(note->name, &length, &ordinal))
         return;
     CLEANUP_FREE char *key = xasprintf("%s/%.*s", note->namespace, (int)length, note->name);
     struct tracked_set *tracked = find_or_add(context, key);
     CLEANUP_JSON cJSON *detail = NULL;
-    if (is_up || json_parse(note->detail, strlen(note->detail), &detail, NULL) < 0) {
-        outages_restore(&tracked->outages, ordinal, NULL);
-        return;
-    }
-    const char *uid = json_str(detail, HISTORY_OWNER_UID), *bound = json_str(detail, HISTORY_BOUND);
-    str_replace(&tracked->uid, uid);
-    outages_restore(&tracked->outages, ordinal,
-                    &(struct outage){.down_us = json_int64_or(detail, HISTORY_DOWN_US, note->at_us),
-                                     .seen_us = note->at_us,
-                                     .bound = !bound                                    ? OUTAGE_EXACT
-                                              : str_equal(bound, HISTORY_BOUND_AT_MOST) ? OUTAGE_AT_MOST
-                                                                                        : OUTAGE_AT_LEAST,
-                                     .is_flapping = json_bool_or(detail, HISTORY_FLAPPING, false)});
+    if (is_down)
+        (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
+    restore_outage(tracked, &tracked->outages, ordinal, note, detail);
 }
 
 void controller_start_tracking(struct controller *controller)

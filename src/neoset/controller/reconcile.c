@@ -307,11 +307,13 @@ static void handle_set(struct controller *controller, struct set_group *group)
         return;
     }
     state->set_was_read = false;
+    bool is_takeover = !state->looked;
     state->looked = true;
     size_t step_count = decision.step_count;
     follow_ends(controller, group, &decision, true);
     for (size_t i = 0; i < step_count; i++)
         submit_step(controller, group, &decision, i);
+    history_continue(controller, group, &decision);
     gateway_settle_unwanted(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     if (group->set->problem)
         follow_stand_still(controller, group, "the NeoSet's spec is invalid");
@@ -319,6 +321,8 @@ static void handle_set(struct controller *controller, struct set_group *group)
         follow_waits(controller, group, &decision);
     controller_record_outages(controller, group);
     controller_record_troubles(controller, group, &decision);
+    if (is_takeover)
+        controller_record_takeover(controller, group);
     follow_ends(controller, group, &decision, false);
     follow_events(controller, group, &decision);
     follow_status(controller, group, &decision);

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What outages.c and troubles.c share. */
+ * What outages.c, primary.c and troubles.c share. */
 #pragma once
 
 #include "neoset/controller/internal.h"
-#include "neoset/model/observed/outage.h"
+#include "neoset/model/observed/failover.h"
 
 struct tracked_set {
     UT_hash_handle hh;
     char *key; /* the group's */
     char *uid;
     struct outages outages;
+    struct failovers failovers;
+    int64_t no_primary_boot_us; /* since when it lacks a primary; 0: it does not */
+    bool has_warned_of_primary;
     int64_t generation;
     int64_t trimmed_us;
     uint32_t mark; /* of the list of pods that `outages` has caught up with */
@@ -30,5 +33,8 @@ int64_t tracking_open_operation(const struct controller *controller, const struc
                                 const char *kind);
 int64_t tracking_operation_of_pod(const struct controller *controller, const struct set_group *group,
                                   int ordinal, const char *reason, bool was_ready);
+/* Before each reconcile, on a standby too. */
+void tracking_check_primary(struct controller *controller, const struct set_group *group,
+                            struct tracked_set *tracked);
 void tracking_record_pod_trouble(const struct controller *controller, const struct set_group *group,
                                  const struct cached_pod *pod);

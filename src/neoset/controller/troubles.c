@@ -81,12 +81,19 @@ static int64_t first_open_operation(const struct controller *controller, const s
     return operation;
 }
 
-void controller_record_rejection(struct controller *controller, const struct set_group *group,
-                                 const struct step_outcome *outcome)
+void controller_record_creation(struct controller *controller, const struct set_group *group,
+                                const struct step_outcome *outcome)
 {
     static const char *const kinds[] = {"repair", "scale", "rollout", NULL};
-    if (outcome->step_kind != STEP_CREATE_POD || outcome->kind != JOURNAL_REJECTED ||
-        !tracking_may_record(controller))
+    if (outcome->step_kind != STEP_CREATE_POD || !tracking_may_record(controller))
+        return;
+    struct tracked_set *tracked = tracking_find(controller, group->key);
+    size_t length = 0;
+    int ordinal = -1;
+    if (tracked && tracking_open_operation(controller, group, "repair") &&
+        neoset_split_pod_name(outcome->target.name, &length, &ordinal))
+        outages_requeue(&tracked->outages, ordinal);
+    if (outcome->kind != JOURNAL_REJECTED)
         return;
     CLEANUP_FREE char *generation = xasprintf("%lld", (long long)(group->set ? group->set->generation : 0));
     record_trouble(controller, group,
@@ -96,6 +103,45 @@ void controller_record_rejection(struct controller *controller, const struct set
                                     .scope = generation,
                                     .reason = strstr(outcome->summary, "exceeded quota") ? "ExceededQuota"
                                                                                          : "FailedCreate"});
+}
+
+static const struct cached_pod *find_pod(const struct set_group *group, int ordinal)
+{
+    for (size_t i = 0; i < group->pod_count; i++)
+        if (group->pods[i].cached->ordinal == ordinal)
+            return group->pods[i].cached;
+    return NULL;
+}
+
+/* Only the controller creates a pod or sets its readiness gate True. */
+static bool waits_for_controller(const struct cached_pod *pod)
+{
+    return !pod || (!pod->deleting && pod->has_gate && pod->gate != IS_TRUE && cached_pod_probes_ready(pod));
+}
+
+void controller_record_takeover(struct controller *controller, const struct set_group *group)
+{
+    /* Longer than a handover between two running replicas. */
+    enum { LONG_US = 10 * US_PER_S };
+    const struct tracked_set *tracked = tracking_find(controller, group->key);
+    if (!tracked || !tracking_may_record(controller) || manager_leaderless_us(controller->manager) < LONG_US)
+        return;
+    int64_t now_us = env_wall_us(controller->env);
+    for (const struct outage *outage = tracked->outages.open; outage; outage = outage->hh.next) {
+        CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
+        const struct cached_pod *pod = find_pod(group, outage->ordinal);
+        if (!waits_for_controller(pod) ||
+            (outage->bound != OUTAGE_AT_LEAST && now_us - outage->down_us < LONG_US))
+            continue;
+        record_trouble(controller, group,
+                       (struct trouble){.operation = tracking_operation_of_pod(
+                                            controller, group, outage->ordinal, outage->reason, true),
+                                        .object = "Pod",
+                                        .name = name,
+                                        .uid = pod ? pod->uid : NULL,
+                                        .scope = pod && pod->state ? pod->state->step : NULL,
+                                        .reason = HISTORY_REASON_NO_LEADER});
+    }
 }
 
 /* The status forgets a stall when it ends. */

@@ -38,6 +38,16 @@ static void name_rollout(const struct plan *plan, struct step_request *request)
             revision_name(plan->set->name, plan->set->template_digest, plan->next.collision_count);
 }
 
+/* "data 2Gi, logs 1Gi": names the operation, so it is the same for all its steps. */
+static char *sizes_text(const struct cached_set *set)
+{
+    struct buf text = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < set->claim_template_count; i++)
+        buf_addf(&text, "%s%s %s", i ? ", " : "", set->claim_templates[i].name,
+                 set->claim_templates[i].size ? set->claim_templates[i].size : "?");
+    return buf_take(&text);
+}
+
 struct step_request *plan_request(const struct plan *plan, enum step_kind kind, enum kube_resource resource,
                                   const char *name, const char *uid, const char *version,
                                   const char *operation)
@@ -54,6 +64,8 @@ struct step_request *plan_request(const struct plan *plan, enum step_kind kind, 
     } else if (str_equal(operation, "scale")) {
         request->come_from = xasprintf("%zu", plan->snapshot->pod_count);
         request->go_to = xasprintf("%d", plan->spec->replicas);
+    } else if (str_equal(operation, "resize")) {
+        request->go_to = sizes_text(plan->set);
     }
     return request;
 }

@@ -103,6 +103,9 @@ void neoset_decision_done(struct neoset_decision *decision)
 {
     for (size_t i = 0; i < decision->step_count; i++)
         step_request_free(decision->steps[i]);
+    for (size_t i = 0; i < decision->unfinished_count; i++)
+        step_request_free(decision->unfinished[i]);
+    free(decision->unfinished);
     free(decision->steps);
     json_delete(decision->status);
     json_delete(decision->status_patch);

@@ -113,6 +113,9 @@ struct neoset_decision {
     size_t wait_done_count;
     struct neoset_operation_end *ends; /* operations to end, if they are open */
     size_t end_count;
+    struct step_request *
+        *unfinished; /* each only names an operation that is under way, and is not submitted */
+    size_t unfinished_count;
     cJSON *dry_run_pod;               /* a pod to create in a dry run, or NULL */
     char *dry_run_revision;           /* for neoset_note_dry_run() */
     struct admission_check admission; /* for neoset_note_admission() */

@@ -22,3 +22,4 @@ entries:
 edits: []
 troubles: []
 outages: []
+failovers: []

@@ -526,6 +526,10 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
         cause = set_view_away(set, &findings->journals);
     if (!cause)
         cause = cause_that_passes(set, pods);
+    if (pod_views_lack_primary(set, pods) && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
+        return xasprintf(
+            "%s in %s has no primary: no Ready pod matches spec.updateStrategy.primary.selector.%s%s%s",
+            set->name, set->namespace, cause ? " It is waiting: " : "", cause ? cause : "", cause ? "." : "");
     if (cause)
         return xasprintf("%s in %s is waiting: %s.", set->name, set->namespace, cause);
     return xasprintf("%s in %s is not waiting for anything%s.", set->name, set->namespace,

@@ -6,6 +6,7 @@
 #include "kube/object.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/defaults.h"
+#include "neoset/model/rules/resources.h"
 
 static void copy_member(cJSON *to, const cJSON *from, const char *key)
 {
@@ -164,9 +165,28 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
     return details;
 }
 
+/* A normalised template has plain numbers, and no request that equals its limit. */
+static void spell_resources(cJSON *containers)
+{
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, containers) {
+        cJSON *field = json_get(container, "resources");
+        struct resources values = resources_read(field);
+        for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
+            if (values.milli[key] < 0)
+                continue;
+            CLEANUP_FREE char *text = resource_text(key, values.milli[key]);
+            json_set_str(json_ensure_object(field, resource_side(key)), resource_name(key), text);
+        }
+    }
+}
+
 static cJSON *spec_with(const cJSON *template)
 {
-    return json_make("{template: %p}", defaults_normalise_template(template));
+    cJSON *normalised = defaults_normalise_template(template);
+    spell_resources(json_path(normalised, "spec", "containers", NULL));
+    spell_resources(json_path(normalised, "spec", "initContainers", NULL));
+    return json_make("{template: %p}", normalised);
 }
 
 cJSON *edit_describe_template(const struct change *change, const cJSON *before)

@@ -8,11 +8,6 @@
 /* Timestamps in objects are whole seconds, and come from other clocks. */
 #define TOLERANCE_US (2 * US_PER_S)
 
-static bool is_up(const struct cached_pod *pod)
-{
-    return pod && pod->ready == IS_TRUE && !pod->deleting;
-}
-
 static bool is_desired(const struct cached_set *set, int ordinal)
 {
     return set && !set->deleting && ordinal >= set->spec.start &&
@@ -35,30 +30,46 @@ static int64_t down_since(const struct cached_pod *pod, int64_t now_us)
     return since_us;
 }
 
-static struct outage *find(const struct outages *outages, int ordinal)
+struct outage *outages_find(const struct outages *outages, int ordinal)
 {
     struct outage *outage = NULL;
     HASH_FIND_INT(outages->open, &ordinal, outage);
     return outage;
 }
 
+static void outage_free(struct outage *outage)
+{
+    free(outage->node);
+    free(outage);
+}
+
 static void enqueue(struct outages *outages, struct outage *outage)
 {
+    if (outage->prev)
+        return;
     DL_APPEND(outages->unrecorded, outage);
     outages->unrecorded_count++;
+}
+
+void outages_requeue(struct outages *outages, int ordinal)
+{
+    struct outage *outage = outages_find(outages, ordinal);
+    if (outage && !outage->has_operation)
+        enqueue(outages, outage);
 }
 
 void outages_dequeue(struct outages *outages, struct outage *outage)
 {
     DL_DELETE(outages->unrecorded, outage);
+    outage->prev = NULL;
     outages->unrecorded_count--;
     outage->down_recorded = true;
     if (outage->has_ended)
-        free(outage);
+        outage_free(outage);
 }
 
-static struct outage *begin(struct outages *outages, int ordinal, int64_t down_us, enum outage_bound bound,
-                            int64_t now_us)
+struct outage *outages_begin(struct outages *outages, int ordinal, int64_t down_us, enum outage_bound bound,
+                             int64_t now_us)
 {
     struct outage *outage = xcalloc(1, sizeof(*outage));
     *outage = (struct outage){.ordinal = ordinal,
@@ -100,39 +111,39 @@ static void set_up(struct outages *outages, struct outage *outage, int64_t up_us
         outages->expire_us = MIN(outages->expire_us, outage->up_us + OUTAGE_STEADY_US);
 }
 
-static void end(struct outages *outages, struct outage *outage)
+void outages_end(struct outages *outages, struct outage *outage)
 {
     PRE(outages->open);
     HASH_DEL(outages->open, outage);
     outage->has_ended = true;
-    if (outage->down_recorded)
-        enqueue(outages, outage);
+    enqueue(outages, outage);
 }
 
 void outages_done(struct outages *outages)
 {
     while (outages->open)
-        end(outages, outages->open);
+        outages_end(outages, outages->open);
     struct outage *outage = NULL, *next = NULL;
     DL_FOREACH_SAFE (outages->unrecorded, outage, next) {
-        free(outage);
+        outage_free(outage);
     }
     *outages = (struct outages){0};
 }
 
 void outages_restore(struct outages *outages, int ordinal, const struct outage *down)
 {
-    struct outage *earlier = find(outages, ordinal);
+    struct outage *earlier = outages_find(outages, ordinal);
     if (down) {
         struct outage *outage = xcalloc(1, sizeof(*outage));
         *outage = *down;
+        outage->node = xstrdup_or_null(down->node);
         outage->ordinal = ordinal;
         outage->down_recorded = true;
         HASH_ADD_INT(outages->open, ordinal, outage);
     }
     if (earlier) {
         HASH_DEL(outages->open, earlier);
-        free(earlier);
+        outage_free(earlier);
     }
 }
 
@@ -146,14 +157,15 @@ static void observe_down(struct outages *outages, struct pod_slot *slot, const s
         slot->outages = 0;
     if (!after || !str_equal(before->uid, after->uid)) {
         /* The event that marked the pod as terminating was missed. */
-        begin(outages, before->ordinal, now_us, OUTAGE_AT_LEAST, now_us);
+        outages_begin(outages, before->ordinal, now_us, OUTAGE_AT_LEAST, now_us);
     } else if (slot->outages < OUTAGES_BEFORE_FLAPPING) {
         slot->outages++;
-        begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_EXACT, now_us);
+        outages_begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_EXACT, now_us);
     } else {
-        begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_AT_MOST, now_us)->is_flapping =
-            true;
+        outages_begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_AT_MOST, now_us)
+            ->is_flapping = true;
     }
+    outages_find(outages, before->ordinal)->node = xstrdup_or_null(before->node);
 }
 
 void outages_observe(struct outages *outages, const struct cached_set *set, struct pod_slot *slot,
@@ -163,22 +175,22 @@ void outages_observe(struct outages *outages, const struct cached_set *set, stru
     PRE(before || after);
     int ordinal = after ? after->ordinal : before->ordinal;
     outages->seen_us = now_us;
-    outages->ready += (int)is_up(after) - (int)is_up(before);
+    outages->ready += (int)outage_pod_is_up(after) - (int)outage_pod_is_up(before);
     /* An update or a new pod may be the fix for flapping. */
     bool is_renewed = !before || !after || !str_equal(before->revision, after->revision);
     if (is_renewed)
         slot->outages = 0;
-    struct outage *outage = find(outages, ordinal);
+    struct outage *outage = outages_find(outages, ordinal);
     if (!outage) {
-        if (is_up(before) && !is_up(after) && is_desired(set, ordinal) &&
+        if (outage_pod_is_up(before) && !outage_pod_is_up(after) && is_desired(set, ordinal) &&
             str_equal(before->owner_uid, set->uid))
             observe_down(outages, slot, after, now_us);
-        take_reason(find(outages, ordinal), set, after);
+        take_reason(outages_find(outages, ordinal), set, after);
         return;
     }
     outage->seen_us = now_us;
     outage->is_flapping = outage->is_flapping && !is_renewed;
-    if (!is_up(after)) {
+    if (!outage_pod_is_up(after)) {
         take_reason(outage, set, after);
         outage->flaps += outage->up_us != 0;
         outage->up_us = 0;
@@ -189,7 +201,7 @@ void outages_observe(struct outages *outages, const struct cached_set *set, stru
         set_up(outages, outage, up_us < outage->down_us ? now_us : up_us); /* the node's clock may lag */
     }
     if (!outage->is_flapping)
-        end(outages, outage);
+        outages_end(outages, outage);
 }
 
 void outages_expire(struct outages *outages, const struct cached_set *set, bool is_watched, int64_t now_us)
@@ -199,7 +211,7 @@ void outages_expire(struct outages *outages, const struct cached_set *set, bool 
     HASH_ITER (hh, outages->open, outage, next) {
         if (is_desired(set, outage->ordinal)) {
             if (outage->up_us && now_us - outage->up_us >= OUTAGE_STEADY_US && is_watched)
-                end(outages, outage);
+                outages_end(outages, outage);
             else if (outage->up_us)
                 again_us = MIN(again_us, outage->up_us + OUTAGE_STEADY_US);
             continue;
@@ -209,7 +221,7 @@ void outages_expire(struct outages *outages, const struct cached_set *set, bool 
         outage->was_removed = !outage->up_us;
         if (outage->was_removed)
             set_up(outages, outage, is_watched || outage->bound == OUTAGE_AT_MOST ? now_us : outage->seen_us);
-        end(outages, outage);
+        outages_end(outages, outage);
     }
     outages->expire_us = again_us;
 }
@@ -220,7 +232,7 @@ void outages_expire(struct outages *outages, const struct cached_set *set, bool 
 static void resync_open(struct outages *outages, struct outage *outage, const struct cached_pod *pod,
                         int64_t now_us)
 {
-    bool has_changed = is_up(pod) || pod->created_us > outages->seen_us + TOLERANCE_US ||
+    bool has_changed = outage_pod_is_up(pod) || pod->created_us > outages->seen_us + TOLERANCE_US ||
                        (pod->was_ready && down_since(pod, now_us) > outage->seen_us + US_PER_S);
     if (outage->is_flapping)
         outage->up_us = 0;
@@ -229,15 +241,15 @@ static void resync_open(struct outages *outages, struct outage *outage, const st
     if (outage->bound == OUTAGE_AT_LEAST) {
         /* Neither end is known. Keep the part that was observed. */
         set_up(outages, outage, outage->seen_us);
-        end(outages, outage);
+        outages_end(outages, outage);
         return;
     }
     outage->bound = OUTAGE_AT_MOST;
-    if (!is_up(pod))
+    if (!outage_pod_is_up(pod))
         return;
     set_up(outages, outage, pod->ready_changed_us + US_PER_S); /* rounded up */
     if (!outage->is_flapping)
-        end(outages, outage);
+        outages_end(outages, outage);
 }
 
 /* The pod turned Ready while no controller watched, and not for the first time. */
@@ -252,17 +264,19 @@ static bool has_recovered_unseen(const struct outages *outages, const struct cac
 static void resync_pod(struct outages *outages, const struct cached_pod *pod, bool all_were_ready,
                        int64_t now_us)
 {
-    struct outage *outage = find(outages, pod->ordinal);
+    struct outage *outage = outages_find(outages, pod->ordinal);
     if (outage) {
         resync_open(outages, outage, pod, now_us);
-    } else if (is_up(pod) && has_recovered_unseen(outages, pod, all_were_ready)) {
-        outage = begin(outages, pod->ordinal, pod->ready_changed_us, OUTAGE_AT_LEAST, now_us);
+    } else if (outage_pod_is_up(pod) && has_recovered_unseen(outages, pod, all_were_ready)) {
+        outage = outages_begin(outages, pod->ordinal, pod->ready_changed_us, OUTAGE_AT_LEAST, now_us);
+        outage->node = xstrdup_or_null(pod->node);
         outage->ready_at_down--;
         set_up(outages, outage, pod->ready_changed_us);
-        end(outages, outage);
+        outages_end(outages, outage);
     }
-    if (!is_up(pod) && pod->was_ready && !find(outages, pod->ordinal))
-        begin(outages, pod->ordinal, down_since(pod, now_us), OUTAGE_EXACT, now_us);
+    if (!outage_pod_is_up(pod) && pod->was_ready && !outages_find(outages, pod->ordinal))
+        outages_begin(outages, pod->ordinal, down_since(pod, now_us), OUTAGE_EXACT, now_us)->node =
+            xstrdup_or_null(pod->node);
 }
 
 /* Tells a lost pod from a new replica, by the status that the last leader wrote. */
@@ -280,7 +294,7 @@ void outages_resync(struct outages *outages, const struct set_group *group, int6
     const struct cached_set *set = group->set;
     outages->ready = 0;
     for (size_t i = 0; i < group->pod_count; i++)
-        outages->ready += is_up(group->pods[i].cached);
+        outages->ready += outage_pod_is_up(group->pods[i].cached);
     outages_expire(outages, set, false, now_us);
     CLEANUP_JSON cJSON *status = NULL;
     if (set->summary)
@@ -294,15 +308,15 @@ void outages_resync(struct outages *outages, const struct set_group *group, int6
         if (pod && pod->ordinal == ordinal) {
             if (str_equal(pod->owner_uid, set->uid))
                 resync_pod(outages, pod, all_were_ready, now_us);
-            if (!is_up(pod))
-                take_reason(find(outages, ordinal), set, pod);
+            if (!outage_pod_is_up(pod))
+                take_reason(outages_find(outages, ordinal), set, pod);
             continue;
         }
-        struct outage *outage = find(outages, ordinal);
+        struct outage *outage = outages_find(outages, ordinal);
         if (outage)
             outage->up_us = 0;
         else if (has_existed(set, status, ordinal))
-            take_reason(begin(outages, ordinal, now_us, OUTAGE_AT_LEAST, now_us), set, NULL);
+            take_reason(outages_begin(outages, ordinal, now_us, OUTAGE_AT_LEAST, now_us), set, NULL);
     }
     outages->seen_us = now_us;
 }

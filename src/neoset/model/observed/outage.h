@@ -12,6 +12,11 @@
 /* After this many outages without recovery, further ones are merged into one. */
 enum { OUTAGES_BEFORE_FLAPPING = 10 };
 
+static inline bool outage_pod_is_up(const struct cached_pod *pod)
+{
+    return pod && pod->ready == IS_TRUE && !pod->deleting;
+}
+
 enum outage_bound { OUTAGE_EXACT, OUTAGE_AT_LEAST, OUTAGE_AT_MOST };
 
 struct outage {
@@ -21,10 +26,12 @@ struct outage {
     int64_t up_us;      /* 0 while the pod is down */
     int64_t seen_us;    /* the last observation */
     const char *reason; /* static: the first trouble, or else one of HISTORY_REASON_*; NULL: unknown */
+    char *node;         /* on which the pod went down; NULL: unknown */
     int exit_code;
     bool has_exit_code;
     bool has_trouble;
     int ordinal;
+    int successor;     /* see failover.h */
     int ready_at_down; /* Ready pods after each transition */
     int ready_at_up;
     int flaps; /* Ready periods that were merged into it */
@@ -33,6 +40,7 @@ struct outage {
     bool has_ended;
     bool was_removed; /* it ended because the pod is no longer desired */
     bool down_recorded;
+    bool has_operation; /* a note ties it to one */
 };
 
 struct outages {
@@ -55,5 +63,13 @@ void outages_observe(struct outages *outages, const struct cached_set *set, stru
 /* Ends the outages of pods that have recovered or are no longer desired; set is NULL after its deletion.
  * is_watched: no event was missed up to now. Call it at expire_us, and when the NeoSet changes. */
 void outages_expire(struct outages *outages, const struct cached_set *set, bool is_watched, int64_t now_us);
+/* The pod's open outage, or NULL. */
+struct outage *outages_find(const struct outages *outages, int ordinal);
+struct outage *outages_begin(struct outages *outages, int ordinal, int64_t down_us, enum outage_bound bound,
+                             int64_t now_us);
+/* Set up_us first. */
+void outages_end(struct outages *outages, struct outage *outage);
+/* Queues the pod's open outage for another `down` note, if none has tied it to an operation. */
+void outages_requeue(struct outages *outages, int ordinal);
 /* Takes an outage out of `unrecorded`, and frees it if it has ended. */
 void outages_dequeue(struct outages *outages, struct outage *outage);

@@ -42,8 +42,24 @@ static void await_labels(struct plan *plan, const struct slot *next)
     plan_event(plan, -1, true, reason, NULL, "%s", text);
 }
 
+/* By now the pod that was waited for may not be the next one, or there may be none. */
+static void end_waits(struct plan *plan)
+{
+    if (!plan->snapshot->has_waits || !plan->spec->has_primary)
+        return;
+    if (!plan_lacks_primary(plan) && !plan_lacks_replica(plan))
+        plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->pod && !slot->is_primary &&
+            plan_find_wait(plan, WAIT_SWITCHOVER, KUBE_POD, slot->pod->name, 0, NULL))
+            plan_end_wait(plan, WAIT_SWITCHOVER, KUBE_POD, slot->pod->name);
+    }
+}
+
 void plan_await_roles(struct plan *plan)
 {
+    end_waits(plan);
     if (!plan->may_update || !order_uses_roles(plan->spec) || plan->set->bad_setting)
         return;
     const struct slot *next = NULL;
@@ -58,10 +74,7 @@ void plan_await_roles(struct plan *plan)
         await_labels(plan, next);
         return;
     }
-    plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
     if (plan_awaits_manual_switchover(plan, next) && !plan_primary_is_early(plan, next) &&
         plan->disruptions.unavailable == 0)
         plan_await_switchover(plan, next, "updated");
-    else
-        plan_end_wait(plan, WAIT_SWITCHOVER, KUBE_POD, next->pod->name);
 }

@@ -269,21 +269,10 @@ static bool waits_for_driver(const struct volumes *volumes)
     return !view.expired;
 }
 
-/* "data 2Gi, logs 1Gi": names the operation, so it is the same for all its steps. */
-static char *sizes_text(const struct cached_set *set)
-{
-    struct buf text = BUF_INIT(SIZE_MAX);
-    for (size_t i = 0; i < set->claim_template_count; i++)
-        buf_addf(&text, "%s%s %s", i ? ", " : "", set->claim_templates[i].name,
-                 set->claim_templates[i].size ? set->claim_templates[i].size : "?");
-    return buf_take(&text);
-}
-
 static int expand(struct plan *plan, const struct volume_item *claim)
 {
     struct step_request *request =
         plan_request(plan, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name, claim->uid, claim->version, "resize");
-    request->go_to = sizes_text(plan->set);
     request->body = growth_patch(claim->to);
     request->fingerprint = xasprintf("grow/%s", claim->to);
     request->reason =

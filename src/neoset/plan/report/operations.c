@@ -36,6 +36,33 @@ static void end_rollout(struct plan *plan)
                       plan->message ? plan->message : "a pod did not become ready");
 }
 
+static void add_unfinished(struct plan *plan, const char *kind)
+{
+    APPEND(plan->out->unfinished, plan->out->unfinished_count,
+           plan_request(plan, STEP_ADVANCE, KUBE_NEOSET, plan->set->name, NULL, NULL, kind));
+}
+
+static bool is_scaled(const struct plan *plan)
+{
+    return (plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan);
+}
+
+static bool is_resized(const struct plan *plan)
+{
+    return str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED);
+}
+
+/* For a new leader, whose journal has none of them. */
+static void list_unfinished(struct plan *plan)
+{
+    if (plan->active && plan->template_revision && plan->failure != FAILURE_FINAL)
+        add_unfinished(plan, "rollout");
+    if (!is_scaled(plan))
+        add_unfinished(plan, "scale");
+    if (plan->volumes && !is_resized(plan))
+        add_unfinished(plan, "resize");
+}
+
 void plan_end_operations(struct plan *plan)
 {
     const struct rollout_status *stored = &plan->stored, *next = &plan->next;
@@ -50,16 +77,17 @@ void plan_end_operations(struct plan *plan)
                                                  .before_steps = true});
         return;
     }
+    list_unfinished(plan);
     if (!rollout_status_equal(stored, next) || plan->pod_write_open || plan->snapshot->journal_is_full)
         return;
     end_rollout(plan);
-    if ((plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan)) {
+    if (is_scaled(plan)) {
         end_operation(plan, "scale", "completed", "all desired replicas are available");
         end_operation(plan, "repair", "completed", "every pod is available");
     }
     end_operation(plan, "cleanup", "completed", "nothing is left to clean up");
     end_operation(plan, "adopt", "completed", "all matching pods and revisions are adopted");
-    if (str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED))
+    if (is_resized(plan))
         end_operation(plan, "resize", "completed", "every PVC has the requested size");
     end_operation(plan, "settings", "completed", "the PVCs have their owner references and annotations");
 }

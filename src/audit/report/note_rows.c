@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The sheets of outages, failovers and troubles. */
+#include "audit/report/columns.h"
+#include "audit/report/rows.h"
+
+/* --- outages ---------------------------------------------------------------------------------------- */
+
+enum {
+    OUTAGE_POD,
+    OUTAGE_NAMESPACE,
+    OUTAGE_OWNER,
+    OUTAGE_DOWN,
+    OUTAGE_UP,
+    OUTAGE_DURATION,
+    OUTAGE_BOUND,
+    OUTAGE_END,
+    OUTAGE_READY,
+    OUTAGE_REPLICAS,
+    OUTAGE_OPERATION,
+    OUTAGE_JOURNAL,
+    OUTAGE_REASON,
+    OUTAGE_EXIT_CODE,
+    OUTAGE_NODE,
+    OUTAGE_COLUMNS
+};
+
+static const struct sheet_column outage_columns[OUTAGE_COLUMNS] = {
+    [OUTAGE_POD] = SHOWN("pod", "POD", SHEET_TEXT),
+    [OUTAGE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [OUTAGE_OWNER] = COLUMN("owner", "OWNER", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(6)),
+    [OUTAGE_DOWN] = SHOWN("down", "DOWN", SHEET_TIME),
+    [OUTAGE_UP] = COLUMN("up", "UP", SHEET_TIME, IN_ALL, 0, NARROW_DROP(7)),
+    [OUTAGE_DURATION] = SHOWN("duration_s", "DURATION", SHEET_DURATION),
+    [OUTAGE_BOUND] = COLUMN("bound", "BOUND", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(1)),
+    [OUTAGE_END] = COLUMN("end", "END", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(2)),
+    [OUTAGE_READY] = COLUMN("ready", "READY", SHEET_NUMBER, IN_ALL, 0, NARROW_DROP(4)),
+    [OUTAGE_REPLICAS] = COLUMN("replicas", "REPLICAS", SHEET_NUMBER, IN_ALL, 0, NARROW_DROP(5)),
+    [OUTAGE_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(3)),
+    [OUTAGE_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [OUTAGE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
+    [OUTAGE_EXIT_CODE] = DATA("exit_code", SHEET_NUMBER),
+    [OUTAGE_NODE] = COLUMN("node", "NODE", SHEET_TEXT, IN_WIDE | IN_DATA, 0, NARROW_CUT),
+};
+const struct audit_sheet audit_outage_sheet = {outage_columns, OUTAGE_COLUMNS};
+
+static struct sheet_cell end_cell(const struct model_outage *outage)
+{
+    return cell_text(outage->is_open ? "open" : (outage->is_removed ? "removed" : "ready"));
+}
+
+void audit_row_of_outage(const struct audit *audit, const struct model_outage *outage, struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    cells[OUTAGE_POD] = cell_text(outage->pod);
+    cells[OUTAGE_NAMESPACE] = cell_text(outage->namespace);
+    cells[OUTAGE_OWNER] = cell_text(outage->owner);
+    cells[OUTAGE_DOWN] = cell_number(outage->down_us);
+    cells[OUTAGE_UP] = outage->is_open ? cell_null() : cell_number(outage->up_us);
+    cells[OUTAGE_DURATION] = cell_number(outage->up_us - outage->down_us);
+    cells[OUTAGE_BOUND] = cell_text(model_bound_name(outage->bound));
+    cells[OUTAGE_END] = end_cell(outage);
+    cells[OUTAGE_READY] = cell_if_known(outage->ready_down);
+    cells[OUTAGE_REPLICAS] = cell_if_known(outage->replicas);
+    cells[OUTAGE_OPERATION] =
+        audit_id_cell(audit, outage->operation.journal, outage->operation.id, &row->ids[0]);
+    cells[OUTAGE_REASON] = cell_text(outage->reason);
+    cells[OUTAGE_EXIT_CODE] = cell_if_known(outage->exit_code);
+    cells[OUTAGE_NODE] = cell_text(outage->node);
+    cells[OUTAGE_JOURNAL] = journal_cell(outage->journal);
+}
+
+/* --- failovers -------------------------------------------------------------------------------------- */
+
+enum {
+    FAILOVER_ID,
+    FAILOVER_OWNER,
+    FAILOVER_NAMESPACE,
+    FAILOVER_KIND,
+    FAILOVER_FROM,
+    FAILOVER_TO,
+    FAILOVER_DOWN,
+    FAILOVER_UP,
+    FAILOVER_DURATION,
+    FAILOVER_BOUND,
+    FAILOVER_END,
+    FAILOVER_REASON,
+    FAILOVER_EXIT_CODE,
+    FAILOVER_NODE,
+    FAILOVER_OPERATION,
+    FAILOVER_JOURNAL,
+    FAILOVER_COLUMNS
+};
+
+static const struct sheet_column failover_columns[FAILOVER_COLUMNS] = {
+    [FAILOVER_ID] = COLUMN("id", "ID", SHEET_ID, IN_ALL, 0, NARROW_DROP(3)),
+    [FAILOVER_OWNER] = COLUMN("owner", "OWNER", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(5)),
+    [FAILOVER_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [FAILOVER_KIND] = DATA("kind", SHEET_TEXT),
+    [FAILOVER_FROM] = SHOWN("from", "FROM", SHEET_TEXT),
+    [FAILOVER_TO] = SHOWN("to", "TO", SHEET_TEXT),
+    [FAILOVER_DOWN] = SHOWN("down", "DOWN", SHEET_TIME),
+    [FAILOVER_UP] = COLUMN("up", "UP", SHEET_TIME, IN_WIDE | IN_DATA, 0, NARROW_DROP(7)),
+    [FAILOVER_DURATION] = SHOWN("duration_s", "NO-PRIMARY", SHEET_DURATION),
+    [FAILOVER_BOUND] = COLUMN("bound", "BOUND", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(1)),
+    [FAILOVER_END] = COLUMN("end", "END", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(2)),
+    [FAILOVER_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
+    [FAILOVER_EXIT_CODE] = DATA("exit_code", SHEET_NUMBER),
+    [FAILOVER_NODE] = COLUMN("node", "NODE", SHEET_TEXT, IN_WIDE | IN_DATA, 0, NARROW_CUT),
+    [FAILOVER_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(4)),
+    [FAILOVER_JOURNAL] = DATA("journal", SHEET_TEXT),
+};
+const struct audit_sheet audit_failover_sheet = {failover_columns, FAILOVER_COLUMNS};
+
+void audit_row_of_failover(const struct audit *audit, const struct model_outage *failover,
+                           struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    cells[FAILOVER_ID] = audit_id_cell(audit, failover->journal, failover->seq, &row->ids[0]);
+    cells[FAILOVER_OWNER] = cell_text(failover->owner);
+    cells[FAILOVER_NAMESPACE] = cell_text(failover->namespace);
+    cells[FAILOVER_KIND] = cell_text(model_failover_kind(failover));
+    cells[FAILOVER_FROM] = cell_text(failover->from);
+    cells[FAILOVER_TO] = cell_text(failover->to);
+    cells[FAILOVER_DOWN] = cell_number(failover->down_us);
+    cells[FAILOVER_UP] = failover->is_open ? cell_null() : cell_number(failover->up_us);
+    cells[FAILOVER_DURATION] = cell_number(failover->up_us - failover->down_us);
+    cells[FAILOVER_BOUND] = cell_text(model_bound_name(failover->bound));
+    cells[FAILOVER_END] = end_cell(failover);
+    cells[FAILOVER_REASON] = cell_text(failover->reason);
+    cells[FAILOVER_EXIT_CODE] = cell_if_known(failover->exit_code);
+    cells[FAILOVER_NODE] = cell_text(failover->node);
+    cells[FAILOVER_OPERATION] =
+        audit_id_cell(audit, failover->operation.journal, failover->operation.id, &row->ids[1]);
+    cells[FAILOVER_JOURNAL] = journal_cell(failover->journal);
+}
+
+/* --- troubles --------------------------------------------------------------------------------------- */
+
+enum {
+    TROUBLE_AT,
+    TROUBLE_OBJECT,
+    TROUBLE_NAMESPACE,
+    TROUBLE_NAME,
+    TROUBLE_CONTAINER,
+    TROUBLE_REASON,
+    TROUBLE_EXIT_CODE,
+    TROUBLE_OPERATION,
+    TROUBLE_JOURNAL,
+    TROUBLE_MESSAGE,
+    TROUBLE_COLUMNS
+};
+
+static const struct sheet_column trouble_columns[TROUBLE_COLUMNS] = {
+    [TROUBLE_AT] = SHOWN("at", "AT", SHEET_TIME),
+    [TROUBLE_OBJECT] = SHOWN("object", "OBJECT", SHEET_TEXT),
+    [TROUBLE_NAMESPACE] = SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    [TROUBLE_NAME] = SHOWN("name", "NAME", SHEET_TEXT),
+    [TROUBLE_CONTAINER] = SHOWN("container", "CONTAINER", SHEET_TEXT),
+    [TROUBLE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
+    [TROUBLE_EXIT_CODE] = SHOWN("exit_code", "EXIT-CODE", SHEET_NUMBER),
+    [TROUBLE_OPERATION] = SHOWN("operation", "OPERATION", SHEET_ID),
+    [TROUBLE_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [TROUBLE_MESSAGE] = DATA("message", SHEET_TEXT),
+};
+const struct audit_sheet audit_trouble_sheet = {trouble_columns, TROUBLE_COLUMNS};
+
+void audit_row_of_trouble(const struct audit *audit, const struct model_trouble *trouble,
+                          struct audit_row *row)
+{
+    struct sheet_cell *cells = row->cells;
+    cells[TROUBLE_AT] = cell_number(trouble->at_us);
+    cells[TROUBLE_OBJECT] = cell_text(trouble->object);
+    cells[TROUBLE_NAMESPACE] = cell_text(trouble->namespace);
+    cells[TROUBLE_NAME] = cell_text(trouble->name);
+    cells[TROUBLE_CONTAINER] = cell_text(trouble->container);
+    cells[TROUBLE_REASON] = cell_text(trouble->reason);
+    cells[TROUBLE_EXIT_CODE] = cell_if_known(trouble->exit_code);
+    cells[TROUBLE_OPERATION] =
+        audit_id_cell(audit, trouble->operation.journal, trouble->operation.id, &row->ids[0]);
+    cells[TROUBLE_MESSAGE] = cell_text(trouble->message);
+    cells[TROUBLE_JOURNAL] = journal_cell(trouble->operation.journal);
+}

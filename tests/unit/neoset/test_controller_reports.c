@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * From an incident in the cluster to what neoset-audit says of it: primaries, changes of leader and repairs.
+ */
+#include "failure_scene.h"
+
+#include "../audit/history.h"
+
+#include "audit/postmortem/postmortem.h"
+
+#define POD(ordinal) PODS_PATH "/mysql-" #ordinal
+#define PRIMARY(more)                                                                                        \
+    "{\"spec\":{\"updateStrategy\":{\"primary\":{\"selector\":{\"matchLabels\":{\"role\":\"primary\"}}" more \
+    "}}}}"
+
+static const struct audit_filter whole_set = {.object = "NeoSet", .name = "mysql"};
+
+static void seconds(struct scene *scene, int count)
+{
+    pass(scene, count * US_PER_S);
+}
+
+static void promote(struct scene *scene, const char *pod)
+{
+    merge(scene, pod, "{\"metadata\":{\"labels\":{\"role\":\"primary\"}}}");
+}
+
+static void demote(struct scene *scene, const char *pod)
+{
+    merge(scene, pod, "{\"metadata\":{\"labels\":{\"role\":null}}}");
+}
+
+static void delete_pod(struct scene *scene, const char *pod)
+{
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", pod, NULL, NULL, NULL), 200);
+}
+
+static struct scene *running(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_idle_set(scene, 3, 1);
+    seconds(scene, 30);
+    return scene;
+}
+
+/* mysql-2 is the primary. */
+static struct scene *database(void **state, const char *setting)
+{
+    struct scene *scene = running(state);
+    patch_set(scene, setting);
+    seconds(scene, 5);
+    promote(scene, POD(2));
+    seconds(scene, 10);
+    return scene;
+}
+
+/* --- reading ---------------------------------------------------------------------------------------- */
+
+static struct history reader;
+static struct program standby;
+static char *standby_path;
+
+static void start_standby(struct scene *scene)
+{
+    standby_path = xasprintf("%s.standby", scene->files.path);
+    start_program(scene, &standby, standby_path, "pod-1");
+    seconds(scene, 10);
+}
+
+/* Kills the controllers once their notes are on disk, and opens their journals. */
+static struct audit *read_journals(struct scene *scene)
+{
+    seconds(scene, 10);
+    if (scene->program.manager)
+        kill_program(&scene->program);
+    if (standby.manager)
+        kill_program(&standby);
+    reader = (struct history){0};
+    history_catch(&reader);
+    reader.audit.now_us = env_wall_us(scene->world);
+    const char *paths[] = {scene->files.path, standby_path};
+    assert_int_equal(audit_open(&reader.audit, paths, standby_path ? 2 : 1, NULL), 0);
+    return &reader.audit;
+}
+
+static int close_journals(void **state)
+{
+    if (reader.notices) {
+        audit_close(&reader.audit);
+        out_done(&reader.out);
+        close(reader.output);
+    }
+    free(STEAL(reader.notices));
+    free(STEAL(standby_path));
+    return teardown(state);
+}
+
+typedef int command(struct audit *audit, const struct audit_filter *filter, struct error **err);
+
+static int stats(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return audit_stats(audit, filter, false, err);
+}
+
+/* The named columns of each row, as "a b; a b". Numbers are rounded, and null is "-". */
+static char *rows(command *run, struct audit_filter filter, const char *const *columns)
+{
+    reader.audit.look.format = SHEET_JSONL;
+    assert_int_equal(run(&reader.audit, &filter, NULL), 0);
+    CLEANUP_FREE char *lines = history_take(&reader);
+    struct buf text = BUF_INIT(SIZE_MAX);
+    for (const char *line = lines; *line; line += strcspn(line, "\n") + 1) {
+        CLEANUP_JSON cJSON *row = NULL;
+        assert_int_equal(json_parse(line, strcspn(line, "\n"), &row, NULL), 0);
+        for (const char *const *column = columns; *column; column++) {
+            const cJSON *value = json_get(row, *column);
+            buf_add_text(&text, column > columns ? " " : line > lines ? "; " : "");
+            assert_non_null(value);
+            CLEANUP_FREE char *number = json_print(value);
+            if (cJSON_IsNull(value) || cJSON_IsString(value))
+                buf_add_text(&text, cJSON_IsString(value) ? value->valuestring : "-");
+            else
+                buf_addf(&text, "%.0f", strtod(number, NULL));
+        }
+    }
+    return buf_take(&text);
+}
+
+#define EXPECT_ROWS(wanted, run, filter, ...)                                                                \
+    do {                                                                                                     \
+        CLEANUP_FREE char *got = rows(run, filter, (const char *const[]){__VA_ARGS__, NULL});                \
+        assert_string_equal(got, wanted);                                                                    \
+    } while (0)
+
+static struct audit_filter of_kind(const char *kind)
+{
+    return (struct audit_filter){.kind = kind};
+}
+
+static char *postmortem(void)
+{
+    struct buf out = BUF_INIT((size_t)1 << 20);
+    const struct postmortem_request request = {.filter = whole_set, .is_markdown = true};
+    assert_int_equal(audit_postmortem(&reader.audit, &request, &out, NULL), 0);
+    return buf_take(&out);
+}
+
+static char *timeline(void)
+{
+    reader.audit.look.format = SHEET_TABLE;
+    assert_int_equal(audit_timeline(&reader.audit, NULL, &whole_set, NULL), 0);
+    return history_take(&reader);
+}
+
+/* Frees text. A part that begins with ! must be absent. */
+static void expect_parts(char *text, const char *const *parts)
+{
+    for (; *parts; parts++) {
+        bool is_unwanted = **parts == '!';
+        if ((strstr(text, *parts + is_unwanted) == NULL) != is_unwanted) {
+            fputs(text, stderr);
+            fail_msg("expected: %s", *parts);
+        }
+    }
+    if (getenv("SHOW"))
+        fputs(text, stderr);
+    free(text);
+}
+#define EXPECT(text, ...) expect_parts(text, (const char *const[]){__VA_ARGS__, NULL})
+
+/* --- primaries -------------------------------------------------------------------------------------- */
+
+static void a_lost_primary_is_the_worst_event(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    delete_pod(scene, POD(2));
+    seconds(scene, 52);
+    promote(scene, POD(0));
+    seconds(scene, 20);
+    assert_int_equal(count_events(scene, "NoPrimary"), 1);
+    read_journals(scene);
+    EXPECT_ROWS("failover mysql-2 mysql-0 52 exact ready Deleted -", audit_export_failovers, whole_set,
+                "kind", "from", "to", "duration_s", "bound", "end", "reason", "operation");
+    EXPECT_ROWS("1 52 52", stats, of_kind("failover"), "operations", "duration_median_s", "outage_total_s");
+    EXPECT_ROWS("mysql-2 mysql-0", audit_list, of_kind("failover"), "from", "to");
+    EXPECT(postmortem(), "**What:** change of primary: mysql-2 → mysql-0",
+           "**Why:** mysql-2 went down: Deleted", "On node ", "s without a primary",
+           "| No primary | Failovers |", "| Primary, down 5", "Changes of primary");
+    EXPECT(timeline(), "no primary", "primary: mysql-2 -> mysql-0");
+}
+
+static void each_change_is_recorded_in_whatever_order_the_labels_move(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(1));
+    seconds(scene, 3);
+    demote(scene, POD(2));
+    seconds(scene, 10);
+    demote(scene, POD(1));
+    seconds(scene, 2);
+    promote(scene, POD(0));
+    seconds(scene, 10);
+    demote(scene, POD(0));
+    seconds(scene, 7);
+    promote(scene, POD(0));
+    seconds(scene, 10);
+    demote(scene, POD(0));
+    seconds(scene, 9);
+    patch_set(scene, "{\"spec\":{\"replicas\":0}}");
+    seconds(scene, 60);
+    assert_int_equal(count_events(scene, "NoPrimary"), 0);
+    read_journals(scene);
+    EXPECT_ROWS(
+        "mysql-2 mysql-1 0 Demoted ready; mysql-1 mysql-0 2 Demoted ready; mysql-0 mysql-0 7 Demoted ready; "
+        "mysql-0 - 9 Demoted removed",
+        audit_export_failovers, whole_set, "from", "to", "duration_s", "reason", "end");
+    EXPECT_ROWS("2 0", stats, of_kind("failover"), "operations", "troubled");
+    EXPECT_ROWS("2 2 16", stats, of_kind("no-primary"), "operations", "troubled", "outage_total_s");
+}
+
+static bool metric_says_missing(struct scene *scene)
+{
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    manager_write_metrics(scene->program.manager, &text);
+    assert_non_null(strstr(buf_text(&text), "neoset_set_primary_missing{"));
+    return strstr(buf_text(&text), "neoset_set_primary_missing{namespace=\"default\",name=\"mysql\"} 1") !=
+           NULL;
+}
+
+static void a_missing_primary_is_flagged_unless_it_is_optional(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(",\"optional\":true"));
+    demote(scene, POD(2));
+    seconds(scene, 100);
+    assert_false(metric_says_missing(scene));
+    assert_int_equal(count_events(scene, "NoPrimary"), 0);
+    patch_set(scene, PRIMARY(",\"optional\":false"));
+    seconds(scene, 100);
+    assert_true(metric_says_missing(scene));
+    assert_int_equal(count_events(scene, "NoPrimary"), 1);
+    assert_true(set_condition_is(scene, "Ready", "True"));
+    promote(scene, POD(1));
+    seconds(scene, 1);
+    assert_false(metric_says_missing(scene));
+}
+
+static void a_failover_spans_a_restart(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    demote(scene, POD(2));
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    start(scene);
+    seconds(scene, 40);
+    promote(scene, POD(0));
+    seconds(scene, 10);
+    /* This one is not observed at all. */
+    kill_program(&scene->program);
+    demote(scene, POD(0));
+    promote(scene, POD(1));
+    start(scene);
+    seconds(scene, 30);
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 mysql-0 50 exact; mysql-0 mysql-1 0 at_least", audit_export_failovers, whole_set,
+                "from", "to", "duration_s", "bound");
+}
+
+static void two_leaders_record_a_failover_once(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    start_standby(scene);
+    promote(scene, POD(1));
+    demote(scene, POD(2));
+    seconds(scene, 10);
+    demote(scene, POD(1));
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    seconds(scene, 30);
+    promote(scene, POD(0));
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 mysql-1 0 exact; mysql-1 mysql-0 40 exact", audit_export_failovers, whole_set,
+                "from", "to", "duration_s", "bound");
+}
+
+static void a_rollout_shows_the_restart_of_its_primary(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 120);
+    read_journals(scene);
+    CLEANUP_FREE char *rollout = rows(audit_list, of_kind("rollout"), (const char *const[]){"id", NULL});
+    CLEANUP_FREE char *wanted = xasprintf("no-primary mysql-2 mysql-2 Updating %s", rollout);
+    EXPECT_ROWS(wanted, audit_export_failovers, whole_set, "kind", "from", "to", "reason", "operation");
+    EXPECT(timeline(), "primary: mysql-2 again");
+    EXPECT(postmortem(), "mysql:8.0 → mysql:8.1", "s without a primary", "!outside any operation");
+}
+
+static void a_long_switchover_is_the_reason_and_ends_well(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(",\"update\":\"AfterSwitchover\""));
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 200);
+    demote(scene, POD(2));
+    seconds(scene, 1);
+    promote(scene, POD(0));
+    seconds(scene, 60);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'wait_end' AND reason <> 'done'"),
+                        "0");
+    read_journals(scene);
+    EXPECT(postmortem(), "**Why:** mysql-2 waited ", "until it is no longer the primary", "!abandoned");
+}
+
+/* --- changes of leader ------------------------------------------------------------------------------ */
+
+static void a_new_leader_records_the_failure_of_a_rollout(void **state)
+{
+    struct scene *scene = running(state);
+    start_standby(scene);
+    patch_set(
+        scene,
+        "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessTimeoutSeconds\":120}}}}");
+    set_image(scene, "mysql:crash");
+    seconds(scene, 60);
+    stop_program(scene, &scene->program);
+    wait_for(scene, "Failed", "mysql:8.0", 1, 300 * US_PER_S);
+    seconds(scene, 1);
+    kill_program(&standby);
+    read_journals(scene);
+    const struct audit_filter failed = {.kind = "rollout", .outcome = "failed"};
+    EXPECT_ROWS("mysql:crash failed 1", audit_list, failed, "to", "outcome", "failures");
+}
+
+static void a_new_leader_continues_a_rollout_that_rests(void **state)
+{
+    static const char *const rests[] = {"{\"spec\":{\"updateStrategy\":{\"partition\":2}}}",
+                                        "{\"spec\":{\"updateStrategy\":{\"partition\":0,\"pause\":true}}}"};
+    struct scene *scene = running(state);
+    start_standby(scene);
+    patch_set(scene, rests[0]);
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 60);
+    stop_program(scene, &scene->program);
+    start(scene);
+    seconds(scene, 30);
+    const char *open = "SELECT group_concat(kind) FROM operation WHERE ended_us IS NULL";
+    assert_string_equal(journal_fixture_sql(standby_path, open), "rollout");
+    patch_set(scene, rests[1]);
+    seconds(scene, 10);
+    stop_program(scene, &standby);
+    seconds(scene, 30);
+    assert_string_equal(sql(scene, open), "rollout");
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"pause\":false}}}");
+    seconds(scene, 120);
+    assert_nothing_is_open(scene);
+    read_journals(scene);
+    EXPECT_ROWS("mysql:8.1 completed", audit_list, of_kind("rollout"), "to", "outcome");
+}
+
+static void evict(struct scene *scene, const char *pod)
+{
+    CLEANUP_FREE char *status = xasprintf("%s/status", pod);
+    assert_int_equal(sim_server_ask(scene->server, "PATCH", status, "application/strategic-merge-patch+json",
+                                    "{\"status\":{\"conditions\":[{\"type\":\"DisruptionTarget\",\"status\":"
+                                    "\"True\",\"reason\":\"EvictionByEvictionAPI\"}]}}",
+                                    NULL),
+                     200);
+    delete_pod(scene, pod);
+}
+
+static bool is_ready(struct scene *scene, const char *path)
+{
+    CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, path);
+    return kube_object_condition_is_true(pod, "Ready");
+}
+
+static void a_dead_leader_is_the_reason_of_an_outage(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":3}}}}");
+    set_image(scene, "mysql:8.1");
+    for (int i = 0; i < 600 && is_ready(scene, POD(2)); i++)
+        pass(scene, 100 * US_PER_MS);
+    kill_program(&scene->program);
+    seconds(scene, 20);
+    start(scene);
+    seconds(scene, 120);
+    evict(scene, POD(0));
+    seconds(scene, 60);
+    read_journals(scene);
+    const struct audit_filter troubled = {.is_troubled = true};
+    EXPECT_ROWS("repair EvictionByEvictionAPI; rollout NoLeader", audit_list, troubled, "kind", "reason");
+    EXPECT(postmortem(), "**Why:** NoLeader", "because the controller had no leader", "On Pod/mysql-2");
+}
+
+static void a_drain_does_not_outrank_a_longer_outage(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":30}}}}");
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 20);
+    stop_program(scene, &scene->program); /* a handover is no trouble */
+    start(scene);
+    seconds(scene, 300);
+    evict(scene, POD(0));
+    seconds(scene, 60);
+    read_journals(scene);
+    EXPECT(postmortem(), "**What:** rollout", "EvictionByEvictionAPI on ", "!NoLeader");
+}
+
+/* --- repairs and edits ------------------------------------------------------------------------------ */
+
+static void an_open_repair_has_the_outage_of_its_pod(void **state)
+{
+    struct scene *scene = running(state);
+    assert_int_equal(
+        sim_server_ask(scene->server, "POST", "/api/v1/namespaces/default/resourcequotas", "application/json",
+                       "{\"apiVersion\":\"v1\",\"kind\":\"ResourceQuota\",\"metadata\":{\"name\":"
+                       "\"none\"},\"spec\":{\"hard\":{\"pods\":\"0\"}}}",
+                       NULL),
+        201);
+    behave(scene, POD(2), "slow-stop");
+    delete_pod(scene, POD(2));
+    seconds(scene, 120);
+    read_journals(scene);
+    CLEANUP_FREE char *repair =
+        rows(audit_list, of_kind("repair"), (const char *const[]){"id", "outage_s", NULL});
+    assert_true(strtol(strchr(repair, ' '), NULL, 10) >= 30);
+    EXPECT_ROWS(repair, audit_export_outages, whole_set, "operation", "duration_s");
+    const struct audit_filter troubled = {.is_troubled = true};
+    EXPECT_ROWS("repair open at_least", audit_list, troubled, "kind", "outcome", "outage_bound");
+}
+
+static void a_change_of_cpu_and_memory_shows_its_values(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(
+        scene,
+        "{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"name\":\"mysql\",\"image\":\"mysql:8.0\","
+        "\"readinessProbe\":{\"tcpSocket\":{\"port\":3306}},"
+        "\"resources\":{\"requests\":{\"cpu\":\"250m\",\"memory\":\"1Gi\"}}}]}}}}");
+    seconds(scene, 120);
+    read_journals(scene);
+    EXPECT(postmortem(), "resources.requests.cpu:` 250m", "resources.requests.memory:` 1Gi");
+}
+
+#define report_test(function) cmocka_unit_test_setup_teardown(function, setup, close_journals)
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        report_test(a_lost_primary_is_the_worst_event),
+        report_test(each_change_is_recorded_in_whatever_order_the_labels_move),
+        report_test(a_missing_primary_is_flagged_unless_it_is_optional),
+        report_test(a_failover_spans_a_restart),
+        report_test(two_leaders_record_a_failover_once),
+        report_test(a_rollout_shows_the_restart_of_its_primary),
+        report_test(a_long_switchover_is_the_reason_and_ends_well),
+        report_test(a_new_leader_records_the_failure_of_a_rollout),
+        report_test(a_new_leader_continues_a_rollout_that_rests),
+        report_test(a_dead_leader_is_the_reason_of_an_outage),
+        report_test(a_drain_does_not_outrank_a_longer_outage),
+        report_test(an_open_repair_has_the_outage_of_its_pod),
+        report_test(a_change_of_cpu_and_memory_shows_its_values),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
