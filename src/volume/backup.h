@@ -13,6 +13,8 @@
 #define BACKUP_LABEL "apps.neo.io/resize-of"
 #define BACKUP_ADOPTED_BY "apps.neo.io/adopted-by"
 #define BACKUP_RETURN "apps.neo.io/return"
+/* An annotation on the backup that `adopt --undo` derives from a NeoSet: that NeoSet's resourceVersion. */
+#define BACKUP_NEOSET_VERSION "apps.neo.io/neoset-version"
 /* An annotation with the pods before the delete, for comparison afterwards. Omitted if it would be too
  * large. */
 #define BACKUP_PODS "apps.neo.io/pods"

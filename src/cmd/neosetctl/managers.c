@@ -114,6 +114,33 @@ cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
     return entries->child ? STEAL(entries) : NULL;
 }
 
+/* Gives each manager of `source` its part of `ours`, and removes those parts from `ours`. */
+static void distribute(cJSON *entries, cJSON *ours, const cJSON *source)
+{
+    CLEANUP_JSON cJSON *given = json_new_object();
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(source, "metadata", "managedFields", NULL)) {
+        CLEANUP_JSON cJSON *covered = kube_fields_covered(fields_of(ours), fields_of(entry));
+        bool is_ours = str_equal(json_str(entry, "manager"), CTL_FIELD_MANAGER) &&
+                       str_equal(json_str(entry, "operation"), "Update");
+        if (!covered || is_ours || str_equal(json_str(entry, "subresource"), "status"))
+            continue;
+        give(entries, entry, covered, json_str(ours, "apiVersion"));
+        kube_fields_add(given, covered);
+    }
+    kube_fields_remove(fields_of(ours), given);
+}
+
+cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const cJSON *adopted)
+{
+    CLEANUP_JSON cJSON *ours = json_copy(kube_fields_entry(
+        json_path(statefulset, "metadata", "managedFields", NULL), CTL_FIELD_MANAGER, "Update"));
+    CLEANUP_JSON cJSON *entries = json_new_array();
+    distribute(entries, ours, neoset);
+    distribute(entries, ours, adopted);
+    return entries->child ? STEAL(entries) : NULL;
+}
+
 cJSON *managers_other_tool(const cJSON *object)
 {
     const cJSON *entries = json_path(object, "metadata", "managedFields", NULL);

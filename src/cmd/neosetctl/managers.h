@@ -15,6 +15,9 @@ bool managers_spec_is_applied(const cJSON *object);
 cJSON *managers_after_patch(const cJSON *object);
 /* Each field of the NeoSet gets the managers that it had in the StatefulSet. */
 cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset);
+/* Each field of the new StatefulSet gets the managers that it had in the NeoSet, or else in the StatefulSet
+ * that was adopted, which may be NULL. */
+cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const cJSON *adopted);
 /* Before an apply: the entry of Helm or kubectl, if it applies the object server-side. NULL also if it shares
  * fields with neosetctl, which has then taken the object over. */
 cJSON *managers_other_tool(const cJSON *object);

@@ -124,8 +124,9 @@ static const struct option_command commands[] = {
              "Checks the conversion with server-side dry runs first. Then creates a paused NeoSet, backs up "
              "the StatefulSet's manifest in the cluster and deletes the StatefulSet with cascade=orphan. "
              "neoset-controller adopts the pods. A StatefulSet that uses a feature NeoSet lacks is refused "
-             "before anything is written. If interrupted, rerun the command to resume.\n--undo NAME restores "
-             "the StatefulSet. This works until the NeoSet's first rollout.\nIn the plan, `proven` lists the "
+             "before anything is written. If interrupted, rerun the command to resume.\n--undo NAME turns "
+             "any NeoSet whose pods are all Ready and updated into a StatefulSet with the same template, "
+             "also without a restart.\nIn the plan, `proven` lists the "
              "dry runs that passed, `quiet` says whether the pods are settled enough to orphan, and `kept` "
              "names the manifest backup.",
          .arguments_min = 1,
@@ -279,9 +280,7 @@ static const struct option_spec specs[] = {
      .true_word = "server",
      .false_word = "none",
      .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE)},
-    {.name = "undo",
-     .help = "restore the StatefulSet; the argument is the NeoSet's NAME",
-     .commands = OF(ADOPT)},
+    {.name = "undo", .help = "turn the NeoSet NAME into a StatefulSet", .commands = OF(ADOPT)},
     {.name = "patch",
      .letter = 'p',
      .value = "PATCH",

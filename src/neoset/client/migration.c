@@ -9,8 +9,6 @@
 #include "neoset/model/rules/defaults.h"
 #include "volume/backup.h"
 
-#include <inttypes.h>
-
 #define RETENTION "persistentVolumeClaimRetentionPolicy"
 enum { TEXT_MAX = 1 << 20, NAME_BYTES_MAX = 52, COLLISIONS_MAX = 20, REFUSALS_MAX = 200 };
 
@@ -64,25 +62,32 @@ static void refuse_unknown(const cJSON *object, const char *path, const char *co
     }
 }
 
+/* Refuses a set that would not stay deleted. */
+static void refuse_holders(const cJSON *set, const char *kind, struct migration_list *ret)
+{
+    const cJSON *metadata = json_get(set, "metadata");
+    const cJSON *owner = NULL;
+    cJSON_ArrayForEach (owner, json_get(metadata, "ownerReferences"))
+        add(ret, "metadata.ownerReferences: the %s is owned by %s %s, which would recreate it", kind,
+            json_str(owner, "kind") ? json_str(owner, "kind") : "?",
+            json_str(owner, "name") ? json_str(owner, "name") : "?");
+    const cJSON *finalizer = NULL;
+    cJSON_ArrayForEach (finalizer, json_get(metadata, "finalizers"))
+        if (cJSON_IsString(finalizer))
+            add(ret, "metadata.finalizers: %s would block deletion of the %s", finalizer->valuestring, kind);
+}
+
 static void refuse_metadata(const cJSON *statefulset, struct migration_list *ret)
 {
-    const cJSON *metadata = json_get(statefulset, "metadata");
     const char *name = kube_object_name(statefulset);
     if (strchr(name, '.'))
         add(ret, "metadata.name: %s has a dot, which is not allowed in a NeoSet name", name);
     if (strlen(name) > NAME_BYTES_MAX)
         add(ret, "metadata.name: %s is longer than the %d characters allowed in a NeoSet name", name,
             NAME_BYTES_MAX);
-    const cJSON *owner = NULL;
-    cJSON_ArrayForEach (owner, json_get(metadata, "ownerReferences"))
-        add(ret, "metadata.ownerReferences: the StatefulSet is owned by %s %s, which would recreate it",
-            json_str(owner, "kind") ? json_str(owner, "kind") : "?",
-            json_str(owner, "name") ? json_str(owner, "name") : "?");
-    const cJSON *finalizer = NULL;
-    cJSON_ArrayForEach (finalizer, json_get(metadata, "finalizers"))
-        if (cJSON_IsString(finalizer))
-            add(ret, "metadata.finalizers: %s would block deletion of the StatefulSet",
-                finalizer->valuestring);
+    refuse_holders(statefulset, "StatefulSet", ret);
+    if (kube_object_annotation(statefulset, MIGRATION_RETURNING))
+        add(ret, "an undo is unfinished: run `neosetctl adopt --undo %s` first", name);
 }
 
 static void refuse_strategy(const cJSON *strategy, struct migration_list *ret)
@@ -198,17 +203,23 @@ static cJSON *carried_metadata(const cJSON *set, const char *map, const cJSON *s
     return carried;
 }
 
-/* Client-side apply removes only the fields that this annotation lists. */
-static void carry_last_applied(const cJSON *statefulset, cJSON *neoset)
+/* The last applied configuration of `from`, with the kind of `to`, or NULL. Client-side apply removes only
+ * the fields that it lists. */
+static cJSON *last_applied_as(const cJSON *from, const cJSON *to)
 {
-    const char *text = kube_object_annotation(statefulset, MIGRATION_LAST_APPLIED);
+    const char *text = kube_object_annotation(from, MIGRATION_LAST_APPLIED);
     CLEANUP_JSON cJSON *applied = NULL;
     if (!text || json_parse(text, strlen(text), &applied, NULL) < 0 || !json_get(applied, "kind"))
-        return;
-    json_set_str(applied, "apiVersion", json_str(neoset, "apiVersion"));
-    json_set_str(applied, "kind", json_str(neoset, "kind"));
-    CLEANUP_FREE char *converted = json_print(applied);
-    json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED, converted);
+        return NULL;
+    json_set_str(applied, "apiVersion", json_str(to, "apiVersion"));
+    json_set_str(applied, "kind", json_str(to, "kind"));
+    return STEAL(applied);
+}
+
+static void set_last_applied(cJSON *set, const cJSON *applied)
+{
+    CLEANUP_FREE char *text = json_print(applied);
+    json_set_str(json_ensure_object(json_get(set, "metadata"), "annotations"), MIGRATION_LAST_APPLIED, text);
 }
 
 /* The partition and maxUnavailable of node, where they differ from the defaults. The caller owns the result.
@@ -298,17 +309,24 @@ static cJSON *template_of(const cJSON *spec)
     return template;
 }
 
-static cJSON *spec_of(const cJSON *statefulset)
+/* The part of a set's spec that both kinds have. */
+static cJSON *shared_spec(const cJSON *set)
 {
     static const char *const same[] = {"replicas",        "selector", "serviceName", "podManagementPolicy",
                                        "minReadySeconds", "ordinals", RETENTION,     "revisionHistoryLimit"};
-    const cJSON *from = json_get(statefulset, "spec");
+    const cJSON *from = json_get(set, "spec");
     cJSON *spec = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(same); i++)
         copy_member(from, spec, same[i]);
     json_add_item(spec, "template", template_of(from));
     json_add_item(spec, "volumeClaimTemplates", claims_of(from));
-    json_add_item(spec, "updateStrategy", strategy_of(from));
+    return spec;
+}
+
+static cJSON *spec_of(const cJSON *statefulset)
+{
+    cJSON *spec = shared_spec(statefulset);
+    json_add_item(spec, "updateStrategy", strategy_of(json_get(statefulset, "spec")));
     return spec;
 }
 
@@ -327,7 +345,9 @@ cJSON *migration_neoset(const cJSON *statefulset)
     /* Helm reads this from the live object, and Helm 3 writes nothing to one that is new to the release. */
     if (is_helm_release(statefulset))
         json_set_str(json_get(metadata, "annotations"), MIGRATION_HELM_POLICY, "keep");
-    carry_last_applied(statefulset, neoset);
+    CLEANUP_JSON cJSON *applied = last_applied_as(statefulset, neoset);
+    if (applied)
+        set_last_applied(neoset, applied);
     json_add_item(neoset, "spec", spec_of(statefulset));
     return neoset;
 }
@@ -437,153 +457,123 @@ cJSON *migration_kept(const cJSON *statefulset, const cJSON *neoset)
 
 /* --- restoring the StatefulSet -------------------------------------------------------------------------- */
 
-static const char *size_of(const cJSON *claim)
+/* partition or maxUnavailable. rollingUpdate overrides the flat field. */
+static const cJSON *rollout_limit(const cJSON *strategy, const char *key)
 {
-    return json_path_str(claim, "spec", "resources", "requests", "storage", NULL);
+    const cJSON *nested = json_path(strategy, "rollingUpdate", key, NULL);
+    return is_absent(nested) ? json_get(strategy, key) : nested;
 }
 
-/* The manifest's claim templates with the NeoSet's sizes; NULL: no size differs. */
-static cJSON *expanded_claims(const cJSON *neoset, const cJSON *manifest)
+/* maxUnavailable comes from the adopted StatefulSet: a limit for in-place updates may be unsafe when pods are
+ * deleted. */
+static cJSON *statefulset_strategy(const cJSON *neoset, const cJSON *adopted)
 {
-    const cJSON *kept = json_path(manifest, "spec", "volumeClaimTemplates", NULL);
-    if (!kept)
-        return NULL;
-    CLEANUP_JSON cJSON *claims = json_copy(kept);
-    bool any = false;
-    cJSON *claim = NULL;
-    cJSON_ArrayForEach (claim, claims) {
-        const cJSON *now = NULL;
-        cJSON_ArrayForEach (now, json_path(neoset, "spec", "volumeClaimTemplates", NULL)) {
-            bool same_name = str_equal(json_path_str(now, "metadata", "name", NULL),
-                                       json_path_str(claim, "metadata", "name", NULL));
-            if (!same_name || !size_of(now) || str_equal(size_of(now), size_of(claim)))
-                continue;
-            any = true;
-            cJSON *requests = json_path(claim, "spec", "resources", "requests", NULL);
-            if (cJSON_IsObject(requests))
-                json_set_str(requests, "storage", size_of(now));
-        }
-    }
-    return any ? STEAL(claims) : NULL;
+    const cJSON *from = json_path(neoset, "spec", "updateStrategy", NULL);
+    bool is_on_delete = str_equal(json_str(from, "type"), "OnDelete");
+    cJSON *strategy = json_new_object();
+    json_add_str(strategy, "type", is_on_delete ? "OnDelete" : "RollingUpdate");
+    if (is_on_delete)
+        return strategy;
+    const cJSON *partition = rollout_limit(from, "partition");
+    cJSON *rolling = json_add_object(strategy, "rollingUpdate");
+    json_add_item(rolling, "partition", is_absent(partition) ? json_new_int64(0) : json_copy(partition));
+    copy_member(json_path(adopted, "spec", "updateStrategy", "rollingUpdate", NULL), rolling,
+                "maxUnavailable");
+    return strategy;
 }
 
-enum { SETTING_DEPTH = 3 };
-
-/* The spec fields that both kinds have and that change without a rollout. maxUnavailable is left out: a limit
- * for in-place updates may be unsafe when pods are deleted. */
-static const struct setting {
-    const char *neoset[SETTING_DEPTH];
-    const char *statefulset[SETTING_DEPTH];
-    const char *absent; /* the default, as JSON */
-} settings[] = {
-    {{"replicas"}, {"replicas"}, "1"},
-    {{"minReadySeconds"}, {"minReadySeconds"}, "0"},
-    {{"revisionHistoryLimit"}, {"revisionHistoryLimit"}, "10"},
-    {{"podManagementPolicy"}, {"podManagementPolicy"}, "\"OrderedReady\""},
-    {{RETENTION, "whenDeleted"}, {RETENTION, "whenDeleted"}, "\"Retain\""},
-    {{RETENTION, "whenScaled"}, {RETENTION, "whenScaled"}, "\"Retain\""},
-};
-
-/* Each top-level member of the patch replaces the manifest's, so it starts as a copy of that. */
-static void return_setting(const struct setting *setting, const cJSON *neoset, const cJSON *manifest,
-                           cJSON *patch)
+static cJSON *find_gate(const cJSON *template)
 {
-    const char *const *from = setting->neoset, *const *to = setting->statefulset;
-    CLEANUP_JSON cJSON *absent = NULL;
-    ENSURE(json_parse(setting->absent, strlen(setting->absent), &absent, NULL) == 0);
-    const cJSON *is = json_path(neoset, "spec", from[0], from[1], from[2], NULL);
-    const cJSON *was = json_path(manifest, "spec", to[0], to[1], to[2], NULL);
-    is = is ? is : absent;
-    if (json_equal(is, was ? was : absent))
+    cJSON *gate = NULL;
+    cJSON_ArrayForEach (gate, json_path(template, "spec", "readinessGates", NULL))
+        if (str_equal(json_str(gate, "conditionType"), NEOSET_GATE))
+            return gate;
+    return NULL;
+}
+
+/* Without neoset-controller, a new pod with its readiness gate would never be Ready. */
+static void remove_gate(cJSON *template)
+{
+    cJSON *gates = json_path(template, "spec", "readinessGates", NULL);
+    for (cJSON *gate = find_gate(template); gate; gate = find_gate(template))
+        json_delete(cJSON_DetachItemViaPointer(gates, gate));
+}
+
+/* The next client-side apply must not try to remove fields that a StatefulSet does not have. */
+static void return_last_applied(const cJSON *neoset, cJSON *statefulset)
+{
+    CLEANUP_JSON cJSON *applied = last_applied_as(neoset, statefulset);
+    if (!applied)
         return;
-    if (!json_get(patch, to[0]))
-        copy_member(json_get(manifest, "spec"), patch, to[0]);
-    size_t last = 0;
-    for (; last + 1 < SETTING_DEPTH && to[last + 1]; last++)
-        patch = json_ensure_object(patch, to[last]);
-    json_set_item(patch, to[last], json_copy(is));
+    cJSON *spec = json_get(applied, "spec");
+    json_remove(spec, "hooks");
+    if (json_get(spec, "updateStrategy"))
+        json_set_item(spec, "updateStrategy", statefulset_strategy(applied, NULL));
+    set_last_applied(statefulset, applied);
 }
 
-static bool is_on_delete(const cJSON *set)
-{
-    return str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete");
-}
-
-static void return_strategy(const cJSON *neoset, const cJSON *manifest, cJSON *patch)
-{
-    static const struct setting flat = {
-        {"updateStrategy", "partition"}, {"updateStrategy", "rollingUpdate", "partition"}, "0"};
-    static const struct setting nested = {{"updateStrategy", "rollingUpdate", "partition"},
-                                          {"updateStrategy", "rollingUpdate", "partition"},
-                                          "0"};
-    bool is_nested =
-        cJSON_IsNumber(json_path(neoset, "spec", "updateStrategy", "rollingUpdate", "partition", NULL));
-    if (is_on_delete(neoset) != is_on_delete(manifest))
-        json_add_str(json_add_object(patch, "updateStrategy"), "type",
-                     is_on_delete(neoset) ? "OnDelete" : "RollingUpdate");
-    if (!is_on_delete(neoset))
-        return_setting(is_nested ? &nested : &flat, neoset, manifest, patch);
-}
-
-/* Removes nothing: a NeoSet that the first release adopted never had the annotations. */
-static void return_metadata(const cJSON *neoset, const cJSON *manifest, cJSON *patch)
+/* Starts from the adopted StatefulSet's, because the NeoSet never got its tracking labels, nor any
+ * annotations if the first release adopted it. */
+static void return_metadata(const cJSON *neoset, const cJSON *adopted, cJSON *metadata)
 {
     for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
         const char *map = metadata_maps[i];
-        CLEANUP_JSON cJSON *carried = carried_metadata(neoset, map, manifest);
-        json_remove(carried, MIGRATION_HELM_POLICY); /* the adoption added it */
+        copy_member(json_get(adopted, "metadata"), metadata, map);
+        json_remove(json_get(metadata, map), STEP_ANNOTATION);
+        CLEANUP_JSON cJSON *carried = carried_metadata(neoset, map, adopted ? adopted : neoset);
+        if (adopted)
+            json_remove(carried, MIGRATION_HELM_POLICY); /* the adoption added it */
         const cJSON *member = NULL;
         cJSON_ArrayForEach (member, carried)
-            if (!str_equal(json_path_str(manifest, "metadata", map, member->string, NULL),
-                           member->valuestring))
-                copy_member(carried, json_ensure_object(json_ensure_object(patch, "metadata"), map),
-                            member->string);
+            copy_member(carried, json_ensure_object(metadata, map), member->string);
     }
 }
 
-cJSON *migration_return(const cJSON *neoset, const cJSON *manifest)
+cJSON *migration_statefulset(const cJSON *neoset, const cJSON *adopted)
 {
-    CLEANUP_JSON cJSON *patch = json_new_object();
-    for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
-        return_setting(&settings[i], neoset, manifest, patch);
-    return_strategy(neoset, manifest, patch);
-    return_metadata(neoset, manifest, patch);
-    cJSON *claims = expanded_claims(neoset, manifest);
-    if (claims)
-        json_add_item(patch, "volumeClaimTemplates", claims);
-    return patch->child ? STEAL(patch) : NULL;
+    cJSON *statefulset =
+        kube_manifest(KUBE_STATEFULSET, kube_object_namespace(neoset), kube_object_name(neoset));
+    return_metadata(neoset, adopted, json_get(statefulset, "metadata"));
+    return_last_applied(neoset, statefulset);
+    cJSON *spec = shared_spec(neoset);
+    remove_gate(json_get(spec, "template"));
+    json_add_item(spec, "updateStrategy", statefulset_strategy(neoset, adopted));
+    json_add_item(statefulset, "spec", spec);
+    return statefulset;
 }
 
-void migration_refuse_return(const cJSON *neoset, const cJSON *manifest, struct migration_list *ret)
+void migration_refuse_return(const cJSON *neoset, struct migration_list *ret)
 {
-    char ours[65], theirs[65];
     *ret = (struct migration_list){0};
-    defaults_digest_template(json_path(neoset, "spec", "template", NULL), ours);
-    defaults_digest_template(json_path(manifest, "spec", "template", NULL), theirs);
-    const char *name = kube_object_name(neoset);
-    if (strcmp(ours, theirs) != 0)
-        add(ret,
-            "the pod template has changed since the adoption (`neosetctl undo %s` restores it, if its "
-            "revision is still in the history)",
-            name);
-    int64_t start = json_int64_or(json_path(neoset, "spec", "ordinals", NULL), "start", 0);
-    int64_t was = json_int64_or(json_path(manifest, "spec", "ordinals", NULL), "start", 0);
-    if (start != was)
-        add(ret, "spec.ordinals.start changed from %" PRId64 " to %" PRId64 ", so the pod names differ", was,
-            start);
-    if (kube_object_is_deleting(neoset))
-        add(ret, "NeoSet %s is being deleted", name);
+    refuse_holders(neoset, "NeoSet", ret);
 }
 
-void migration_lost_on_return(const cJSON *neoset, struct migration_list *ret)
+static bool is_same_limit(const cJSON *a, const cJSON *b)
+{
+    CLEANUP_JSON cJSON *one = json_new_int64(1);
+    return json_equal(is_absent(a) ? one : a, is_absent(b) ? one : b);
+}
+
+void migration_lost_on_return(const cJSON *neoset, const cJSON *statefulset, struct migration_list *ret)
 {
     static const char *const fields[] = {"primary", "podDisruptionBudget"};
+    const cJSON *strategy = json_path(neoset, "spec", "updateStrategy", NULL);
     *ret = (struct migration_list){0};
+    const cJSON *hook = NULL;
+    cJSON_ArrayForEach (hook, json_path(neoset, "spec", "hooks", NULL))
+        if (!is_absent(hook))
+            add(ret, "spec.hooks.%s", hook->string);
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        if (!is_absent(json_path(neoset, "spec", "updateStrategy", fields[i], NULL)))
+        if (!is_absent(json_get(strategy, fields[i])))
             add(ret, "spec.updateStrategy.%s", fields[i]);
-    if (!is_absent(json_path(neoset, "spec", "hooks", NULL)))
-        add(ret, "spec.hooks");
+    if (json_bool_or(strategy, "pause", false) && !kube_object_annotation(neoset, NEOSET_ADOPTS_ANNOTATION))
+        add(ret, "spec.updateStrategy.pause");
+    if (!is_same_limit(
+            rollout_limit(strategy, "maxUnavailable"),
+            rollout_limit(json_path(statefulset, "spec", "updateStrategy", NULL), "maxUnavailable")))
+        add(ret, "spec.updateStrategy.maxUnavailable");
+    if (find_gate(json_path(neoset, "spec", "template", NULL)))
+        add(ret, "the template's readiness gate " NEOSET_GATE ": remove it from your manifest too");
 }
 
 bool migration_is_left_over(const cJSON *revision, const char *name)

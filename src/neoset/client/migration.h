@@ -8,6 +8,8 @@
 
 #define MIGRATION_LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 #define MIGRATION_HELM_POLICY "helm.sh/resource-policy"
+/* An annotation on a StatefulSet that an undo keeps under OnDelete until its pods have their new label. */
+#define MIGRATION_RETURNING "apps.neo.io/returning"
 
 /* Messages without full stops, in the order of the object's fields. */
 struct migration_list {
@@ -43,12 +45,12 @@ bool migration_means(const cJSON *revision, const cJSON *set);
 /* The StatefulSet's manifest backup, annotated as adopted. neoset, if not NULL, becomes its owner. */
 cJSON *migration_kept(const cJSON *statefulset, const cJSON *neoset);
 
-/* The NeoSet's changes to carry back to the StatefulSet: replicas, policies, larger volumes and, under
- * "metadata", labels and annotations. NULL if there are none. */
-cJSON *migration_return(const cJSON *neoset, const cJSON *manifest);
-/* Lists why the StatefulSet cannot be restored, such as a changed template or ordinals.start. */
-void migration_refuse_return(const cJSON *neoset, const cJSON *manifest, struct migration_list *ret);
-/* Lists the NeoSet's safeguards that a StatefulSet does not have, by field path. */
-void migration_lost_on_return(const cJSON *neoset, struct migration_list *ret);
+/* The StatefulSet that runs the NeoSet's pods. adopted is the StatefulSet that the NeoSet replaced, or NULL.
+ */
+cJSON *migration_statefulset(const cJSON *neoset, const cJSON *adopted);
+/* Lists why the NeoSet cannot be replaced. */
+void migration_refuse_return(const cJSON *neoset, struct migration_list *ret);
+/* Lists the NeoSet's settings that the result of migration_statefulset() lacks. */
+void migration_lost_on_return(const cJSON *neoset, const cJSON *statefulset, struct migration_list *ret);
 /* Whether this is an orphaned revision that the NeoSet `name` created. */
 bool migration_is_left_over(const cJSON *revision, const char *name);

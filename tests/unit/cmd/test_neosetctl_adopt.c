@@ -5,6 +5,8 @@
  * also when the command is killed at any edge of any of its steps and run again. */
 #include "set_stage.h"
 
+#include "control/step.h"
+
 #define NEOSETS "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
 #define CLAIMS "/api/v1/namespaces/default/persistentvolumeclaims"
 
@@ -119,9 +121,8 @@ static void a_statefulset_becomes_a_neoset_and_back_without_a_restart(void **sta
     assert_history(stage);
 }
 
-static void after_its_first_rollout_there_is_no_way_back(void **state)
+static void adopt_and_roll(struct stage *stage)
 {
-    struct stage *stage = *state;
     wait_for_old_pods();
     expect_run(stage, ADOPT, 0, NULL, NULL);
     stage_write(
@@ -129,13 +130,88 @@ static void after_its_first_rollout_there_is_no_way_back(void **state)
         "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1','env':[{'name':'A',"
         "'value':'<1&2>'}]}]}},'updateStrategy':{'maxUnavailable':3}}}");
     wait_until(stage, "rolled", neoset_is_complete);
-    expect_run(stage, BACK, 2, "", "has changed since the adoption (`neosetctl undo db`");
-    expect_run(stage, "undo db", 0, NULL, NULL);
-    let_pass(200);
-    wait_until(stage, "rolled back", neoset_is_complete);
+}
+
+static void after_a_rollout_it_goes_back_with_the_new_template(void **state)
+{
+    struct stage *stage = *state;
+    adopt_and_roll(stage);
     CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
+    expect_run(stage, "adopt --undo db --dry-run", 0, "spec.updateStrategy.maxUnavailable\n", NULL);
+    expect_run(stage, "adopt --undo db --dry-run -o yaml", 0, "mysql:8.1", NULL);
+    expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
+    let_pass(1500);
     assert_pods(stage, before, "StatefulSet");
+    CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
+    assert_string_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "RollingUpdate");
+    assert_string_equal(
+        json_str(json_path(set, "spec", "template", "spec", "containers", NULL)->child, "image"),
+        "mysql:8.1");
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
+}
+
+/* Its pods are Ready, so only the check in question holds the undo up. */
+static void it_waits_for_what_the_controller_still_owes(void **state)
+{
+    struct stage *stage = *state;
+    adopt_and_roll(stage);
+    stage_end(&stage->controller);
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
+    CLEANUP_FREE char *helper = xasprintf(
+        "{'metadata':{'name':'db-hook-x','labels':{'apps.neo.io/"
+        "hook-for':'db'},'ownerReferences':[{'apiVersion':"
+        "'apps.neo.io/v1alpha1','kind':'NeoSet','name':'db','uid':'%s'}]},'spec':{'containers':[{'name':'c',"
+        "'image':'i:1'}]}}",
+        json_path_str(neoset, "metadata", "uid", NULL));
+    stage_write(stage, "POST", PODS, helper);
+    expect_run(stage, "adopt --undo db --dry-run", 0, "not yet: pod db-hook-x still exists", NULL);
+    stage_write(stage, "DELETE", PODS "/db-hook-x", "{'kind':'DeleteOptions','gracePeriodSeconds':0}");
+    stage_write(stage, "PATCH", NEOSETS "/db/status", "{'status':{'updatedAvailableReplicas':2}}");
+    expect_run(stage, "adopt --undo db --dry-run", 0, "2 of 3 pods as updated and available", NULL);
+    stage_write(stage, "PATCH", NEOSETS "/db/status",
+                "{'status':{'hooks':[{'ordinal':1,'hook':'afterUpdate','state':'Due'}]}}");
+    expect_run(stage, "adopt --undo db --yes" IN_VAIN, 1, NULL,
+               "nothing was written: the hook afterUpdate of db-1 has not finished");
+    stage_write(stage, "PATCH", PODS "/db-2/status",
+                "{'status':{'conditions':[{'type':'Ready','status':'True'},{'type':'" STEP_GATE_CONDITION
+                "','status':'False'}]}}");
+    expect_run(stage, "adopt --undo db --dry-run", 0, "the readiness gate of db-2 is not True", NULL);
+    assert_pods(stage, before, "NeoSet");
+}
+
+static bool neoset_is_gone(const struct stage *stage)
+{
+    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
+    return neoset == NULL;
+}
+
+static void a_backup_from_before_a_rollout_is_not_restored(void **state)
+{
+    struct stage *stage = *state;
+    adopt_and_roll(stage);
+    stage_write(stage, "DELETE", NEOSETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Orphan'}");
+    wait_until(stage, "the NeoSet is gone", neoset_is_gone);
+    expect_run(stage, BACK, 2, NULL, "db-0 does not run the template of the manifest backup");
+    assert_null(stage_get(stage, SETS "/db"));
+}
+
+static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
+{
+    struct stage *stage = *state;
+    CLEANUP_FREE char *program = crash_program();
+    if (!program)
+        skip();
+    wait_for_old_pods();
+    expect_run(stage, ADOPT, 0, NULL, NULL);
+    stage->run.environment[3] = "NEOSET_CRASH=done:create-revision";
+    stage_run(stage, program, BACK);
+    assert_int_equal(stage->run.exit_code, -1);
+    stage->run.environment[3] = NULL;
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'revisionHistoryLimit':4}}");
+    expect_run(stage, BACK, 0, "outdated manifest backup", NULL);
+    CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
+    assert_int_equal(json_int64_or(json_get(set, "spec"), "revisionHistoryLimit", -1), 4);
 }
 
 static void what_changed_since_goes_back_with_it(void **state)
@@ -144,7 +220,7 @@ static void what_changed_since_goes_back_with_it(void **state)
     wait_for_old_pods();
     expect_run(stage, ADOPT, 0, NULL, NULL);
     stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':2}}");
-    expect_run(stage, BACK, 0, "{\"replicas\":2}", NULL);
+    expect_run(stage, BACK, 0, "the same 2 pods, none restarted", NULL);
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
     assert_int_equal(json_int64_or(json_get(set, "spec"), "replicas", -1), 2);
     assert_string_equal(json_path_str(set, "metadata", "labels", "app.kubernetes.io/instance", NULL), "x");
@@ -476,8 +552,9 @@ static void what_still_names_the_statefulset_that_is_gone_names_it_no_more(void 
     stage_write(stage, "PATCH", PODS "/db-1", patch);
     expect_run(stage, ADOPT, 0, "db-1: removed the owner reference to the deleted StatefulSet", NULL);
     assert_pods(stage, before, "NeoSet");
-    /* Nobody kept the manifest: somebody else deleted the StatefulSet. */
-    expect_run(stage, BACK, 2, "", "there is no manifest backup of StatefulSet db.");
+    /* Another client deleted the StatefulSet, so it has no manifest backup. */
+    expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
+    assert_pods(stage, before, "StatefulSet");
 }
 
 static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
@@ -553,6 +630,7 @@ static void a_neoset_that_was_there_before_is_not_touched(void **state)
         "{'containers':[{'name':'c','image':'i:1'}]}}}}");
     expect_run(stage, ADOPT, 2, "",
                "NeoSet db already exists and was not created by adopting StatefulSet db");
+    expect_run(stage, BACK, 2, "", "StatefulSet db exists beside NeoSet db");
 }
 
 /* --- killed at each edge -------------------------------------------------------------------------------- */
@@ -621,7 +699,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         stage_test(a_statefulset_becomes_a_neoset_and_back_without_a_restart),
-        stage_test(after_its_first_rollout_there_is_no_way_back),
+        stage_test(after_a_rollout_it_goes_back_with_the_new_template),
+        stage_test(it_waits_for_what_the_controller_still_owes),
+        stage_test(a_backup_from_before_a_rollout_is_not_restored),
+        stage_test(a_neoset_that_changes_after_a_kill_is_saved_again),
         stage_test(what_changed_since_goes_back_with_it),
         stage_test(a_statefulset_without_volumes_goes_there_and_back),
         stage_test(the_plan_names_each_pvc_that_will_be_expanded),

@@ -243,25 +243,40 @@ static void it_is_created_again_without_what_the_server_gives(void **state)
     assert_string_equal(text, expected);
 }
 
+static void change(cJSON *object, const char *text)
+{
+    CLEANUP_JSON cJSON *patch = parse(text);
+    merge(object, patch);
+}
+
+/* Frees actual. */
+static void expect_patch(cJSON *actual, const char *text)
+{
+    CLEANUP_JSON cJSON *wanted = parse(text);
+    assert_non_null(actual);
+    CLEANUP_FREE char *is = json_print_sorted(actual), *expected = json_print_sorted(wanted);
+    json_delete(actual);
+    assert_string_equal(is, expected);
+}
+
+static void expect_member(const cJSON *set, const char *key, const char *text)
+{
+    expect_patch(json_copy(json_path(set, "spec", key, NULL)), text);
+}
+
 static void replicas_and_grown_claims_go_back_with_it(void **state)
 {
     (void)state;
     CLEANUP_JSON cJSON *set = parse(whole);
     CLEANUP_JSON cJSON *neoset = migration_neoset(set);
-    assert_null(migration_return(neoset, set));
     json_set_item(json_get(neoset, "spec"), "replicas", json_new_int64(0));
     json_set_str(json_path(json_path(neoset, "spec", "volumeClaimTemplates", NULL)->child, "spec",
                            "resources", "requests", NULL),
                  "storage", "2Gi");
-    CLEANUP_JSON cJSON *patch = migration_return(neoset, set);
-    CLEANUP_JSON cJSON *kept = keep(set);
-    CLEANUP_FREE char *text = json_print(patch);
-    json_set_str(json_path(kept, "metadata", "annotations", NULL), "apps.neo.io/return", text);
-    CLEANUP_JSON cJSON *made = backup_recreation(kept);
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, set);
     assert_int_equal(json_int64_or(json_get(made, "spec"), "replicas", -1), 0);
     const cJSON *claim = json_path(made, "spec", "volumeClaimTemplates", NULL)->child;
     assert_string_equal(json_path_str(claim, "spec", "resources", "requests", "storage", NULL), "2Gi");
-    assert_string_equal(json_path_str(claim, "status", "phase", NULL), "Pending");
 }
 
 /* The server leaves the field out of a set that asks for no volumes. */
@@ -271,41 +286,76 @@ static void a_set_without_volumes_goes_back_too(void **state)
     CLEANUP_JSON cJSON *set = parse(whole);
     json_remove(json_get(set, "spec"), "volumeClaimTemplates");
     CLEANUP_JSON cJSON *neoset = migration_neoset(set);
-    assert_null(migration_return(neoset, set));
-    json_set_item(json_get(neoset, "spec"), "replicas", json_new_int64(5));
-    CLEANUP_JSON cJSON *patch = migration_return(neoset, set);
-    CLEANUP_FREE char *text = json_print(patch);
-    assert_string_equal(text, "{\"replicas\":5}");
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, set);
+    assert_int_equal(cJSON_GetArraySize(json_path(made, "spec", "volumeClaimTemplates", NULL)), 0);
 }
 
-static void there_is_no_way_back_from_another_template_or_other_names(void **state)
+static void the_statefulset_has_the_current_template_and_ordinals(void **state)
 {
     (void)state;
-    static const struct {
-        const char *patch, *refusal;
-    } table[] = {
-        {"{}", NULL},
-        {"{'spec':{'replicas':9,'minReadySeconds':0,'updateStrategy':{'partition':0}}}", NULL},
-        /* What the server would put in by itself. */
-        {"{'spec':{'template':{'spec':{'restartPolicy':'Always','dnsPolicy':'ClusterFirst'}}}}", NULL},
-        {"{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1'}]}}}}",
-         "has changed since the adoption"},
-        {"{'spec':{'template':{'metadata':{'annotations':{'a':'b'}}}}}", "has changed since the adoption"},
-        {"{'spec':{'ordinals':{'start':0}}}", "spec.ordinals.start changed from 2 to 0"},
-        {"{'metadata':{'deletionTimestamp':'" OLD "'}}", "is being deleted"},
-    };
-    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-        CLEANUP_JSON cJSON *set = parse(whole);
-        CLEANUP_JSON cJSON *neoset = migration_neoset(set);
-        CLEANUP_JSON cJSON *patch = parse(table[i].patch);
-        merge(neoset, patch);
-        struct migration_list list;
-        migration_refuse_return(neoset, set, &list);
-        CLEANUP_FREE char *text = migration_list_text(&list);
-        if (table[i].refusal ? list.count != 1 || !strstr(text, table[i].refusal) : list.count != 0)
-            fail_msg("%s: %zu: %s", table[i].patch, list.count, text);
-        migration_list_done(&list);
-    }
+    CLEANUP_JSON cJSON *set = parse(whole);
+    CLEANUP_JSON cJSON *neoset = migration_neoset(set);
+    change(neoset, "{'spec':{'ordinals':{'start':7},'template':{'spec':{'containers':[{'name':'db','image':"
+                   "'mysql:8.1'}]}}}}");
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, set);
+    expect_member(made, "ordinals", "{'start':7}");
+    expect_member(
+        made, "template",
+        "{'metadata':{'labels':{'app':'db'}},'spec':{'containers':[{'name':'db','image':'mysql:8.1'}]}}");
+    assert_string_equal(kube_object_label(made, "app.kubernetes.io/instance"), "x");
+    assert_null(kube_object_annotation(made, "apps.neo.io/adopts"));
+}
+
+static void what_only_a_neoset_has_is_left_out_and_named(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *neoset = parse(
+        "{'kind':'NeoSet','metadata':{'name':'db','namespace':'prod','annotations':{'helm.sh/"
+        "resource-policy':"
+        "'keep'}},'spec':{'hooks':{'afterUpdate':{'template':{}}},'updateStrategy':{'type':'InPlace','pause':"
+        "true,"
+        "'maxUnavailable':'50%','podDisruptionBudget':'db','primary':{'update':'Last'}},'template':{'spec':{"
+        "'readinessGates':[{'conditionType':'" NEOSET_GATE "'},{'conditionType':'a.b/c'}]}}}}");
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
+    expect_patch(
+        json_copy(json_get(made, "spec")),
+        "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':0}},'template':{'spec':{"
+        "'readinessGates':[{'conditionType':'a.b/c'}]}},'volumeClaimTemplates':[]}");
+    assert_string_equal(kube_object_annotation(made, "helm.sh/resource-policy"), "keep");
+    struct migration_list lost;
+    migration_lost_on_return(neoset, made, &lost);
+    CLEANUP_FREE char *text = migration_list_text(&lost);
+    migration_list_done(&lost);
+    assert_string_equal(text, "spec.hooks.afterUpdate; spec.updateStrategy.primary; "
+                              "spec.updateStrategy.podDisruptionBudget; spec.updateStrategy.pause; "
+                              "spec.updateStrategy.maxUnavailable; the template's readiness gate " NEOSET_GATE
+                              ": remove it from your manifest too");
+}
+
+static void the_last_applied_configuration_becomes_that_of_a_statefulset(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *neoset = parse("{'metadata':{'name':'db','annotations':{}},'spec':{'template':{}}}");
+    json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED,
+                 "{\"kind\":\"NeoSet\",\"spec\":{\"hooks\":{},\"updateStrategy\":{\"partition\":1}}}");
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
+    expect_patch(
+        parse(kube_object_annotation(made, MIGRATION_LAST_APPLIED)),
+        "{'apiVersion':'apps/v1','kind':'StatefulSet','spec':{'updateStrategy':{'type':'RollingUpdate',"
+        "'rollingUpdate':{'partition':1}}}}");
+}
+
+static void a_neoset_that_would_not_stay_deleted_is_refused(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *neoset =
+        parse("{'metadata':{'finalizers':['a.b/c'],'ownerReferences':[{'kind':'Operator','name':'boss'}]}}");
+    struct migration_list list;
+    migration_refuse_return(neoset, &list);
+    CLEANUP_FREE char *text = migration_list_text(&list);
+    migration_list_done(&list);
+    assert_string_equal(text, "metadata.ownerReferences: the NeoSet is owned by Operator boss, which would "
+                              "recreate it; metadata.finalizers: a.b/c would block deletion of the NeoSet");
 }
 
 /* --- revisions ------------------------------------------------------------------------------------------ */
@@ -397,17 +447,16 @@ static void policies_that_were_changed_go_back_with_it(void **state)
         parse("{'spec':{'minReadySeconds':4,'updateStrategy':{'type':'RollingUpdate'},"
               "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Delete','whenScaled':'Delete'}}}");
     CLEANUP_JSON cJSON *neoset =
-        parse("{'spec':{'replicas':1,'revisionHistoryLimit':3,'podManagementPolicy':'Parallel',"
+        parse("{'metadata':{'name':'db'},'spec':{'template':{},'revisionHistoryLimit':3,'podManagementPolicy'"
+              ":'Parallel',"
               "'updateStrategy':{'type':'InPlace','partition':2,'maxUnavailable':1},"
               "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}}}");
-    CLEANUP_JSON cJSON *wanted =
-        parse("{'minReadySeconds':0,'revisionHistoryLimit':3,'podManagementPolicy':'Parallel',"
-              "'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':2}},"
-              "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}}");
-    CLEANUP_JSON cJSON *patch = migration_return(neoset, set);
-    assert_non_null(patch);
-    CLEANUP_FREE char *text = json_print_sorted(patch), *expected = json_print_sorted(wanted);
-    assert_string_equal(text, expected);
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, set);
+    expect_patch(
+        json_copy(json_get(made, "spec")),
+        "{'template':{},'volumeClaimTemplates':[],'revisionHistoryLimit':3,'podManagementPolicy':'Parallel',"
+        "'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':2}},"
+        "'persistentVolumeClaimRetentionPolicy':{'whenDeleted':'Retain','whenScaled':'Delete'}}");
 }
 
 /* The server leaves out what is 0. */
@@ -426,20 +475,10 @@ static void what_is_taken_off_a_set_on_its_way_out_stays_off(void **state)
     assert_true(json_equal(json_get(made, "spec"), spec));
 }
 
-static void change(cJSON *object, const char *text)
+static void expect_strategy(const cJSON *neoset, const cJSON *adopted, const char *text)
 {
-    CLEANUP_JSON cJSON *patch = parse(text);
-    merge(object, patch);
-}
-
-/* Frees actual. */
-static void expect_patch(cJSON *actual, const char *text)
-{
-    CLEANUP_JSON cJSON *wanted = parse(text);
-    assert_non_null(actual);
-    CLEANUP_FREE char *is = json_print_sorted(actual), *expected = json_print_sorted(wanted);
-    json_delete(actual);
-    assert_string_equal(is, expected);
+    CLEANUP_JSON cJSON *made = migration_statefulset(neoset, adopted);
+    expect_member(made, "updateStrategy", text);
 }
 
 static void the_strategy_carries_over_in_both_directions(void **state)
@@ -451,15 +490,13 @@ static void the_strategy_carries_over_in_both_directions(void **state)
     expect_patch(migration_neoset_patch(neoset, set),
                  "{'spec':{'updateStrategy':{'partition':null,'maxUnavailable':null}}}");
     change(set, "{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}}}");
-    expect_patch(migration_return(neoset, set),
-                 "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':1}}}");
+    expect_strategy(neoset, set, "{'type':'RollingUpdate','rollingUpdate':{'partition':1}}");
     CLEANUP_JSON cJSON *on_delete = migration_neoset(set), *rolling = parse(whole);
-    assert_null(migration_return(on_delete, set));
-    expect_patch(migration_return(on_delete, rolling), "{'updateStrategy':{'type':'OnDelete'}}");
+    expect_strategy(on_delete, rolling, "{'type':'OnDelete'}");
     json_set_item(json_get(neoset, "spec"), "updateStrategy",
                   parse("{'partition':2,'rollingUpdate':{'partition':null}}"));
-    expect_patch(migration_return(neoset, set),
-                 "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':2}}}");
+    expect_strategy(neoset, rolling,
+                    "{'type':'RollingUpdate','rollingUpdate':{'partition':2,'maxUnavailable':2}}");
 }
 
 static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **state)
@@ -501,7 +538,10 @@ int main(void)
         cmocka_unit_test(it_is_created_again_without_what_the_server_gives),
         cmocka_unit_test(replicas_and_grown_claims_go_back_with_it),
         cmocka_unit_test(a_set_without_volumes_goes_back_too),
-        cmocka_unit_test(there_is_no_way_back_from_another_template_or_other_names),
+        cmocka_unit_test(the_statefulset_has_the_current_template_and_ordinals),
+        cmocka_unit_test(what_only_a_neoset_has_is_left_out_and_named),
+        cmocka_unit_test(the_last_applied_configuration_becomes_that_of_a_statefulset),
+        cmocka_unit_test(a_neoset_that_would_not_stay_deleted_is_refused),
         cmocka_unit_test(revisions_are_known_by_what_they_mean_and_by_their_names),
         cmocka_unit_test(pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision),
         cmocka_unit_test(policies_that_were_changed_go_back_with_it),

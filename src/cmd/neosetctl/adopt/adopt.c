@@ -113,16 +113,6 @@ static int create_neoset(struct adoption *adoption, const cJSON *statefulset, st
     return adoption_send(adoption, request, &again, err);
 }
 
-static int drop_kept(struct adoption *adoption, const cJSON *kept, struct error **err)
-{
-    bool again = false;
-    return adoption_send(
-        adoption,
-        adoption_step(adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(kept), kept, "drop-kept",
-                      xasprintf("outdated manifest backup %s deleted", kube_object_name(kept))),
-        &again, err);
-}
-
 static int keep_statefulset(struct adoption *adoption, const cJSON *proof, const cJSON *neoset,
                             bool *ret_again, struct error **err)
 {
@@ -199,8 +189,10 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
     int r = check(adoption, sight, err);
     if (r < 0)
         return r;
-    if (sight->kept && backup_is_of(sight->kept, sight->set))
-        return drop_kept(adoption, sight->kept, err);
+    if (sight->kept != sight->original || backup_is_of(sight->kept, sight->set))
+        return adoption_drop_backup(
+            adoption, sight->kept,
+            xasprintf("outdated manifest backup %s deleted", kube_object_name(sight->kept)), err);
     char *phrase = set_not_quiet(adoption, sight);
     if (phrase) {
         *ret = adoption_wait(adoption, phrase);
@@ -336,7 +328,7 @@ static void say_adopted(const struct adoption *adoption)
     const char *name = adoption->wanted->name;
     adoption_say(adoption,
                  adoption->has_written
-                     ? "neoset/%s adopted; to undo before its first rollout: neosetctl adopt --undo %s -n %s"
+                     ? "neoset/%s adopted; to undo: neosetctl adopt --undo %s -n %s"
                      : "neoset/%s has been adopted already; to undo: neosetctl adopt --undo %s -n %s",
                  name, name, adoption->wanted->server->namespace);
 }

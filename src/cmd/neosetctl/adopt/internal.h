@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Shared by the files of `neosetctl adopt`. adopt.c adopts, undo.c restores the StatefulSet, claims.c handles
- * the PVCs, and read.c reads the cluster and builds the steps. */
+ * Shared by the files of `neosetctl adopt`. adopt.c adopts, undo.c replaces the NeoSet with a StatefulSet,
+ * handover.c gives that StatefulSet its pods, claims.c handles the PVCs, and read.c reads the cluster and
+ * builds the steps. */
 #pragma once
 
 #include "cmd/neosetctl/adopt/adopt.h"
@@ -31,12 +32,13 @@ struct adoption {
 
 /* A snapshot of the cluster. */
 struct sight {
-    cJSON *set;           /* the StatefulSet, or NULL */
-    cJSON *neo;           /* the NeoSet, or NULL */
-    cJSON *pods;          /* array of the pods that match the selector */
-    int64_t pods_boot_us; /* when the pods were listed */
-    cJSON *revisions;     /* array of all ControllerRevisions in the namespace */
-    const cJSON *kept;    /* in revisions: the newest backup that an adoption of this name made, or NULL */
+    cJSON *set;            /* the StatefulSet, or NULL */
+    cJSON *neo;            /* the NeoSet, or NULL */
+    cJSON *pods;           /* array of the pods that match the selector */
+    int64_t pods_boot_us;  /* when the pods were listed */
+    cJSON *revisions;      /* array of all ControllerRevisions in the namespace */
+    const cJSON *original; /* in revisions: the newest backup that an adoption of this name made, or NULL */
+    const cJSON *kept;     /* in revisions: the backup that an undo made, or else `original` */
 };
 int sight_read(const struct adoption *adoption, struct sight *ret, struct error **err);
 void sight_done(struct sight *sight);
@@ -69,6 +71,9 @@ struct step_request *adoption_step(const struct adoption *adoption, enum step_ki
 int adoption_send(struct adoption *adoption, struct step_request *request, bool *ret_again,
                   struct error **err);
 
+/* Deletes a manifest backup. Takes ownership of reason. */
+int adoption_drop_backup(struct adoption *adoption, const cJSON *backup, char *reason, struct error **err);
+
 /* Dry-runs a create, and reads the API server's clock from the response. The caller frees *ret. */
 int adoption_try_create(struct adoption *adoption, enum kube_resource resource, const cJSON *object,
                         cJSON **ret, struct error **err);
@@ -87,6 +92,11 @@ int adoption_plan_there(struct adoption *adoption, struct error **err);
 int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct error **err);
 int adoption_plan_back(struct adoption *adoption, struct error **err);
 int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct error **err);
+
+/* One pass of an undo while neither set exists, and one while the new StatefulSet and a backup do. */
+int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err);
+int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
+                    struct error **err);
 
 /* A row of the printed plan. */
 struct plan_row {

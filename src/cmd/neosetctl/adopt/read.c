@@ -25,14 +25,15 @@ static int get(const struct adoption *adoption, enum kube_resource resource, cJS
     return r;
 }
 
-static const cJSON *find_kept(const struct sight *sight, const char *name)
+static const cJSON *find_backup(const struct sight *sight, const char *name, bool is_of_undo)
 {
     const cJSON *found = NULL;
     const cJSON *revision = NULL;
     cJSON_ArrayForEach (revision, sight->revisions) {
         if (!kube_object_label(revision, BACKUP_LABEL) || kube_object_is_deleting(revision) ||
             !str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name) ||
-            !backup_manifest(revision))
+            !backup_manifest(revision) ||
+            (kube_object_annotation(revision, BACKUP_NEOSET_VERSION) != NULL) != is_of_undo)
             continue;
         bool is_of_set = str_equal(kube_object_label(revision, BACKUP_LABEL), kube_object_uid(sight->set));
         if (!found || is_of_set || kube_object_created_us(revision) > kube_object_created_us(found))
@@ -55,7 +56,9 @@ int sight_read(const struct adoption *adoption, struct sight *ret, struct error 
                      err);
     if (r < 0)
         return r;
-    ret->kept = find_kept(ret, adoption->wanted->name);
+    ret->original = find_backup(ret, adoption->wanted->name, false);
+    const cJSON *of_undo = find_backup(ret, adoption->wanted->name, true);
+    ret->kept = of_undo ? of_undo : ret->original;
     const cJSON *owner = ret->set ? ret->set : (ret->neo ? ret->neo : backup_manifest(ret->kept));
     CLEANUP_FREE char *selector = selector_print(json_path(owner, "spec", "selector", NULL));
     if (!selector) {
@@ -174,6 +177,15 @@ int adoption_send(struct adoption *adoption, struct step_request *request, bool 
     if (r == 0 && !*ret_again)
         adoption_say(adoption, "%s", reason);
     return r;
+}
+
+int adoption_drop_backup(struct adoption *adoption, const cJSON *backup, char *reason, struct error **err)
+{
+    bool again = false;
+    return adoption_send(adoption,
+                         adoption_step(adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(backup), backup,
+                                       "drop-kept", reason),
+                         &again, err);
 }
 
 int adoption_release(struct adoption *adoption, const struct sight *sight, const char *kind, const char *uid,

@@ -1,49 +1,164 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `adopt --undo`: deletes the NeoSet, orphaning its pods, and recreates the StatefulSet from its manifest
- * backup. */
+ * `adopt --undo`: derives a StatefulSet from the NeoSet, saves it as a manifest backup, and deletes the
+ * NeoSet, orphaning its pods. handover.c continues from the backup. */
 #include "cmd/neosetctl/adopt/internal.h"
 
-#include "base/time_text.h"
+#include "cmd/neosetctl/managers.h"
 #include "cmd/neosetctl/yaml.h"
-#include "neoset/model/cache/object.h"
 
 #include <inttypes.h>
 
-/* The pods' revision under the StatefulSet. Its controller would restart a pod with any other revision
- * label. */
-static const char *old_revision(const struct sight *sight)
+static int not_found(const struct adoption *adoption, struct error **err)
 {
-    return json_path_str(backup_manifest(sight->kept), "status", "updateRevision", NULL);
+    return error_set(err, ERROR_NOT_FOUND,
+                     "no NeoSet %s in namespace %s, and no manifest backup of an adopted StatefulSet",
+                     adoption->wanted->name, adoption->wanted->server->namespace);
 }
 
-static int nothing_kept(const struct adoption *adoption, const struct sight *sight, struct error **err)
+/* The StatefulSet to create, or NULL if there is neither a NeoSet nor a backup. The caller frees it. */
+static cJSON *statefulset_of(const struct sight *sight)
 {
-    const char *name = adoption->wanted->name;
-    const char *namespace = adoption->wanted->server->namespace;
-    if (!sight->neo)
-        return error_set(err, ERROR_NOT_FOUND,
-                         "no NeoSet %s in namespace %s, and no manifest backup of an adopted StatefulSet",
-                         name, namespace);
-    return error_set(err, ERROR_REFUSED,
-                     "NeoSet %s in namespace %s: there is no manifest backup of StatefulSet %s. Either it "
-                     "was not adopted, or the ControllerRevision with the backup was deleted",
-                     name, namespace, name);
+    return sight->neo ? migration_statefulset(sight->neo, backup_manifest(sight->original))
+                      : backup_recreation(sight->kept);
+}
+
+/* --- checks --------------------------------------------------------------------------------------------- */
+
+static int check(const struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    struct migration_list refusals;
+    migration_refuse_return(sight->neo, &refusals);
+    CLEANUP_FREE char *text = migration_list_text(&refusals);
+    size_t count = refusals.count;
+    migration_list_done(&refusals);
+    if (count == 0)
+        return 0;
+    return error_set(err, ERROR_REFUSED, "NeoSet %s cannot become a StatefulSet: %s", adoption->wanted->name,
+                     text);
+}
+
+/* The revision of the adopted StatefulSet, if the adoption is unfinished and the NeoSet still has that
+ * template. Otherwise NULL. Such a NeoSet has changed no pod, and may have no status. */
+static const char *untouched_revision(const struct sight *sight)
+{
+    const char *name = json_path_str(backup_manifest(sight->original), "status", "updateRevision", NULL);
+    bool is_untouched = kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION) &&
+                        migration_means(sight_revision(sight, name), sight->neo);
+    return is_untouched ? name : NULL;
+}
+
+/* The revision label of the pods that run the NeoSet's template. */
+static const char *revision_of(const struct sight *sight)
+{
+    const char *untouched = untouched_revision(sight);
+    return untouched ? untouched : json_path_str(sight->neo, "status", "updateRevisionName", NULL);
+}
+
+/* What neoset-controller still owes the pods, although they are Ready and have the revision's label. */
+static char *unfinished_update(const struct sight *sight)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods) {
+        /* The Ready condition follows the gate with a delay, and nothing would set it True again. */
+        if (kube_object_is_controlled_by(pod, kube_object_uid(sight->neo)) &&
+            kube_object_condition(pod, NEOSET_GATE) && !kube_object_condition_is_true(pod, NEOSET_GATE))
+            return xasprintf("the readiness gate of %s is not True", kube_object_name(pod));
+    }
+    const cJSON *status = json_get(sight->neo, "status");
+    const cJSON *hook = cJSON_GetArrayItem(json_get(status, "hooks"), 0);
+    if (hook)
+        return xasprintf("the hook %s of %s-%" PRId64 " has not finished",
+                         json_str(hook, "hook") ? json_str(hook, "hook") : "?", kube_object_name(sight->neo),
+                         json_int64_or(hook, "ordinal", 0));
+    int64_t replicas = json_int64_or(json_get(sight->neo, "spec"), "replicas", 1);
+    int64_t available = json_int64_or(status, "updatedAvailableReplicas", 0);
+    if (available < replicas)
+        return xasprintf("neoset-controller reports %" PRId64 " of %" PRId64 " pods as updated and available",
+                         available, replicas);
+    return NULL;
+}
+
+/* Nothing would delete an orphaned hook or prefetch pod. */
+static int find_helper_pod(const struct adoption *adoption, const struct sight *sight, char **ret_phrase,
+                           struct error **err)
+{
+    static const char *const labels[] = {NEOSET_HOOK_LABEL, NEOSET_PREFETCH_LABEL};
+    struct ctl_server *server = adoption->wanted->server;
+    for (size_t i = 0; i < ARRAY_SIZE(labels); i++) {
+        CLEANUP_FREE char *selector = xasprintf("%s=%s", labels[i], adoption->wanted->name);
+        CLEANUP_JSON cJSON *pods = NULL;
+        int r = ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, err);
+        if (r < 0)
+            return r;
+        const cJSON *pod = NULL;
+        cJSON_ArrayForEach (pod, pods) {
+            if (kube_object_is_deleting(pod) || !kube_object_is_owned_by(pod, kube_object_uid(sight->neo)))
+                continue;
+            *ret_phrase = xasprintf("pod %s still exists; delete it if neoset-controller is not running",
+                                    kube_object_name(pod));
+            return 0;
+        }
+    }
+    return 0;
+}
+
+/* Sets *ret_phrase to why the NeoSet cannot be deleted yet, or to NULL. The caller frees it. During an
+ * unfinished adoption some pods have no owner yet, so only terminating pods are waited for. */
+static int find_obstacle(const struct adoption *adoption, const struct sight *sight, char **ret_phrase,
+                         struct error **err)
+{
+    *ret_phrase = NULL;
+    if (untouched_revision(sight)) {
+        const cJSON *pod = NULL;
+        cJSON_ArrayForEach (pod, sight->pods)
+            if (!*ret_phrase && kube_object_is_deleting(pod))
+                *ret_phrase = xasprintf("%s is terminating", kube_object_name(pod));
+        return 0;
+    }
+    const char *revision = revision_of(sight);
+    *ret_phrase = adoption_not_quiet(adoption, sight->neo, sight, revision);
+    if (!*ret_phrase && !migration_means(sight_revision(sight, revision), sight->neo))
+        *ret_phrase = xstrdup("the NeoSet's template has no revision yet");
+    if (!*ret_phrase)
+        *ret_phrase = unfinished_update(sight);
+    return *ret_phrase ? 0 : find_helper_pod(adoption, sight, ret_phrase, err);
+}
+
+/* *ret_created is the StatefulSet as the API server would store it. The caller frees it. */
+static int dry_run(struct adoption *adoption, const struct sight *sight, cJSON **ret_created,
+                   struct error **err)
+{
+    CLEANUP_JSON cJSON *statefulset = statefulset_of(sight);
+    CLEANUP_JSON cJSON *deleted = NULL;
+    int r = adoption_try_create(adoption, KUBE_STATEFULSET, statefulset, ret_created, err);
+    return r < 0 ? r : adoption_try_delete(adoption, KUBE_NEOSET, sight->neo, &deleted, err);
 }
 
 /* --- deleting the NeoSet -------------------------------------------------------------------------------- */
+
+/* Both sets exist. Only a NeoSet that is waiting to adopt has nothing to lose: any other may own PVCs, even
+ * without pods. */
+static int check_unused(const struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const char *name = adoption->wanted->name;
+    if (kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION) &&
+        pods_count_owned(sight->pods, kube_object_uid(sight->neo)) == 0)
+        return 0;
+    return error_set(err, ERROR_REFUSED,
+                     "StatefulSet %s exists beside NeoSet %s. If the NeoSet is the one in use, run `kubectl "
+                     "delete statefulset %s -n %s --cascade=orphan`, then this command again",
+                     name, name, name, adoption->wanted->server->namespace);
+}
 
 /* The StatefulSet still owns its pods, so delete the NeoSet with its dependents. Its revisions must not be
  * orphaned, or the StatefulSet controller would adopt them. */
 static int drop_neoset(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
-    int owned = pods_count_owned(sight->pods, kube_object_uid(sight->neo));
-    if (owned > 0)
-        return error_set(err, ERROR_REFUSED,
-                         "StatefulSet %s and NeoSet %s both own pods (the NeoSet owns %d): decide which one "
-                         "to keep; nothing was written",
-                         name, name, owned);
+    int r = check_unused(adoption, sight, err);
+    if (r < 0)
+        return r;
     struct step_request *request =
         adoption_step(adoption, STEP_DELETE, KUBE_NEOSET, name, sight->neo, "drop-neoset",
                       xasprintf("NeoSet %s deleted: it had no pods yet", name));
@@ -53,76 +168,25 @@ static int drop_neoset(struct adoption *adoption, const struct sight *sight, str
     return adoption_send(adoption, request, &again, err);
 }
 
-static int check(const struct adoption *adoption, const struct sight *sight, struct error **err)
-{
-    if (!sight->kept)
-        return nothing_kept(adoption, sight, err);
-    struct migration_list refusals;
-    migration_refuse_return(sight->neo, backup_manifest(sight->kept), &refusals);
-    CLEANUP_FREE char *text = migration_list_text(&refusals);
-    size_t count = refusals.count;
-    migration_list_done(&refusals);
-    if (count == 0)
-        return 0;
-    return error_set(err, ERROR_REFUSED, "cannot undo the adoption of NeoSet %s: %s", adoption->wanted->name,
-                     text);
-}
-
-/* Why the NeoSet cannot be deleted yet, or NULL. During an unfinished adoption some pods have no owner yet,
- * so only terminating pods are waited for. */
-static char *neo_not_quiet(const struct adoption *adoption, const struct sight *sight)
-{
-    if (!kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION))
-        return adoption_not_quiet(adoption, sight->neo, sight,
-                                  json_path_str(sight->neo, "status", "updateRevisionName", NULL));
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods)
-        if (kube_object_is_deleting(pod))
-            return xasprintf("%s is terminating", kube_object_name(pod));
-    return NULL;
-}
-
-/* The value of the BACKUP_RETURN annotation: what has changed since the adoption, or "". The caller frees
- * it. */
-static char *return_text(const struct sight *sight)
-{
-    CLEANUP_JSON cJSON *patch = migration_return(sight->neo, backup_manifest(sight->kept));
-    return patch ? json_print_sorted(patch) : xstrdup("");
-}
-
-/* The StatefulSet to create. The caller frees it. */
-static cJSON *statefulset_of(const struct sight *sight)
-{
-    CLEANUP_JSON cJSON *kept = json_copy(sight->kept);
-    CLEANUP_FREE char *text = sight->neo ? return_text(sight) : NULL;
-    if (text)
-        json_set_str(json_ensure_object(json_get(kept, "metadata"), "annotations"), BACKUP_RETURN, text);
-    return backup_recreation(kept);
-}
-
-static int prove(struct adoption *adoption, const struct sight *sight, struct error **err)
+/* The backup has the NeoSet's uid. Its status names the label of the pods that run its template. */
+static int back_up(struct adoption *adoption, const struct sight *sight, const cJSON *created,
+                   bool *ret_again, struct error **err)
 {
     CLEANUP_JSON cJSON *statefulset = statefulset_of(sight);
-    CLEANUP_JSON cJSON *answered = NULL;
-    CLEANUP_JSON cJSON *proof = NULL;
-    ENSURE(statefulset != NULL);
-    int r = adoption_try_create(adoption, KUBE_STATEFULSET, statefulset, &answered, err);
-    if (r == 0)
-        r = adoption_try_delete(adoption, KUBE_NEOSET, sight->neo, &proof, err);
-    return r;
-}
-
-static int note_return(struct adoption *adoption, const struct sight *sight, const char *text,
-                       struct error **err)
-{
+    cJSON *metadata = json_get(statefulset, "metadata");
+    json_add_str(metadata, "uid", kube_object_uid(sight->neo));
+    cJSON *managers = managers_after_undo(created, sight->neo, backup_manifest(sight->original));
+    if (managers)
+        json_add_item(metadata, "managedFields", managers);
+    json_add_str(json_add_object(statefulset, "status"), "updateRevision", revision_of(sight));
+    CLEANUP_FREE char *name = backup_name(statefulset);
     struct step_request *request = adoption_step(
-        adoption, STEP_PATCH, KUBE_REVISION, kube_object_name(sight->kept), sight->kept, "return",
-        xasprintf("changes since the adoption saved in the manifest backup: %s", *text ? text : "nothing"));
-    request->body = json_new_object();
-    cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
-    json_add_item(annotations, BACKUP_RETURN, *text ? json_new_str(text) : cJSON_CreateNull());
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
+        adoption, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, "keep",
+        xasprintf("manifest of StatefulSet %s saved as ControllerRevision %s", adoption->wanted->name, name));
+    request->body = migration_kept(statefulset, sight->neo);
+    json_add_str(json_path(request->body, "metadata", "annotations", NULL), BACKUP_NEOSET_VERSION,
+                 kube_object_version(sight->neo));
+    return adoption_send(adoption, request, ret_again, err);
 }
 
 static int orphan_delete(struct adoption *adoption, const struct sight *sight, struct error **err)
@@ -136,6 +200,8 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, s
     return adoption_send(adoption, request, &again, err);
 }
 
+/* The delete requires the resourceVersion that the backup was derived from. So an earlier run's delete can no
+ * longer succeed once its backup is outdated. */
 static int let_go(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                   struct error **err)
 {
@@ -145,22 +211,29 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
     int r = check(adoption, sight, err);
     if (r < 0)
         return r;
-    char *phrase = neo_not_quiet(adoption, sight);
-    if (phrase) {
+    const char *saved = kube_object_annotation(sight->kept, BACKUP_NEOSET_VERSION);
+    if (saved &&
+        !(backup_is_of(sight->kept, sight->neo) && str_equal(saved, kube_object_version(sight->neo))))
+        return adoption_drop_backup(
+            adoption, sight->kept,
+            xasprintf("outdated manifest backup %s deleted", kube_object_name(sight->kept)), err);
+    char *phrase = NULL;
+    r = find_obstacle(adoption, sight, &phrase, err);
+    if (phrase)
         *ret = adoption_wait(adoption, phrase);
-        return 0;
-    }
-    CLEANUP_FREE char *text = return_text(sight);
-    const char *noted = kube_object_annotation(sight->kept, BACKUP_RETURN);
-    if (strcmp(text, noted ? noted : "") != 0)
-        return note_return(adoption, sight, text, err);
-    r = prove(adoption, sight, err);
+    if (r < 0 || phrase)
+        return r;
+    CLEANUP_JSON cJSON *created = NULL;
+    r = dry_run(adoption, sight, &created, err);
     if (r == -ERROR_CONFLICT) {
         if (err)
             error_free(STEAL(*err));
         return 0;
     }
-    if (r < 0 || adoption_is_outdated(adoption, sight))
+    bool again = false;
+    if (r == 0 && !saved)
+        r = back_up(adoption, sight, created, &again, err);
+    if (r < 0 || again || adoption_is_outdated(adoption, sight))
         return r;
     return orphan_delete(adoption, sight, err);
 }
@@ -179,127 +252,7 @@ static int leaving(struct adoption *adoption, const cJSON *owner, const struct s
     return 0;
 }
 
-/* --- while neither owner exists ------------------------------------------------------------------------- */
-
-/* Deletes the NeoSet's own revisions. They hold the same templates as the StatefulSet's, whose controller
- * would take the newer one as the update revision. */
-static int drop_left_overs(struct adoption *adoption, const struct sight *sight, bool *ret_any,
-                           struct error **err)
-{
-    const cJSON *revision = NULL;
-    cJSON_ArrayForEach (revision, sight->revisions) {
-        const char *name = kube_object_name(revision);
-        if (!migration_is_left_over(revision, adoption->wanted->name))
-            continue;
-        *ret_any = true;
-        bool again = false;
-        int r =
-            adoption_send(adoption,
-                          adoption_step(adoption, STEP_DELETE, KUBE_REVISION, name, revision, "drop-revision",
-                                        xasprintf("revision %s of the NeoSet deleted", name)),
-                          &again, err);
-        if (r < 0 || again)
-            return r;
-    }
-    return 0;
-}
-
-static int relabel(struct adoption *adoption, const struct sight *sight, bool *ret_any, struct error **err)
-{
-    const char *revision = old_revision(sight);
-    const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
-        const char *name = kube_object_name(pod);
-        if (!revision || kube_object_is_deleting(pod) || kube_object_controller(pod) ||
-            str_equal(kube_object_label(pod, NEOSET_REVISION_LABEL), revision))
-            continue;
-        *ret_any = true;
-        struct step_request *request = adoption_step(adoption, STEP_PATCH, KUBE_POD, name, pod, "relabel",
-                                                     xasprintf("%s labelled with %s again", name, revision));
-        request->body = json_new_object();
-        cJSON *labels = json_add_object(json_add_object(request->body, "metadata"), "labels");
-        json_add_str(labels, NEOSET_REVISION_LABEL, revision);
-        bool again = false;
-        int r = adoption_send(adoption, request, &again, err);
-        if (r < 0 || again)
-            return r;
-    }
-    return 0;
-}
-
-static int create_again(struct adoption *adoption, const struct sight *sight, struct error **err)
-{
-    const char *name = adoption->wanted->name;
-    bool any = false;
-    int r = adoption_release(adoption, sight, "NeoSet", NULL, &any, err);
-    if (r == 0 && !any)
-        r = drop_left_overs(adoption, sight, &any, err);
-    if (r == 0 && !any)
-        r = relabel(adoption, sight, &any, err);
-    if (r < 0 || any)
-        return r;
-    struct step_request *request =
-        adoption_step(adoption, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, name, NULL, "create-statefulset",
-                      xasprintf("StatefulSet %s recreated", name));
-    request->body = statefulset_of(sight);
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
-}
-
-/* --- once the StatefulSet exists ------------------------------------------------------------------------ */
-
-static bool has_own_fields(const cJSON *set)
-{
-    const cJSON *entry = NULL;
-    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
-        if (str_equal(json_str(entry, "manager"), "neosetctl") &&
-            str_equal(json_str(entry, "operation"), "Update") && json_path(entry, "fieldsV1", "f:spec", NULL))
-            return true;
-    return false;
-}
-
-/* Restores managedFields, so that the user's next apply changes nothing. */
-static int restore_managers(struct adoption *adoption, const struct sight *sight, struct error **err)
-{
-    const char *name = adoption->wanted->name;
-    struct step_request *request =
-        adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "managers",
-                      xasprintf("StatefulSet %s: field managers restored", name));
-    request->body = json_new_object();
-    json_add_item(json_add_object(request->body, "metadata"), "managedFields",
-                  json_copy(json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL)));
-    bool again = false;
-    return adoption_send(adoption, request, &again, err);
-}
-
-static int settle_down(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
-                       struct error **err)
-{
-    const char *name = adoption->wanted->name;
-    const cJSON *managers = json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL);
-    if (managers && managers->child && has_own_fields(sight->set))
-        return restore_managers(adoption, sight, err);
-    const char *update = json_path_str(sight->set, "status", "updateRevision", NULL);
-    if (update && old_revision(sight) && !str_equal(update, old_revision(sight)))
-        adoption_say(adoption,
-                     "ALARM: StatefulSet %s wants revision %s, its pods run %s: they may be restarted", name,
-                     update, old_revision(sight));
-    char *phrase = adoption_not_quiet(adoption, sight->set, sight, update);
-    if (phrase) {
-        *ret =
-            adoption_wait(adoption, xasprintf("the StatefulSet controller is adopting the pods: %s", phrase));
-        free(phrase);
-        return 0;
-    }
-    CLEANUP_FREE char *same = verify_compare(adoption->seen, sight->pods);
-    bool again = false;
-    return adoption_send(
-        adoption,
-        adoption_step(
-            adoption, STEP_DELETE, KUBE_REVISION, kube_object_name(sight->kept), sight->kept, "drop-kept",
-            xasprintf("StatefulSet %s owns the pods again: %s; manifest backup deleted", name, same)),
-        &again, err);
-}
+/* --- one pass ------------------------------------------------------------------------------------------- */
 
 static void say_back(const struct adoption *adoption)
 {
@@ -314,17 +267,10 @@ static void say_back(const struct adoption *adoption)
 static int there_again(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                        struct error **err)
 {
-    if (sight->kept && backup_is_of(sight->kept, sight->set)) {
-        /* The StatefulSet was never deleted. */
-        bool again = false;
-        return adoption_send(adoption,
-                             adoption_step(adoption, STEP_DELETE, KUBE_REVISION,
-                                           kube_object_name(sight->kept), sight->kept, "drop-kept",
-                                           xstrdup("manifest backup deleted")),
-                             &again, err);
-    }
+    if (backup_is_of(sight->kept, sight->set)) /* the StatefulSet was never deleted */
+        return adoption_drop_backup(adoption, sight->kept, xstrdup("manifest backup deleted"), err);
     if (sight->kept)
-        return settle_down(adoption, sight, ret, err);
+        return handover_finish(adoption, sight, ret, err);
     say_back(adoption);
     *ret = TURN_DONE;
     return 0;
@@ -350,63 +296,73 @@ int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct err
     else if (sight.set)
         r = there_again(adoption, &sight, ret, err);
     else if (sight.kept)
-        r = create_again(adoption, &sight, err);
+        r = handover_create(adoption, &sight, err);
     else
-        r = nothing_kept(adoption, &sight, err);
+        r = not_found(adoption, err);
     sight_done(&sight);
     return r;
 }
 
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-static void show_back(const struct adoption *adoption, const struct sight *sight)
+static int show_back(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
-    char *phrase = neo_not_quiet(adoption, sight);
-    CLEANUP_FREE char *since = return_text(sight);
+    CLEANUP_FREE char *phrase = NULL;
+    int r = find_obstacle(adoption, sight, &phrase, err);
+    if (r < 0)
+        return r;
+    CLEANUP_JSON cJSON *statefulset = statefulset_of(sight);
     struct migration_list lost;
-    migration_lost_on_return(sight->neo, &lost);
-    CLEANUP_FREE char *fields = migration_list_text(&lost);
+    migration_lost_on_return(sight->neo, statefulset, &lost);
     struct plan_row rows[] = {
         {"neoset", xasprintf("%s, uid %s, %" PRId64 " pods", name, kube_object_uid(sight->neo),
                              json_int64_or(json_get(sight->neo, "spec"), "replicas", 1))},
-        {"kept", xasprintf("ControllerRevision %s", kube_object_name(sight->kept))},
-        {"changed since", *since ? xstrdup(since) : NULL},
-        {"lost", lost.count > 0 ? xasprintf("what a StatefulSet does not have: %s", fields) : NULL},
+        {"kept",
+         sight->original ? xasprintf("ControllerRevision %s", kube_object_name(sight->original)) : NULL},
+        {"lost", xstrdup("in-place updates, PVC expansion and the NeoSet's revision history")},
+        {"lost", lost.count > 0 ? migration_list_text(&lost) : NULL},
         {"proven", xstrdup("dry runs passed: the StatefulSet is valid, the delete orphans the pods")},
         {"quiet", phrase ? xasprintf("not yet: %s", phrase) : xstrdup("yes")},
-        {"1", xasprintf("delete NeoSet %s, orphaning its pods", name)},
-        {"2", xasprintf("delete its revisions, and label the pods with %s again",
-                        old_revision(sight) ? old_revision(sight) : "(unknown)")},
-        {"3", xasprintf("create StatefulSet %s from the manifest backup", name)},
-        {"4", xstrdup("the StatefulSet controller adopts the pods; the manifest backup is deleted")},
+        {"1", xstrdup("save a StatefulSet with the NeoSet's template as a manifest backup")},
+        {"2", xasprintf("delete NeoSet %s and its revisions, orphaning its pods and PVCs", name)},
+        {"3", xasprintf("create StatefulSet %s from the manifest backup, with the strategy OnDelete", name)},
+        {"4", xstrdup("label the pods with its revision, set its own strategy, and delete the backup")},
+        {"note", xstrdup("replace the NeoSet with the StatefulSet in your chart or repository before you "
+                         "deploy again")},
+        {"note", xasprintf("point any autoscaler of NeoSet %s at StatefulSet %s", name, name)},
     };
     adoption_show(adoption, rows, ARRAY_SIZE(rows));
     migration_list_done(&lost);
-    free(phrase);
+    return 0;
 }
 
 int adoption_plan_back(struct adoption *adoption, struct error **err)
 {
     struct sight sight;
+    CLEANUP_JSON cJSON *created = NULL;
     int r = sight_read(adoption, &sight, err);
     bool whole = r == 0 && sight.neo && !sight.set && !kube_object_is_deleting(sight.neo);
     bool is_back = r == 0 && !sight.neo && !sight.kept && sight.set && !kube_object_is_deleting(sight.set);
     if (r == 0 && !is_back && !sight.neo && !sight.kept)
-        r = nothing_kept(adoption, &sight, err);
+        r = not_found(adoption, err);
+    if (r == 0 && sight.neo && sight.set && !kube_object_is_deleting(sight.neo) &&
+        !kube_object_is_deleting(sight.set))
+        r = check_unused(adoption, &sight, err);
     if (whole)
         r = check(adoption, &sight, err);
     if (r == 0 && whole)
-        r = prove(adoption, &sight, err);
-    if (r == 0 && adoption->wanted->is_yaml && sight.kept) {
+        r = dry_run(adoption, &sight, &created, err);
+    if (r == 0 && adoption->wanted->is_yaml && (sight.neo || sight.kept)) {
         CLEANUP_JSON cJSON *statefulset = statefulset_of(&sight);
+        json_remove(json_path(statefulset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED);
         ctl_yaml_print(&adoption->wanted->out->text, statefulset);
     } else if (is_back) {
         adoption->is_over = true;
         if (adoption->wanted->is_dry)
             say_back(adoption);
     } else if (r == 0 && whole) {
-        show_back(adoption, &sight);
+        r = show_back(adoption, &sight, err);
     } else if (r == 0) {
         adoption_say(adoption, "the adoption of StatefulSet %s is unfinished and will be undone",
                      adoption->wanted->name);

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The second half of `adopt --undo`: creates the StatefulSet from the manifest backup, and gives it the
+ * orphaned pods. Its controller deletes each pod whose revision label it does not expect, and that label is a
+ * hash which depends on the Kubernetes version. So the StatefulSet starts under OnDelete, the pods get the
+ * label that its status names, and only then does it get its own strategy. */
+#include "cmd/neosetctl/adopt/internal.h"
+
+/* The pod is the set's by its name, and its revision holds a template other than the backup's. */
+static bool runs_other_template(const struct sight *sight, const cJSON *pod)
+{
+    const cJSON *manifest = backup_manifest(sight->kept);
+    const char *name = kube_object_name(pod), *set = kube_object_name(manifest);
+    const char *label = kube_object_label(pod, NEOSET_REVISION_LABEL);
+    const cJSON *revision = sight_revision(sight, label);
+    size_t length = 0;
+    int ordinal = 0;
+    return name && neoset_split_pod_name(name, &length, &ordinal) && length == strlen(set) &&
+           str_starts_with(name, set) && revision &&
+           !str_equal(label, json_path_str(manifest, "status", "updateRevision", NULL)) &&
+           !migration_means(revision, manifest);
+}
+
+/* --- while neither set exists --------------------------------------------------------------------------- */
+
+/* Another client may have deleted the NeoSet long after the backup was made. */
+static int check_backup(const struct sight *sight, struct error **err)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods)
+        if (runs_other_template(sight, pod))
+            return error_set(
+                err, ERROR_REFUSED,
+                "the NeoSet is gone, and %s does not run the template of the manifest backup %s: "
+                "apply the NeoSet's manifest, then run this command again",
+                kube_object_name(pod), kube_object_name(sight->kept));
+    return 0;
+}
+
+/* Deletes the NeoSet's own revisions. They hold the same templates as the StatefulSet's, whose controller
+ * would take the newer one as the update revision. */
+static int drop_left_overs(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                           struct error **err)
+{
+    const cJSON *revision = NULL;
+    cJSON_ArrayForEach (revision, sight->revisions) {
+        const char *name = kube_object_name(revision);
+        if (!migration_is_left_over(revision, adoption->wanted->name))
+            continue;
+        *ret_any = true;
+        bool again = false;
+        int r =
+            adoption_send(adoption,
+                          adoption_step(adoption, STEP_DELETE, KUBE_REVISION, name, revision, "drop-revision",
+                                        xasprintf("revision %s of the NeoSet deleted", name)),
+                          &again, err);
+        if (r < 0 || again)
+            return r;
+    }
+    return 0;
+}
+
+static cJSON *on_delete_strategy(void)
+{
+    cJSON *strategy = json_new_object();
+    json_add_str(strategy, "type", "OnDelete");
+    return strategy;
+}
+
+int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const char *name = adoption->wanted->name;
+    bool any = false;
+    int r = adoption_release(adoption, sight, "NeoSet", NULL, &any, err);
+    if (r == 0 && !any)
+        r = check_backup(sight, err);
+    if (r == 0 && !any)
+        r = drop_left_overs(adoption, sight, &any, err);
+    if (r < 0 || any)
+        return r;
+    struct step_request *request =
+        adoption_step(adoption, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, name, NULL, "create-statefulset",
+                      xasprintf("StatefulSet %s created, with the strategy OnDelete for now", name));
+    request->body = backup_recreation(sight->kept);
+    json_set_item(json_get(request->body, "spec"), "updateStrategy", on_delete_strategy());
+    json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), MIGRATION_RETURNING,
+                 "true");
+    bool again = false;
+    return adoption_send(adoption, request, &again, err);
+}
+
+/* --- once the StatefulSet exists ------------------------------------------------------------------------ */
+
+/* The record of the last in-place update goes too: it names a revision that was deleted. */
+static int relabel(struct adoption *adoption, const struct sight *sight, const char *revision, bool *ret_any,
+                   struct error **err)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods) {
+        const char *name = kube_object_name(pod);
+        if (kube_object_is_deleting(pod) || !kube_object_is_controlled_by(pod, kube_object_uid(sight->set)) ||
+            str_equal(kube_object_label(pod, NEOSET_REVISION_LABEL), revision) ||
+            runs_other_template(sight, pod))
+            continue;
+        *ret_any = true;
+        struct step_request *request = adoption_step(adoption, STEP_PATCH, KUBE_POD, name, pod, "relabel",
+                                                     xasprintf("%s labelled with %s", name, revision));
+        request->body = json_new_object();
+        cJSON *metadata = json_add_object(request->body, "metadata");
+        json_add_str(json_add_object(metadata, "labels"), NEOSET_REVISION_LABEL, revision);
+        json_add_item(json_add_object(metadata, "annotations"), NEOSET_STATE_ANNOTATION, cJSON_CreateNull());
+        bool again = false;
+        int r = adoption_send(adoption, request, &again, err);
+        if (r < 0 || again)
+            return r;
+    }
+    return 0;
+}
+
+/* Leaves a strategy alone that another client has set meanwhile. */
+static int set_strategy(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const char *name = adoption->wanted->name;
+    struct step_request *request =
+        adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "strategy",
+                      xasprintf("StatefulSet %s has its own update strategy", name));
+    request->body = json_new_object();
+    json_add_item(json_add_object(json_add_object(request->body, "metadata"), "annotations"),
+                  MIGRATION_RETURNING, cJSON_CreateNull());
+    if (str_equal(json_path_str(sight->set, "spec", "updateStrategy", "type", NULL), "OnDelete")) {
+        CLEANUP_JSON cJSON *wanted = backup_recreation(sight->kept);
+        const cJSON *strategy = json_path(wanted, "spec", "updateStrategy", NULL);
+        cJSON *spec = json_add_object(request->body, "spec");
+        json_add_item(spec, "updateStrategy", strategy ? json_copy(strategy) : cJSON_CreateNull());
+    }
+    bool again = false;
+    return adoption_send(adoption, request, &again, err);
+}
+
+static enum turn_end wait_for_controller(struct adoption *adoption, const char *phrase)
+{
+    return adoption_wait(adoption, xasprintf("the StatefulSet controller is adopting the pods: %s", phrase));
+}
+
+/* The StatefulSet is still under OnDelete. */
+static int give_pods(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
+                     struct error **err)
+{
+    const cJSON *status = json_get(sight->set, "status");
+    const char *update = json_str(status, "updateRevision");
+    const cJSON *revision = sight_revision(sight, update);
+    int64_t generation = kube_object_generation(sight->set);
+    if (!revision || json_int64_or(status, "observedGeneration", 0) < generation) {
+        *ret = wait_for_controller(adoption, "it has not observed the StatefulSet yet");
+        return 0;
+    }
+    /* In the first generation, any difference comes from admission. */
+    if (generation > 1 && !migration_means(revision, backup_manifest(sight->kept))) {
+        adoption_say(adoption,
+                     "another client changed the template of StatefulSet %s: its rollout starts now",
+                     adoption->wanted->name);
+        return set_strategy(adoption, sight, err);
+    }
+    bool any = false;
+    int r = relabel(adoption, sight, update, &any, err);
+    if (r < 0 || any)
+        return r;
+    CLEANUP_FREE char *phrase = adoption_not_quiet(adoption, sight->set, sight, update);
+    /* The controller's cache may still have the old labels. */
+    if (!phrase && json_int64_or(status, "updatedReplicas", 0) <
+                       json_int64_or(json_get(sight->set, "spec"), "replicas", 1))
+        phrase = xstrdup("it has not observed their new label yet");
+    if (!phrase)
+        return set_strategy(adoption, sight, err);
+    *ret = wait_for_controller(adoption, phrase);
+    return 0;
+}
+
+static bool has_own_fields(const cJSON *set)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
+        if (str_equal(json_str(entry, "manager"), "neosetctl") &&
+            str_equal(json_str(entry, "operation"), "Update") && json_path(entry, "fieldsV1", "f:spec", NULL))
+            return true;
+    return false;
+}
+
+/* Restores managedFields, so that the user's next apply changes nothing. */
+static int restore_managers(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const char *name = adoption->wanted->name;
+    struct step_request *request =
+        adoption_step(adoption, STEP_PATCH, KUBE_STATEFULSET, name, sight->set, "managers",
+                      xasprintf("StatefulSet %s: field managers restored", name));
+    request->body = json_new_object();
+    json_add_item(json_add_object(request->body, "metadata"), "managedFields",
+                  json_copy(json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL)));
+    bool again = false;
+    return adoption_send(adoption, request, &again, err);
+}
+
+int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
+                    struct error **err)
+{
+    if (kube_object_annotation(sight->set, MIGRATION_RETURNING))
+        return give_pods(adoption, sight, ret, err);
+    const cJSON *managers = json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL);
+    if (managers && managers->child && has_own_fields(sight->set))
+        return restore_managers(adoption, sight, err);
+    CLEANUP_FREE char *phrase = adoption_not_quiet(
+        adoption, sight->set, sight, json_path_str(sight->set, "status", "updateRevision", NULL));
+    if (phrase) {
+        *ret = wait_for_controller(adoption, phrase);
+        return 0;
+    }
+    /* The older backup goes first, or a rerun would take it for the current one. */
+    if (sight->original && sight->original != sight->kept)
+        return adoption_drop_backup(adoption, sight->original,
+                                    xstrdup("manifest backup of the adoption deleted"), err);
+    CLEANUP_FREE char *same = verify_compare(adoption->seen, sight->pods);
+    return adoption_drop_backup(adoption, sight->kept,
+                                xasprintf("StatefulSet %s owns the pods again: %s; manifest backup deleted",
+                                          adoption->wanted->name, same),
+                                err);
+}
