@@ -107,8 +107,8 @@ static void add_adoption(struct halves *halves, const cJSON *object, const char 
             .next = next,
             .on = xasprintf("neosetctl adopt statefulset/%s -n %s", name, namespace),
             .back = back_does ? xasprintf("neosetctl adopt --undo %s -n %s", name, namespace) : NULL,
-            .back_does =
-                back_does ? back_does : xstrdup("not possible: the StatefulSet has no manifest backup")});
+            .back_does = back_does ? back_does
+                                   : xstrdup("only after resuming: the StatefulSet has no manifest backup")});
 }
 
 static int64_t pods_of(const cJSON *set)
@@ -210,8 +210,19 @@ static void add_kept(struct halves *halves, const struct half_done *all)
         const char *namespace = kube_object_namespace(kept);
         if (!name || !backup_manifest(kept) || find(all->neosets, namespace, name))
             continue;
+        if (kept != find_handed_over(all, namespace, name))
+            continue;
         const char *object = kube_object_name(kept);
-        if (find(all->sets, namespace, name))
+        const cJSON *set = find(all->sets, namespace, name);
+        if (kube_object_annotation(set, MIGRATION_RETURNING))
+            add_adoption(
+                halves, kept, name,
+                xstrdup("undo in progress: the StatefulSet was created, and has the strategy OnDelete "
+                        "until its pods are labelled"),
+                xstrdup("not possible until the undo has finished"),
+                xstrdup("labels the pods, sets the StatefulSet's own strategy and deletes the manifest "
+                        "backup"));
+        else if (set)
             add_adoption(halves, kept, name,
                          xasprintf("undo in progress: the StatefulSet was recreated and its manifest backup "
                                    "still exists (ControllerRevision %s)",

@@ -214,6 +214,27 @@ static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
     assert_int_equal(json_int64_or(json_get(set, "spec"), "revisionHistoryLimit", -1), 4);
 }
 
+static void a_template_that_is_deployed_during_the_undo_is_rolled_out(void **state)
+{
+    struct stage *stage = *state;
+    CLEANUP_FREE char *program = crash_program();
+    if (!program)
+        skip();
+    adopt_and_roll(stage);
+    stage->run.environment[3] = "NEOSET_CRASH=done:create-statefulset";
+    stage_run(stage, program, BACK);
+    assert_int_equal(stage->run.exit_code, -1);
+    stage->run.environment[3] = NULL;
+    expect_run(stage, "continue", 1, "has the strategy OnDelete until its pods are labelled",
+               "1 adoption is unfinished");
+    expect_run(stage, ADOPT, 2, "", "an undo is unfinished");
+    stage_write(stage, "PATCH", SETS "/db",
+                "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:9'}]}}}}");
+    expect_run(stage, BACK, 0, "another client changed the template", NULL);
+    CLEANUP_JSON cJSON *pod = stage_get(stage, PODS "/db-0");
+    assert_string_equal(json_str(json_path(pod, "spec", "containers", NULL)->child, "image"), "mysql:9");
+}
+
 static void what_changed_since_goes_back_with_it(void **state)
 {
     struct stage *stage = *state;
@@ -572,14 +593,14 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
                "is unfinished");
     expect_said(stage, "             once the StatefulSet is gone, neoset-controller adopts the remaining "
                        "pods and creates the missing ones\n");
-    expect_said(stage, "  undo       not possible: the StatefulSet has no manifest backup\n");
+    expect_said(stage, "  undo       only after resuming: the StatefulSet has no manifest backup\n");
     expect_run(stage, "adopt statefulset/db --dry-run", 0,
                "  ALARM: the StatefulSet is being deleted together", NULL);
     assert_null(strstr(stage->run.output, "undo:"));
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':null}}");
     wait_until(stage, "the StatefulSet is gone", set_is_gone);
     expect_run(stage, "continue", 1, "  state      the StatefulSet is gone and ", "is unfinished");
-    expect_said(stage, "  undo       not possible: the StatefulSet has no manifest backup\n");
+    expect_said(stage, "  undo       only after resuming: the StatefulSet has no manifest backup\n");
     expect_run(stage, "adopt statefulset/db --dry-run", 0, "the StatefulSet is gone, NeoSet db is adopting",
                NULL);
     assert_null(strstr(stage->run.output, "undo:"));
@@ -703,6 +724,7 @@ int main(void)
         stage_test(it_waits_for_what_the_controller_still_owes),
         stage_test(a_backup_from_before_a_rollout_is_not_restored),
         stage_test(a_neoset_that_changes_after_a_kill_is_saved_again),
+        stage_test(a_template_that_is_deployed_during_the_undo_is_rolled_out),
         stage_test(what_changed_since_goes_back_with_it),
         stage_test(a_statefulset_without_volumes_goes_there_and_back),
         stage_test(the_plan_names_each_pvc_that_will_be_expanded),

@@ -364,7 +364,7 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
     } else if (r == 0 && whole) {
         r = show_back(adoption, &sight, err);
     } else if (r == 0) {
-        adoption_say(adoption, "the adoption of StatefulSet %s is unfinished and will be undone",
+        adoption_say(adoption, "an adoption or undo of %s is unfinished; the StatefulSet will own the pods",
                      adoption->wanted->name);
     }
     sight_done(&sight);
