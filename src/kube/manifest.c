@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/manifest.h"
 
+#include "base/json_make.h"
+
 void kube_add_type(cJSON *object, enum kube_resource resource)
 {
     CLEANUP_FREE char *api_version = kube_resource_api_version(resource);
@@ -12,10 +14,8 @@ cJSON *kube_manifest(enum kube_resource resource, const char *namespace, const c
 {
     cJSON *object = json_new_object();
     kube_add_type(object, resource);
-    cJSON *metadata = json_add_object(object, "metadata");
-    json_add_str(metadata, "name", name);
-    if (namespace)
-        json_add_str(metadata, "namespace", namespace);
+    json_add_item(object, "metadata",
+                  json_make("{name: %s, namespace: %p}", name, json_optional_str(namespace)));
     return object;
 }
 

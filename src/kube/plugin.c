@@ -2,16 +2,16 @@
 #include "kube/plugin.h"
 
 #include "base/json.h"
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/pem.h"
 
 static void add_cluster(const struct kube_config *config, cJSON *spec)
 {
     const struct http_server *server = &config->server;
-    cJSON *cluster = json_add_object(spec, "cluster");
-    json_add_str(cluster, "server", server->base_url);
-    if (server->server_name)
-        json_add_str(cluster, "tls-server-name", server->server_name);
+    cJSON *cluster = json_make("{server: %s, tls-server-name: %p}", server->base_url,
+                               json_optional_str(server->server_name));
+    json_add_item(spec, "cluster", cluster);
     if (server->insecure)
         json_add_bool(cluster, "insecure-skip-tls-verify", true);
     if (server->ca_pem) {
@@ -29,9 +29,7 @@ static void add_cluster(const struct kube_config *config, cJSON *spec)
 char *kube_plugin_info(const struct kube_config *config)
 {
     PRE(config->exec);
-    CLEANUP_JSON cJSON *info = json_new_object();
-    json_add_str(info, "kind", "ExecCredential");
-    json_add_str(info, "apiVersion", config->exec->api_version);
+    CLEANUP_JSON cJSON *info = json_make("{kind: ExecCredential, apiVersion: %s}", config->exec->api_version);
     cJSON *spec = json_add_object(info, "spec");
     if (config->exec->provide_cluster_info)
         add_cluster(config, spec);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "secrets/pass.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "control/change.h"
 #include "control/preconditions.h"
@@ -193,8 +194,7 @@ static void write_status(struct secrets_pass *pass)
     request->subresource = xstrdup("status");
     request->reason =
         pass->status.reason ? xasprintf("not Ready: %s", pass->status.reason) : xstrdup("Ready");
-    request->body = json_new_object();
-    json_add_item(request->body, "status", STEAL(status));
+    request->body = json_make("{status: %p}", STEAL(status));
     if (submit(pass, request, pass->resource, status_written) < 0)
         give_up(pass, SECRETS_WRITE_UNCONFIRMED,
                 "The status write is postponed: writes are paused, or another one is in flight.");
@@ -298,15 +298,12 @@ static void write_secret(struct secrets_pass *pass, const cJSON *secret, cJSON *
     struct step_request *request = step_request_make(secret ? STEP_EXTEND_SECRET : STEP_CREATE_SECRET,
                                                      KUBE_SECRET, pass->options.namespace, target_name(pass));
     request->reason = describe_write(pass);
-    request->body = json_new_object();
-    cJSON *metadata = json_add_object(request->body, "metadata");
-    json_add_item(metadata, "labels", labels);
-    json_add_item(request->body, "data", json_copy(pass->fill.data));
+    request->body = json_make("{metadata: {labels: %p}, data: %p}", labels, json_copy(pass->fill.data));
     if (!secret) {
         json_add_str(request->body, "apiVersion", "v1");
         json_add_str(request->body, "kind", "Secret");
         json_add_str(request->body, "type", json_str(pass->target, "type"));
-        json_add_str(metadata, "name", target_name(pass));
+        json_add_str(json_get(request->body, "metadata"), "name", target_name(pass));
     }
     int result = submit(pass, request, secret, secret_written);
     if (result == -ERROR_CONFLICT)
@@ -433,8 +430,7 @@ static void secrets_listed(void *context, cJSON *items, const struct kube_answer
         read_failed(pass, answer, "list secrets");
         return;
     }
-    pass->versions = json_new_object();
-    json_add_str(pass->versions, "GitLabSecrets", kube_object_version(pass->resource));
+    pass->versions = json_make("{GitLabSecrets: %s}", kube_object_version(pass->resource));
     const cJSON *target = NULL;
     cJSON_ArrayForEach (target, pass->targets) {
         const char *version = kube_object_version(kube_object_find(items, json_str(target, "name")));

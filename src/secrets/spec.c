@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "secrets/spec.h"
 
+#include "base/json_make.h"
 #include "secrets/keys.h"
 
 enum { LENGTH_MAX = 8192, BITS_MIN = 2048, BITS_MAX = 8192, DAYS_MAX = 36500 };
@@ -118,10 +119,7 @@ static cJSON *ensure_target(cJSON *targets, const char *name, const char *type)
     cJSON_ArrayForEach (target, targets)
         if (str_equal(json_str(target, "name"), name))
             return target;
-    target = json_new_object();
-    json_add_str(target, "name", name);
-    json_add_str(target, "type", type ?: "Opaque");
-    json_add_array(target, "generators");
+    target = json_make("{name: %s, type: %s, generators: []}", name, type ?: "Opaque");
     json_append_item(targets, target);
     return target;
 }

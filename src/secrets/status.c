@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "secrets/status.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/object.h"
 
@@ -16,13 +17,9 @@ const cJSON *secrets_status_units(const cJSON *resource, const char *secret)
 void secrets_status_add(struct secrets_status *status, const char *secret, const cJSON *units,
                         const char *reason, const char *message)
 {
-    cJSON *entry = json_new_object();
-    json_add_str(entry, "name", secret);
-    json_add_bool(entry, "ready", !reason);
-    if (reason)
-        json_add_str(entry, "message", message);
-    if (cJSON_GetArraySize(units) > 0)
-        json_add_item(entry, "readyUnits", json_copy(units));
+    cJSON *entry = json_make("{name: %s, ready: %p, message: %p, readyUnits: %p}", secret,
+                             cJSON_CreateBool(!reason), reason ? json_new_str(message) : NULL,
+                             cJSON_GetArraySize(units) > 0 ? json_copy(units) : NULL);
     json_append_item(status->secrets, entry);
     if (reason && status->not_ready++ == 0) {
         status->reason = reason;
@@ -42,24 +39,17 @@ static cJSON *ready_condition(const struct secrets_status *status, const cJSON *
                                      ? xasprintf("%s %d Secrets are not ready; see status.secrets.",
                                                  status->message, status->not_ready)
                                      : xstrdup(status->message ?: "Every Secret has its keys.");
-    cJSON *condition = json_new_object();
-    json_add_str(condition, "type", "Ready");
-    json_add_str(condition, "status", value);
-    json_add_str(condition, "reason", status->reason ?: "SecretsReady");
-    json_add_str(condition, "message", message);
-    json_add_int64(condition, "observedGeneration", kube_object_generation(resource));
-    json_add_str(condition, "lastTransitionTime", since ?: now);
-    return condition;
+    return json_make(
+        "{type: Ready, status: %s, reason: %s, message: %s, observedGeneration: %jd, lastTransitionTime: %s}",
+        value, status->reason ?: "SecretsReady", message, kube_object_generation(resource), since ?: now);
 }
 
 cJSON *secrets_status_build(const struct secrets_status *status, const cJSON *resource, int64_t now_us)
 {
     const cJSON *secrets = status->secrets ?: json_path(resource, "status", "secrets", NULL);
-    cJSON *result = json_new_object();
-    json_add_int64(result, "observedGeneration", kube_object_generation(resource));
-    json_append_item(json_add_array(result, "conditions"), ready_condition(status, resource, now_us));
-    json_add_item(result, "secrets", secrets ? json_copy(secrets) : json_new_array());
-    return result;
+    return json_make("{observedGeneration: %jd, conditions: [%p], secrets: %p}",
+                     kube_object_generation(resource), ready_condition(status, resource, now_us),
+                     secrets ? json_copy(secrets) : json_new_array());
 }
 
 void secrets_status_done(struct secrets_status *status)

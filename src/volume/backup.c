@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/backup.h"
 
+#include "base/json_make.h"
 #include "control/step.h"
 #include "kube/manifest.h"
 #include "kube/object.h"
@@ -17,8 +18,8 @@ cJSON *backup_object(const cJSON *statefulset)
 {
     CLEANUP_FREE char *name = backup_name(statefulset);
     cJSON *backup = kube_manifest(KUBE_REVISION, kube_object_namespace(statefulset), name);
-    json_add_str(json_add_object(json_get(backup, "metadata"), "labels"), BACKUP_LABEL,
-                 kube_object_uid(statefulset));
+    json_add_item(json_get(backup, "metadata"), "labels",
+                  json_make("{%s: %s}", BACKUP_LABEL, kube_object_uid(statefulset)));
     json_add_item(backup, "data", kube_object_raw(statefulset));
     json_add_int64(backup, "revision", 1);
     return backup;

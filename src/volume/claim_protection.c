@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/claim_protection.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 
 /* Each is put in front of the options that the annotation has by then. */
@@ -50,9 +51,7 @@ cJSON *claim_protection_missing(const cJSON *claim)
 
 cJSON *claim_protection_patch(cJSON *annotations)
 {
-    cJSON *patch = json_new_object();
-    json_add_item(json_add_object(patch, "metadata"), "annotations", annotations);
-    return patch;
+    return json_make("{metadata: {annotations: %p}}", annotations);
 }
 
 void claim_protection_add(cJSON *claim)

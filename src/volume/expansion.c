@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/expansion.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/object.h"
 #include "volume/quantity.h"
@@ -178,8 +179,5 @@ bool growth_holds_others(enum growth growth)
 
 cJSON *growth_patch(const char *size)
 {
-    cJSON *body = json_new_object();
-    cJSON *resources = json_add_object(json_add_object(body, "spec"), "resources");
-    json_add_str(json_add_object(resources, "requests"), "storage", size);
-    return body;
+    return json_make("{spec: {resources: {requests: {storage: %s}}}}", size);
 }

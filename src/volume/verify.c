@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/verify.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 
 enum { TEXT_MAX = 1 << 16 };
@@ -21,10 +22,8 @@ cJSON *verify_snapshot(const cJSON *pods)
     cJSON_ArrayForEach (pod, pods) {
         if (!kube_object_name(pod) || !kube_object_uid(pod) || kube_object_is_deleting(pod))
             continue;
-        cJSON *seen = json_new_object();
-        json_add_str(seen, "uid", kube_object_uid(pod));
-        json_add_int64(seen, "restarts", restarts_of(pod));
-        json_set_item(pod_snapshot, kube_object_name(pod), seen);
+        json_set_item(pod_snapshot, kube_object_name(pod),
+                      json_make("{uid: %s, restarts: %jd}", kube_object_uid(pod), restarts_of(pod)));
     }
     return pod_snapshot;
 }
@@ -74,10 +73,5 @@ const cJSON *verify_find_dead_owner(const cJSON *pods, const char *kind, const c
 
 cJSON *verify_release_patch(const char *owner_uid)
 {
-    cJSON *body = json_new_object();
-    cJSON *gone = json_new_object();
-    json_add_str(gone, "$patch", "delete");
-    json_add_str(gone, "uid", owner_uid);
-    json_append_item(json_add_array(json_add_object(body, "metadata"), "ownerReferences"), gone);
-    return body;
+    return json_make("{metadata: {ownerReferences: [{$patch: delete, uid: %s}]}}", owner_uid);
 }

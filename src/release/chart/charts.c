@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/chart/charts.h"
 
+#include "base/json_make.h"
 #include "release/chart/directory.h"
 #include "release/chart/renderer.h"
 
@@ -177,11 +178,8 @@ struct charts_call *charts_render(struct charts *charts, const struct chart_requ
     CLEANUP_FREE char *kube_version = xstrndup(git_version, strcspn(git_version, "-+"));
     struct charts_call *call = start_call(charts, context);
     call->rendered = done;
-    call->request = json_new_object();
-    json_add_str(call->request, "name", request->name);
-    json_add_str(call->request, "namespace", request->namespace);
-    json_add_str(call->request, "version", without_v(request->version));
-    json_add_item(call->request, "values", json_copy(request->values));
+    call->request = json_make("{name: %s, namespace: %s, version: %s, values: %p}", request->name,
+                              request->namespace, without_v(request->version), json_copy(request->values));
     CLEANUP_FREE char *text = json_print_sorted(call->request);
     call->inputs = chart_digest(text, strlen(text));
     json_add_str(call->request, "kubeVersion", kube_version);

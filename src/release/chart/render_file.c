@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/chart/render_file.h"
 
+#include "base/json_make.h"
 #include "base/sha256.h"
 #include "release/chart/shared.h"
 
@@ -9,10 +10,8 @@ enum { DIGEST_LENGTH = 2 * SHA256_SIZE, HEADER_OFFSET = DIGEST_LENGTH + 1 };
 void render_file_format(const char *inputs, const char *setup, const char *app_version, const char *output,
                         const struct chart_render *marked, struct buf *ret)
 {
-    CLEANUP_JSON cJSON *header = json_new_object();
-    json_add_str(header, "inputs", inputs);
-    json_add_str(header, "setup", setup);
-    json_add_str(header, "appVersion", app_version);
+    CLEANUP_JSON cJSON *header =
+        json_make("{inputs: %s, setup: %s, appVersion: %s}", inputs, setup, app_version);
     size_t count = marked ? marked->count : 0;
     CLEANUP_FREE char *marks = xcalloc(count + 1, 1);
     for (size_t i = 0; i < count; i++)

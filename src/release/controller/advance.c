@@ -2,6 +2,7 @@
  *
  * Moves a release through its stages. The status says what is about to be applied before it is, and what has
  * been reached after it has, so any controller can continue from there. */
+#include "base/json_make.h"
 #include "release/controller/pass.h"
 #include "release/plan/workload.h"
 
@@ -12,10 +13,9 @@ static enum pass_operation operation_of(const struct pass *pass)
 
 static void add_stage(const struct pass *pass, cJSON *fields, enum upgrade_stage stage)
 {
-    cJSON *upgrade = json_add_object(fields, "upgrade");
-    json_add_str(upgrade, "version", pass->chart->version);
-    json_add_str(upgrade, "stage", stage_info(stage)->name);
-    json_add_int64(upgrade, "stageGeneration", spec_generation(pass->core));
+    json_add_item(fields, "upgrade",
+                  json_make("{version: %s, stage: %s, stageGeneration: %jd}", pass->chart->version,
+                            stage_info(stage)->name, spec_generation(pass->core)));
 }
 
 static char *describe_stage(const struct pass *pass, enum upgrade_stage stage)
@@ -47,8 +47,8 @@ static enum progress record_plan(struct pass *pass, const struct object_set *pla
     const struct target *target = &pass->target;
     AWAIT(retry_failed_jobs(pass, plan));
     const cJSON *recorded = json_get(pass_status(pass), "renderedKinds");
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    json_add_item(fields, "renderedKinds", cJSON_IsArray(recorded) ? json_copy(recorded) : json_new_array());
+    CLEANUP_JSON cJSON *fields =
+        json_make("{renderedKinds: %p}", cJSON_IsArray(recorded) ? json_copy(recorded) : json_new_array());
     kinds_add(json_get(fields, "renderedKinds"), pass, pass->chart);
     /* An unattended upgrade that cannot begin must not pin its goal: a newer version may work. */
     bool has_goal = pass->is_hop || target->is_held || !target->is_unattended;

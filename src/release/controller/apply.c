@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Applies the objects that differ from our last apply. */
+#include "base/json_make.h"
 #include "control/apply_step.h"
 #include "kube/manifest.h"
 #include "release/controller/pass.h"
@@ -117,7 +118,7 @@ static enum progress unshare_fields(struct pass *pass, struct applied *applied, 
 static enum progress set_replicas(struct pass *pass, const struct write *write, int64_t replicas)
 {
     CLEANUP_JSON cJSON *body = kube_manifest(write->ref->resource, write->ref->namespace, write->ref->name);
-    json_add_int64(json_add_object(body, "spec"), "replicas", replicas);
+    json_add_item(body, "spec", json_make("{replicas: %jd}", replicas));
     return pass_apply(pass, write, body, RELEASE_REPLICAS_MANAGER, NULL);
 }
 

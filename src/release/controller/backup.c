@@ -7,6 +7,7 @@
  * More users can write a Secret than the status, so status.renderBackup says which snapshots are genuine.
  * `next` is recorded before the Secret is written, and becomes `stored` before anything is applied from it.
  */
+#include "base/json_make.h"
 #include "kube/manifest.h"
 #include "kube/pem.h"
 #include "release/controller/pass.h"
@@ -140,7 +141,7 @@ static enum progress write_secret(struct pass *pass, const cJSON *live, const cJ
                      kube_owner_reference(KUBE_GITLABCORE, pass->release->name, pass->release->uid, true));
     json_add_str(body, "type", RELEASE_BACKUP_TYPE);
     CLEANUP_FREE char *encoded = kube_base64_encode(text);
-    json_add_str(json_add_object(body, "data"), DATA_KEY, encoded);
+    json_add_item(body, "data", json_make("{%s: %s}", DATA_KEY, encoded));
     CLEANUP_FREE char *digest = release_digest(body); /* stays in memory, to limit retries */
     const struct write write = {hooks_next_operation(pass), ref, live,
                                 "Back up the objects with generated values"};

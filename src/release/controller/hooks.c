@@ -2,6 +2,7 @@
  *
  * Runs the pre-install hooks exactly once. status.hooks counts those that have succeeded, and a finalizer
  * keeps each Job or Pod until it is counted, so a missing hook was never created. */
+#include "base/json_make.h"
 #include "release/controller/pass.h"
 #include "release/plan/hook.h"
 #include "release/plan/workload.h"
@@ -31,13 +32,10 @@ static enum progress record(struct pass *pass, const char *state, int64_t attemp
     bool has_failed = str_equal(state, "Failed");
     char now[TIME_TEXT_SIZE];
     time_format_seconds(env_wall_us(pass->services->env), now);
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    cJSON *hooks = json_add_object(fields, "hooks");
-    json_add_int64(hooks, "generation", spec_generation(pass->core));
-    json_add_str(hooks, "version", pass->chart->version);
-    json_add_str(hooks, "state", state);
-    json_add_int64(hooks, "attempt", attempt);
-    json_add_int64(hooks, "completed", (int64_t)completed);
+    CLEANUP_JSON cJSON *fields =
+        json_make("{hooks: {generation: %jd, version: %s, state: %s, attempt: %jd, completed: %jd}}",
+                  spec_generation(pass->core), pass->chart->version, state, attempt, (int64_t)completed);
+    cJSON *hooks = json_get(fields, "hooks");
     status_set_text(hooks, "message", has_failed ? reason : NULL);
     status_set_text(hooks, "failedAt", has_failed ? now : NULL);
     if (!*pass->target.running.text)

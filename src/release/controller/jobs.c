@@ -2,6 +2,7 @@
  *
  * Rendered Jobs. A Job's template is immutable, its TTL erases its result, and migrations must not overlap.
  */
+#include "base/json_make.h"
 #include "release/controller/pass.h"
 #include "release/plan/workload.h"
 
@@ -15,8 +16,8 @@ enum progress job_record_completion(struct pass *pass, const struct release_obje
     if (!kube_object_condition_is_true(live, "Complete"))
         return DONE;
     const cJSON *recorded = json_get(pass_status(pass), "finishedJobs");
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    json_add_item(fields, "finishedJobs", cJSON_IsArray(recorded) ? json_copy(recorded) : json_new_array());
+    CLEANUP_JSON cJSON *fields =
+        json_make("{finishedJobs: %p}", cJSON_IsArray(recorded) ? json_copy(recorded) : json_new_array());
     json_append_str(json_get(fields, "finishedJobs"), job->job_token);
     CLEANUP_FREE char *reason = xasprintf("Job %s completed", job->name);
     return pass_record(pass, OPERATION_RELEASE, fields, reason);

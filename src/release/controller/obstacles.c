@@ -2,6 +2,7 @@
  *
  * Server-side apply merges. This file removes what would survive that merge or make it fail: fields that
  * others added (plan/additions.h), and an obsolete Service that holds a new one's address. */
+#include "base/json_make.h"
 #include "release/controller/pass.h"
 #include "release/plan/additions.h"
 #include "release/plan/fields.h"
@@ -134,8 +135,7 @@ bool task_keep_additions(struct pass *pass)
     pass->keeps_additions = progress != DONE;
     if (progress != DONE || pass->scope != SCOPE_CONVERGE)
         return progress != PENDING;
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    json_add_bool(fields, "removesAdditions", true);
+    CLEANUP_JSON cJSON *fields = json_make("{removesAdditions: true}");
     return pass_require(
         pass, pass_record_optional(pass, OPERATION_RELEASE, fields, "Remove manual additions from now on"));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The gets, lists, reviews and dry runs of a pass. Each is sent once, and its response remembered. */
+#include "base/json_make.h"
 #include "control/gateway/response.h"
 #include "kube/list.h"
 #include "kube/manifest.h"
@@ -219,7 +220,7 @@ enum progress pass_review_rules(struct pass *pass, const char *namespace, const 
         PRE(pass->pending == 0);
         CLEANUP_JSON cJSON *body = json_new_object();
         kube_add_type(body, KUBE_RULES_REVIEW);
-        json_add_str(json_add_object(body, "spec"), "namespace", namespace);
+        json_add_item(body, "spec", json_make("{namespace: %s}", namespace));
         const struct unjournaled_request request = {.kind = UNJOURNALED_REVIEW,
                                                     .method = "POST",
                                                     .resource = KUBE_RULES_REVIEW,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Checks readiness, and writes the parts of the status that only describe. */
+#include "base/json_make.h"
 #include "control/resolve.h"
 #include "release/controller/pass.h"
 #include "release/plan/workload.h"
@@ -288,9 +289,8 @@ bool task_write_status(struct pass *pass)
     compose(pass);
     if (step_is_contained(pass->status, pass_status(pass)))
         return true;
-    CLEANUP_JSON cJSON *body = json_new_object();
-    json_add_str(json_add_object(body, "metadata"), "resourceVersion", kube_object_version(pass->core));
-    json_add_item(body, "status", json_copy(pass->status));
+    CLEANUP_JSON cJSON *body = json_make("{metadata: {resourceVersion: %s}, status: %p}",
+                                         kube_object_version(pass->core), json_copy(pass->status));
     const struct unjournaled_request request = {.kind = UNJOURNALED_STATUS,
                                                 .method = "PATCH",
                                                 .resource = KUBE_GITLABCORE,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * spec.suspend: no writes but the status. */
+#include "base/json_make.h"
 #include "journal/history.h"
 #include "release/controller/pass.h"
 
@@ -38,8 +39,7 @@ bool task_check_suspend(struct pass *pass)
 
 bool task_record_spec(struct pass *pass)
 {
-    CLEANUP_JSON cJSON *fields = json_new_object();
-    json_add_item(fields, "specChange", spec_change(pass->core));
+    CLEANUP_JSON cJSON *fields = json_make("{specChange: %p}", spec_change(pass->core));
     return hooks_require(pass, pass_record_optional(pass, hooks_next_operation(pass), fields,
                                                     "Record the change of the spec"));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The journaled writes of a pass, one at a time. */
+#include "base/json_make.h"
 #include "control/apply_step.h"
 #include "control/resolve.h"
 #include "journal/history.h"
@@ -183,10 +184,8 @@ static enum progress submit(struct pass *pass, const struct write *write, struct
     operation_describe(pass, write->operation, request);
     CLEANUP_FREE char *actor =
         write->operation == OPERATION_REPAIR ? fields_drift_managers(request->body, write->live) : NULL;
-    if (actor) {
-        request->operation_detail = json_new_object();
-        json_add_str(request->operation_detail, HISTORY_ACTOR, actor);
-    }
+    if (actor)
+        request->operation_detail = json_make("{%s: %s}", HISTORY_ACTOR, actor);
     int result = gateway_submit(pass->services->gateway, request, step_ended, pass);
     if (result < 0)
         return not_accepted(pass, result, what);
@@ -242,8 +241,7 @@ enum progress pass_create_hook(struct pass *pass, const struct write *write, con
 enum progress pass_patch_metadata(struct pass *pass, const struct write *write, enum step_kind kind,
                                   const char *field, const cJSON *value)
 {
-    cJSON *body = json_new_object();
-    json_add_item(json_add_object(body, "metadata"), field, json_copy(value));
+    cJSON *body = json_make("{metadata: {%s: %p}}", field, json_copy(value));
     return submit(pass, write, make_request(write, kind, body), "patch", NULL);
 }
 
@@ -265,15 +263,13 @@ enum progress pass_set_finalizer(struct pass *pass, const struct write *write, c
 
 enum progress pass_disown(struct pass *pass, const struct write *write, const char *label)
 {
-    cJSON *body = json_new_object();
-    cJSON *metadata = json_add_object(body, "metadata");
-    cJSON *owners = json_add_array(metadata, "ownerReferences");
+    cJSON *owners = json_new_array();
     const cJSON *owner = NULL;
     cJSON_ArrayForEach (owner, json_path(write->live, "metadata", "ownerReferences", NULL))
         if (!str_equal(json_str(owner, "uid"), kube_object_uid(pass->core)))
             json_append_item(owners, json_copy(owner));
-    if (label)
-        json_add_item(json_add_object(metadata, "labels"), label, cJSON_CreateNull());
+    cJSON *body = json_make("{metadata: {ownerReferences: %p, labels: %p}}", owners,
+                            label ? json_make("{%s: null}", label) : NULL);
     return submit(pass, write, make_request(write, STEP_PATCH_METADATA, body), "patch", NULL);
 }
 
@@ -286,8 +282,7 @@ enum progress pass_delete(struct pass *pass, const struct write *write)
             pass, FAILED,
             "%s %s must be replaced, but has helm.sh/resource-policy: keep. Delete it yourself.",
             kube_resource_info(write->ref->resource)->kind, write->ref->name);
-    cJSON *body = json_new_object();
-    json_add_str(body, "propagationPolicy", "Background"); /* a Job's default leaves its pods running */
+    cJSON *body = json_make("{propagationPolicy: Background}"); /* a Job's default leaves its pods running */
     return submit(pass, write, make_request(write, STEP_DELETE, body), "delete", NULL);
 }
 
@@ -297,8 +292,7 @@ enum progress pass_record(struct pass *pass, enum pass_operation operation, cons
     if (step_is_contained(fields, pass_status(pass)))
         return DONE;
     const struct write write = {operation, &pass->release->ref, pass->core, reason};
-    cJSON *body = json_new_object();
-    json_add_item(body, "status", json_copy(fields));
+    cJSON *body = json_make("{status: %p}", json_copy(fields));
     struct step_request *request = make_request(&write, STEP_ADVANCE, body);
     request->subresource = xstrdup("status");
     return submit(pass, &write, request, "patch the status of", NULL);

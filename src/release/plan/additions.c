@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/additions.h"
 
+#include "base/json_make.h"
 #include "control/apply_step.h"
 #include "kube/fields.h"
 #include "release/names.h"
@@ -210,8 +211,7 @@ static cJSON *find_unrecorded(const cJSON *live, bool needs_replicas)
     if (needs_replicas && workload_is_scaled_to_zero(live) && !keeps_replicas(live, RELEASE_KEPT_MANAGER))
         json_add_object(spec, "f:replicas");
     if (our_fields(live) && fields_have_unowned_service_account(live))
-        json_add_object(json_add_object(json_add_object(spec, "f:template"), "f:spec"),
-                        "f:serviceAccountName");
+        json_add_item(spec, "f:template", json_make("{'f:spec': {'f:serviceAccountName': {}}}"));
     return spec->child ? STEAL(set) : NULL;
 }
 

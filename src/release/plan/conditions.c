@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/conditions.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "base/utf8.h"
 #include "kube/object.h"
@@ -25,12 +26,9 @@ void release_condition_add(cJSON *found, const char *type, bool is_true, const c
     if (json_get(found, type))
         return;
     CLEANUP_FREE char *bounded = bounded_message(message);
-    cJSON *condition = json_add_object(found, type);
-    json_add_str(condition, "type", type);
-    json_add_str(condition, "status", is_true ? "True" : "False");
-    json_add_str(condition, "reason", reason);
-    json_add_str(condition, "message", bounded);
-    json_add_int64(condition, "observedGeneration", generation);
+    json_add_item(found, type,
+                  json_make("{type: %s, status: %s, reason: %s, message: %s, observedGeneration: %jd}", type,
+                            is_true ? "True" : "False", reason, bounded, generation));
 }
 
 static void append_condition(cJSON *conditions, const cJSON *core, const cJSON *condition, int64_t wall_us)

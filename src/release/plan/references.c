@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/references.h"
 
+#include "base/json_make.h"
+
 struct search {
     cJSON *references;
     const struct kube_ref *user;
@@ -16,13 +18,9 @@ static void add(const struct search *search, const char *group, const char *kind
         return;
     CLEANUP_FREE char *user =
         xasprintf("%s %s", kube_resource_info(search->user->resource)->kind, search->user->name);
-    cJSON *reference = json_add_object(search->references, key);
-    json_add_str(reference, "group", group);
-    json_add_str(reference, "kind", kind);
-    if (namespace)
-        json_add_str(reference, "namespace", namespace);
-    json_add_str(reference, "name", name);
-    json_add_str(reference, "user", user);
+    json_add_item(search->references, key,
+                  json_make("{group: %s, kind: %s, namespace: %p, name: %s, user: %s}", group, kind,
+                            json_optional_str(namespace), name, user));
 }
 
 /* The shape of a volume, a projected source, an envFrom entry and a valueFrom. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/refusal.h"
 
+#include "base/json_make.h"
 #include "release/plan/objects.h"
 #include "release/plan/policy.h"
 
@@ -33,11 +34,10 @@ cJSON *refusal_causes(const struct kube_answer *answer)
     for (size_t i = 0; answer->http == 422 && i < answer->cause_count; i++) {
         if (!*answer->causes[i].field)
             continue;
-        cJSON *cause = json_new_object();
-        json_add_str(cause, "field", safe_field(answer, answer->causes[i].field));
-        json_add_str(cause, "reason", answer->causes[i].reason);
-        json_add_bool(cause, "immutable", is_called_immutable(answer, i));
-        json_append_item(causes, cause);
+        json_append_item(causes,
+                         json_make("{field: %s, reason: %s, immutable: %p}",
+                                   safe_field(answer, answer->causes[i].field), answer->causes[i].reason,
+                                   cJSON_CreateBool(is_called_immutable(answer, i))));
     }
     return causes->child ? STEAL(causes) : NULL;
 }

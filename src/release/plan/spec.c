@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/spec.h"
 
+#include "base/json_make.h"
 #include "release/plan/objects.h"
 
 bool spec_is_suspended(const cJSON *core)
@@ -29,8 +30,5 @@ int64_t spec_generation(const cJSON *core)
 cJSON *spec_change(const cJSON *core)
 {
     CLEANUP_FREE char *digest = digest_of(core);
-    cJSON *change = json_new_object();
-    json_add_str(change, "digest", digest);
-    json_add_int64(change, "generation", spec_generation(core));
-    return change;
+    return json_make("{digest: %s, generation: %jd}", digest, spec_generation(core));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/stage.h"
 
+#include "base/json_make.h"
 #include "release/names.h"
 #include "release/plan/target.h"
 #include "release/plan/workload.h"
@@ -56,14 +57,12 @@ static void enable_variable(cJSON *tree, const char *list, const char *name, con
     cJSON_ArrayForEach (container, json_path(tree, "spec", "template", "spec", list, NULL)) {
         if (!cJSON_IsObject(container) || (name && !str_equal(json_str(container, "name"), name)))
             continue;
-        cJSON *variables = json_new_array(), *added = json_new_object();
+        cJSON *variables = json_new_array();
         const cJSON *item = NULL;
         cJSON_ArrayForEach (item, json_get(container, "env"))
             if (!str_equal(json_str(item, "name"), variable))
                 json_append_item(variables, json_copy(item));
-        json_add_str(added, "name", variable);
-        json_add_str(added, "value", "true");
-        json_append_item(variables, added);
+        json_append_item(variables, json_make("{name: %s, value: 'true'}", variable));
         json_set_item(container, "env", variables);
     }
 }

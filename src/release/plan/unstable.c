@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/unstable.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 
 static const char *or_empty(const char *text)
@@ -39,8 +40,7 @@ static const cJSON *objects_of(const cJSON *snapshot, const struct chart_render 
 
 cJSON *unstable_snapshot(const struct chart_render *render, const cJSON *const *earlier, size_t count)
 {
-    cJSON *snapshot = json_new_object();
-    json_add_str(snapshot, "origin", render->origin);
+    cJSON *snapshot = json_make("{origin: %s}", render->origin);
     /* An object that is not rendered now stays: its API group may be unavailable for a moment. */
     const cJSON *first = NULL;
     for (size_t i = 0; i < count && !cJSON_IsObject(first); i++)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/view/view.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 #include "release/chart/versions.h"
 #include "release/plan/conditions.h"
@@ -95,8 +96,7 @@ static char *versions_note(const struct release_view *view, const cJSON *wanted,
 static cJSON *offer(const struct release_view *view, const struct chart_versions *listed, struct semver at,
                     const struct semver *target)
 {
-    cJSON *entry = json_new_object();
-    json_add_str(entry, "version", target->text);
+    cJSON *entry = json_make("{version: %s}", target->text);
     cJSON *hops = json_add_array(entry, "hops");
     CLEANUP_ERROR struct error *err = NULL;
     struct semver hop;
@@ -302,12 +302,10 @@ static void add_attention(cJSON *list, const cJSON *condition)
     cJSON_ArrayForEach (other, list)
         if (str_equal(json_str(other, "message"), text_at(condition, "message")))
             return;
-    cJSON *entry = json_new_object();
-    json_add_str(entry, "type", text_at(condition, "type"));
-    json_add_str(entry, "reason", text_at(condition, "reason"));
-    json_add_str(entry, "message", text_at(condition, "message"));
-    json_add_bool(entry, "failed", release_condition_is_failure(condition));
-    json_append_item(list, entry);
+    json_append_item(list,
+                     json_make("{type: %s, reason: %s, message: %s, failed: %p}", text_at(condition, "type"),
+                               text_at(condition, "reason"), text_at(condition, "message"),
+                               cJSON_CreateBool(release_condition_is_failure(condition))));
 }
 
 /* Failures come first, then an upgrade, then causes before their effects. */

@@ -4,6 +4,7 @@
  * manifest backup, and the adoption of its pods. None of them needs state from an earlier run. */
 #include "volume/converge/internal.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "volume/verify.h"
 
@@ -90,9 +91,8 @@ static struct step_request *note_step(const struct converge *converge)
     struct step_request *request =
         converge_step(converge, STEP_PATCH, KUBE_REVISION, kube_object_name(converge->object),
                       converge->object, noted_phrase(converge, text));
-    request->body = json_new_object();
-    json_add_item(json_add_object(json_add_object(request->body, "metadata"), "annotations"), BACKUP_RETURN,
-                  *text ? json_new_str(text) : cJSON_CreateNull());
+    request->body = json_make("{metadata: {annotations: {%s: %p}}}", BACKUP_RETURN,
+                              *text ? json_new_str(text) : cJSON_CreateNull());
     return request;
 }
 

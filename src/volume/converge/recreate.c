@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/recreate.h"
 
+#include "base/json_make.h"
 #include "control/step.h"
 #include "kube/object.h"
 #include "volume/backup.h"
@@ -183,9 +184,7 @@ cJSON *recreate_body(const cJSON *backup, const cJSON *revisions, const char **r
     }
     cJSON *spec = json_get(body, "spec");
     json_set_item(spec, "template", template);
-    cJSON *strategy = json_new_object();
-    json_add_str(strategy, "type", "OnDelete");
-    json_set_item(spec, "updateStrategy", strategy);
+    json_set_item(spec, "updateStrategy", json_make("{type: OnDelete}"));
     return body;
 }
 
@@ -258,17 +257,12 @@ static bool owns_our_key_alone(const cJSON *entry)
 
 static cJSON *managers_body(const cJSON *managers)
 {
-    cJSON *body = json_new_object();
-    cJSON *metadata = json_add_object(body, "metadata");
-    if (managers) {
-        cJSON *list = json_add_array(metadata, "managedFields");
-        const cJSON *entry = NULL;
-        cJSON_ArrayForEach (entry, managers)
-            if (!owns_our_key_alone(entry))
-                json_append_item(list, json_copy(entry));
-    }
-    json_add_item(json_add_object(metadata, "annotations"), STEP_ANNOTATION, cJSON_CreateNull());
-    return body;
+    cJSON *kept = managers ? json_new_array() : NULL;
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, managers)
+        if (!owns_our_key_alone(entry))
+            json_append_item(kept, json_copy(entry));
+    return json_make("{metadata: {managedFields: %p, annotations: {%s: null}}}", kept, STEP_ANNOTATION);
 }
 
 cJSON *recreate_managers(const cJSON *backup)

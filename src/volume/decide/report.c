@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/decide/internal.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 
 static const struct {
@@ -161,8 +162,7 @@ static void add_array(cJSON *tree, const char *key, const struct volume_items *i
     cJSON *array = json_add_array(tree, key);
     for (size_t i = 0; i < items->count; i++) {
         const struct volume_item *item = &items->items[i];
-        cJSON *object = json_new_object();
-        json_add_str(object, "name", item->name);
+        cJSON *object = json_make("{name: %s}", item->name);
         add_member(object, "template", item->template);
         add_member(object, "storageClassName", item->class);
         add_member(object, "field", item->field);
@@ -175,11 +175,9 @@ static void add_array(cJSON *tree, const char *key, const struct volume_items *i
 
 cJSON *volume_decision_json(const struct volume_decision *decision)
 {
-    cJSON *tree = json_new_object();
-    add_member(tree, "namespace", decision->namespace);
-    add_member(tree, "name", decision->name);
-    json_add_str(tree, "outcome", volume_outcome_word(decision->outcome));
-    json_add_str(tree, "reason", volume_outcome_reason(decision->outcome));
+    cJSON *tree = json_make("{namespace: %p, name: %p, outcome: %s, reason: %s}",
+                            json_optional_str(decision->namespace), json_optional_str(decision->name),
+                            volume_outcome_word(decision->outcome), volume_outcome_reason(decision->outcome));
     json_add_bool(tree, "recreate", decision->recreate);
     json_add_bool(tree, "recoverable", decision->recoverable);
     add_array(tree, "grown", &decision->grown);

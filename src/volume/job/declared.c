@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/job/internal.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 #include "volume/quantity.h"
 
@@ -53,9 +54,8 @@ static int add_template(cJSON *array, const char *set, const cJSON *template, st
     r = check_size(set, name, json_get(template, "spec"), err);
     if (r < 0)
         return r;
-    cJSON *item = json_new_object();
-    cJSON *shown = json_add_object(item, "metadata");
-    json_add_str(shown, "name", name);
+    cJSON *item = json_make("{metadata: {name: %s}}", name);
+    cJSON *shown = json_get(item, "metadata");
     copy_member(shown, metadata, "labels");
     copy_member(shown, metadata, "annotations");
     copy_member(item, template, "spec");
@@ -78,8 +78,7 @@ int volume_declared_add(cJSON *array, const cJSON *set, struct error **err)
                          "StatefulSet %s has no volumeClaimTemplates: there is nothing to expand; remove it "
                          "from the input",
                          name);
-    CLEANUP_JSON cJSON *declared = json_new_object();
-    json_add_str(declared, "name", name);
+    CLEANUP_JSON cJSON *declared = json_make("{name: %s}", name);
     copy_member(declared, spec, "serviceName");
     copy_member(declared, spec, "podManagementPolicy");
     copy_member(declared, spec, "selector");

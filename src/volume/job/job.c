@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/job/job.h"
+#include "base/json_make.h"
 #include "base/sha256.h"
 #include "volume/job/declared.h"
 #include "volume/job/script.h"
@@ -106,37 +107,17 @@ static int check(const struct volume_job *job, const char *base, struct error **
 
 /* --- pieces --------------------------------------------------------------------------------------------- */
 
-static void add_strings(cJSON *object, const char *key, const char *const *texts, size_t count)
-{
-    cJSON *array = json_add_array(object, key);
-    for (size_t i = 0; i < count; i++)
-        json_append_str(array, texts[i]);
-}
-#define ADD_STRINGS(object, key, ...)                                                                        \
-    add_strings(object, key, (const char *const[]){__VA_ARGS__},                                             \
-                ARRAY_SIZE(((const char *const[]){__VA_ARGS__})))
-
-static cJSON *append_object(cJSON *array)
-{
-    cJSON *object = json_new_object();
-    json_append_item(array, object);
-    return object;
-}
-
 /* Appends an object with its metadata to array. own_label is the value of VOLUME_JOB_LABEL, or NULL for
  * none. */
 static cJSON *add_object(cJSON *array, const struct volume_job *job, const char *version, const char *kind,
                          const char *name, const char *own_label)
 {
-    cJSON *object = append_object(array);
-    json_add_str(object, "apiVersion", version);
-    json_add_str(object, "kind", kind);
-    cJSON *metadata = json_add_object(object, "metadata");
-    json_add_str(metadata, "name", name);
-    json_add_str(metadata, "namespace", job->namespace);
+    cJSON *object = json_make("{apiVersion: %s, kind: %s, metadata: {name: %s, namespace: %s}}", version,
+                              kind, name, job->namespace);
+    json_append_item(array, object);
     if (!own_label && cJSON_GetArraySize(job->labels) == 0)
         return object;
-    cJSON *labels = json_add_object(metadata, "labels");
+    cJSON *labels = json_add_object(json_get(object, "metadata"), "labels");
     if (own_label)
         json_add_str(labels, VOLUME_JOB_LABEL, own_label);
     const cJSON *label = NULL;
@@ -153,110 +134,68 @@ static void add_account(cJSON *array, const struct volume_job *job, const char *
     cJSON *secrets = json_add_array(account, "imagePullSecrets");
     const cJSON *secret = NULL;
     cJSON_ArrayForEach (secret, job->secrets)
-        json_add_str(append_object(secrets), "name", secret->valuestring);
+        json_append_item(secrets, json_make("{name: %s}", secret->valuestring));
 }
 
 /* Grants exactly what the script needs. The PVC rule has no resourceNames, because a list cannot be
  * restricted by name and the PVCs' names are not known in advance. */
 static void add_role(cJSON *array, const struct volume_job *job, const char *base)
 {
-    cJSON *rules =
-        json_add_array(add_object(array, job, "rbac.authorization.k8s.io/v1", "Role", base, NULL), "rules");
-    cJSON *sets = append_object(rules);
-    ADD_STRINGS(sets, "apiGroups", "apps");
-    ADD_STRINGS(sets, "resources", "statefulsets");
-    cJSON *names = json_add_array(sets, "resourceNames");
+    cJSON *names = json_new_array();
     const cJSON *set = NULL;
     cJSON_ArrayForEach (set, job->declared)
         json_append_str(names, json_str(set, "name"));
-    ADD_STRINGS(sets, "verbs", "get", "delete");
-    cJSON *claims = append_object(rules);
-    ADD_STRINGS(claims, "apiGroups", "");
-    ADD_STRINGS(claims, "resources", "persistentvolumeclaims");
-    ADD_STRINGS(claims, "verbs", "get", "list", "patch");
+    cJSON *rules =
+        json_make("[{apiGroups: [apps], resources: [statefulsets], resourceNames: %p, verbs: [get, delete]},"
+                  " {apiGroups: [''], resources: [persistentvolumeclaims], verbs: [get, list, patch]}]",
+                  names);
+    json_add_item(add_object(array, job, "rbac.authorization.k8s.io/v1", "Role", base, NULL), "rules", rules);
 }
 
 static void add_binding(cJSON *array, const struct volume_job *job, const char *base)
 {
     cJSON *binding = add_object(array, job, "rbac.authorization.k8s.io/v1", "RoleBinding", base, NULL);
-    cJSON *role = json_add_object(binding, "roleRef");
-    json_add_str(role, "apiGroup", "rbac.authorization.k8s.io");
-    json_add_str(role, "kind", "Role");
-    json_add_str(role, "name", base);
-    cJSON *subject = append_object(json_add_array(binding, "subjects"));
-    json_add_str(subject, "kind", "ServiceAccount");
-    json_add_str(subject, "name", base);
-    json_add_str(subject, "namespace", job->namespace);
-}
-
-static void add_port(cJSON *ports, const char *protocol, int port)
-{
-    cJSON *item = append_object(ports);
-    json_add_str(item, "protocol", protocol);
-    json_add_int64(item, "port", port);
+    json_add_item(binding, "roleRef",
+                  json_make("{apiGroup: rbac.authorization.k8s.io, kind: Role, name: %s}", base));
+    json_add_item(binding, "subjects",
+                  json_make("[{kind: ServiceAccount, name: %s, namespace: %s}]", base, job->namespace));
 }
 
 /* Allows any address on the ports of DNS and the API server. A NetworkPolicy sees a Service's address after
  * translation, and that address differs between clusters. */
 static void add_policy(cJSON *array, const struct volume_job *job, const char *base)
 {
-    cJSON *spec =
-        json_add_object(add_object(array, job, "networking.k8s.io/v1", "NetworkPolicy", base, NULL), "spec");
-    cJSON *selector = json_add_object(json_add_object(spec, "podSelector"), "matchLabels");
-    json_add_str(selector, VOLUME_JOB_LABEL, base);
-    ADD_STRINGS(spec, "policyTypes", "Egress");
-    cJSON *egress = json_add_array(spec, "egress");
-    cJSON *dns = json_add_array(append_object(egress), "ports");
-    add_port(dns, "UDP", 53);
-    add_port(dns, "TCP", 53);
-    cJSON *server = json_add_array(append_object(egress), "ports");
-    add_port(server, "TCP", 443);
-    add_port(server, "TCP", 6443);
+    cJSON *spec = json_make("{podSelector: {matchLabels: {%s: %s}}, policyTypes: [Egress],"
+                            " egress: [{ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]},"
+                            "          {ports: [{protocol: TCP, port: 443}, {protocol: TCP, port: 6443}]}]}",
+                            VOLUME_JOB_LABEL, base);
+    json_add_item(add_object(array, job, "networking.k8s.io/v1", "NetworkPolicy", base, NULL), "spec", spec);
 }
 
 /* --- the Job -------------------------------------------------------------------------------------------- */
 
-static void add_variable(cJSON *variables, const char *name, const char *value)
+/* kubectl writes its discovery cache below HOME. */
+static cJSON *make_container(const struct volume_job *job, const char *declared)
 {
-    cJSON *variable = append_object(variables);
-    json_add_str(variable, "name", name);
-    json_add_str(variable, "value", value);
+    return json_make("{name: %s, image: %s, command: [sh, -c, %s],"
+                     " env: [{name: HOME, value: /tmp},"
+                     "       {name: RESIZE_NAMESPACE, value: %s},"
+                     "       {name: RESIZE_DECLARED, value: %s}],"
+                     " securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,"
+                     "                   capabilities: {drop: [ALL]}},"
+                     " volumeMounts: [{name: tmp, mountPath: /tmp}]}",
+                     VOLUME_JOB_CONTAINER, job->image ? job->image : VOLUME_JOB_IMAGE, volume_script_text(),
+                     job->namespace, declared);
 }
 
-static void add_container(cJSON *pod, const struct volume_job *job, const char *declared)
-{
-    cJSON *container = append_object(json_add_array(pod, "containers"));
-    json_add_str(container, "name", VOLUME_JOB_CONTAINER);
-    json_add_str(container, "image", job->image ? job->image : VOLUME_JOB_IMAGE);
-    ADD_STRINGS(container, "command", "sh", "-c", volume_script_text());
-    cJSON *variables = json_add_array(container, "env");
-    add_variable(variables, "HOME", "/tmp"); /* kubectl writes its discovery cache there */
-    add_variable(variables, "RESIZE_NAMESPACE", job->namespace);
-    add_variable(variables, "RESIZE_DECLARED", declared);
-    cJSON *security = json_add_object(container, "securityContext");
-    json_add_bool(security, "allowPrivilegeEscalation", false);
-    json_add_bool(security, "readOnlyRootFilesystem", true);
-    ADD_STRINGS(json_add_object(security, "capabilities"), "drop", "ALL");
-    cJSON *mount = append_object(json_add_array(container, "volumeMounts"));
-    json_add_str(mount, "name", "tmp");
-    json_add_str(mount, "mountPath", "/tmp");
-}
-
+/* podFailurePolicy requires restartPolicy Never. */
 static cJSON *make_pod(const struct volume_job *job, const char *base, const char *declared)
 {
-    cJSON *pod = json_new_object();
-    json_add_str(pod, "serviceAccountName", base);
-    json_add_str(pod, "restartPolicy", "Never"); /* required by podFailurePolicy */
-    cJSON *security = json_add_object(pod, "securityContext");
-    json_add_bool(security, "runAsNonRoot", true);
-    json_add_int64(security, "runAsUser", USER);
-    json_add_int64(security, "runAsGroup", USER);
-    json_add_str(json_add_object(security, "seccompProfile"), "type", "RuntimeDefault");
-    add_container(pod, job, declared);
-    cJSON *volume = append_object(json_add_array(pod, "volumes"));
-    json_add_str(volume, "name", "tmp");
-    json_add_object(volume, "emptyDir");
-    return pod;
+    return json_make("{serviceAccountName: %s, restartPolicy: Never,"
+                     " securityContext: {runAsNonRoot: true, runAsUser: %d, runAsGroup: %d,"
+                     "                   seccompProfile: {type: RuntimeDefault}},"
+                     " containers: [%p], volumes: [{name: tmp, emptyDir: {}}]}",
+                     base, USER, USER, make_container(job, declared));
 }
 
 /* The first digits of the SHA-256 of the pod spec with sorted keys. The caller frees it. */
@@ -270,20 +209,12 @@ static char *hash_of(const cJSON *pod)
 
 /* Exit code 2, a refusal, fails the Job without a retry. A disruption such as a node drain does not count
  * toward backoffLimit. */
-static void add_failure_policy(cJSON *spec)
+static cJSON *make_failure_policy(void)
 {
-    cJSON *rules = json_add_array(json_add_object(spec, "podFailurePolicy"), "rules");
-    cJSON *refused = append_object(rules);
-    json_add_str(refused, "action", "FailJob");
-    cJSON *codes = json_add_object(refused, "onExitCodes");
-    json_add_str(codes, "containerName", VOLUME_JOB_CONTAINER);
-    json_add_str(codes, "operator", "In");
-    json_append_int64(json_add_array(codes, "values"), 2);
-    cJSON *disrupted = append_object(rules);
-    json_add_str(disrupted, "action", "Ignore");
-    cJSON *condition = append_object(json_add_array(disrupted, "onPodConditions"));
-    json_add_str(condition, "type", "DisruptionTarget");
-    json_add_str(condition, "status", "True");
+    return json_make(
+        "{rules: [{action: FailJob, onExitCodes: {containerName: %s, operator: In, values: [2]}},"
+        "         {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: True}]}]}",
+        VOLUME_JOB_CONTAINER);
 }
 
 static void add_job(cJSON *array, const struct volume_job *job, const char *base, const char *declared)
@@ -291,13 +222,10 @@ static void add_job(cJSON *array, const struct volume_job *job, const char *base
     cJSON *pod = make_pod(job, base, declared);
     CLEANUP_FREE char *hash = hash_of(pod);
     CLEANUP_FREE char *name = xasprintf("%s-%s", base, hash);
-    cJSON *spec = json_add_object(add_object(array, job, "batch/v1", "Job", name, base), "spec");
-    json_add_int64(spec, "backoffLimit", TRIES);
-    add_failure_policy(spec);
-    cJSON *template = json_add_object(spec, "template");
-    cJSON *labels = json_add_object(json_add_object(template, "metadata"), "labels");
-    json_add_str(labels, VOLUME_JOB_LABEL, base);
-    json_add_item(template, "spec", pod);
+    cJSON *spec = json_make("{backoffLimit: %d, podFailurePolicy: %p,"
+                            " template: {metadata: {labels: {%s: %s}}, spec: %p}}",
+                            TRIES, make_failure_policy(), VOLUME_JOB_LABEL, base, pod);
+    json_add_item(add_object(array, job, "batch/v1", "Job", name, base), "spec", spec);
 }
 
 int volume_job_build(const struct volume_job *job, cJSON **ret, struct error **err)
