@@ -20,12 +20,37 @@ enum {
 
 /* --- survey, on the worker -------------------------------------------------------------------- */
 
-static int query(struct retention_job *job, const char *sql, int64_t first, int64_t second,
+static const char *const survey_texts[STORE_SURVEY_COUNT] = {
+    /* Everything below the newest checkpoint that is old enough, with nothing open below it. The checkpoint
+     * is what the history begins with from then on. */
+    [STORE_SURVEY_BY_AGE] =
+        "SELECT seq - 1, (SELECT hash FROM entry AS before WHERE before.seq = entry.seq - 1) FROM entry"
+        " WHERE kind = 'checkpoint'"
+        " AND seq <= ?1 AND at_us < ?2 AND seq > (SELECT pruned_seq + 1 FROM meta)"
+        " ORDER BY seq DESC LIMIT 1",
+    /* The oldest such range. */
+    [STORE_SURVEY_BY_SIZE] =
+        "SELECT seq - 1, (SELECT hash FROM entry AS before WHERE before.seq = entry.seq - 1) FROM"
+        " entry WHERE kind = 'checkpoint'"
+        " AND seq <= ?1 AND seq > (SELECT pruned_seq + 1 FROM meta) ORDER BY seq LIMIT 1",
+    /* A part of the oldest bodies of steps that are closed. */
+    [STORE_SURVEY_OLDEST_BODIES] =
+        "SELECT max(step) FROM (SELECT step FROM body WHERE step < ?1 ORDER BY step LIMIT ?2)",
+    [STORE_SURVEY_PRUNED_SEQ] = "SELECT pruned_seq FROM meta",
+    /* Whether an interrupted prune has left rows. */
+    [STORE_SURVEY_LEFT_OVER] =
+        "SELECT EXISTS (SELECT 1 FROM entry WHERE seq <= ?1) OR EXISTS (SELECT 1 FROM operation WHERE"
+        " id <= ?1) OR EXISTS (SELECT 1 FROM body WHERE step <= ?1)",
+};
+
+static int query(struct retention_job *job, enum store_survey which, int64_t first, int64_t second,
                  int64_t *ret_number, uint8_t *ret_hash)
 {
     sqlite3 *db = job->store->db;
-    sqlite3_stmt *statement = NULL;
-    int code = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
+    sqlite3_stmt **kept = &job->store->surveys[which];
+    int code = *kept ? SQLITE_OK
+                     : sqlite3_prepare_v3(db, survey_texts[which], -1, SQLITE_PREPARE_PERSISTENT, kept, NULL);
+    sqlite3_stmt *statement = *kept;
     if (code == SQLITE_OK) {
         int count = sqlite3_bind_parameter_count(statement);
         if (count > 0)
@@ -43,7 +68,7 @@ static int query(struct retention_job *job, const char *sql, int64_t first, int6
         else if (ret_hash)
             *ret_number = 0;
     }
-    int end = sqlite3_finalize(statement);
+    int end = sqlite3_reset(statement);
     if (code == SQLITE_ROW || code == SQLITE_DONE)
         code = end;
     if (code == SQLITE_OK)
@@ -52,22 +77,6 @@ static int query(struct retention_job *job, const char *sql, int64_t first, int6
                        job->store->place->path);
 }
 
-/* Everything below the newest checkpoint that is old enough, with nothing open below it. The checkpoint is
- * what the history begins with from then on. */
-static const char by_age[] =
-    "SELECT seq - 1, (SELECT hash FROM entry AS before WHERE before.seq = entry.seq - 1) FROM entry"
-    " WHERE kind = 'checkpoint'"
-    " AND seq <= ?1 AND at_us < ?2 AND seq > (SELECT pruned_seq + 1 FROM meta)"
-    " ORDER BY seq DESC LIMIT 1";
-/* The oldest such range. */
-static const char by_size[] =
-    "SELECT seq - 1, (SELECT hash FROM entry AS before WHERE before.seq = entry.seq - 1) FROM"
-    " entry WHERE kind = 'checkpoint'"
-    " AND seq <= ?1 AND seq > (SELECT pruned_seq + 1 FROM meta) ORDER BY seq LIMIT 1";
-/* A part of the oldest bodies of steps that are closed. */
-static const char oldest_bodies[] =
-    "SELECT max(step) FROM (SELECT step FROM body WHERE step < ?1 ORDER BY step LIMIT ?2)";
-
 enum { BODIES_AT_ONCE = 10000 };
 
 /* Would entries be let go for their age if nothing were open? */
@@ -75,7 +84,7 @@ static int look_behind_open(struct retention_job *job)
 {
     int64_t cut_seq = 0;
     uint8_t hash[SHA256_SIZE];
-    int result = query(job, by_age, INT64_MAX, job->before_us, &cut_seq, hash);
+    int result = query(job, STORE_SURVEY_BY_AGE, INT64_MAX, job->before_us, &cut_seq, hash);
     job->is_held_past_age = cut_seq != 0;
     return result;
 }
@@ -84,7 +93,8 @@ static int survey(struct retention_job *job)
 {
     int result = 0;
     if (job->before_us)
-        result = query(job, by_age, job->lowest_open, job->before_us, &job->cut_seq, job->cut_hash);
+        result =
+            query(job, STORE_SURVEY_BY_AGE, job->lowest_open, job->before_us, &job->cut_seq, job->cut_hash);
     if (result == 0 && job->before_us && !job->cut_seq)
         result = look_behind_open(job);
     if (result < 0 || job->cut_seq || !job->limit_bytes)
@@ -95,10 +105,11 @@ static int survey(struct retention_job *job)
     job->goes_on = result == 0 && used > job->limit_bytes / 100 * percent;
     if (result < 0 || !job->goes_on)
         return result;
-    result = query(job, oldest_bodies, job->lowest_fixed, BODIES_AT_ONCE, &job->bodies_through, NULL);
+    result =
+        query(job, STORE_SURVEY_OLDEST_BODIES, job->lowest_fixed, BODIES_AT_ONCE, &job->bodies_through, NULL);
     if (result < 0 || job->bodies_through)
         return result;
-    result = query(job, by_size, job->lowest_fixed, 0, &job->cut_seq, job->cut_hash);
+    result = query(job, STORE_SURVEY_BY_SIZE, job->lowest_fixed, 0, &job->cut_seq, job->cut_hash);
     job->is_held_past_size = result == 0 && !job->cut_seq && used > job->limit_bytes;
     return result;
 }
@@ -340,13 +351,9 @@ int retention_resume(struct journal *journal, struct error **err)
     struct retention *retention = &journal->retention;
     retention->job.store = journal->store;
     int64_t left = 0;
-    int result = query(&retention->job, "SELECT pruned_seq FROM meta", 0, 0, &retention->pruned_seq, NULL);
+    int result = query(&retention->job, STORE_SURVEY_PRUNED_SEQ, 0, 0, &retention->pruned_seq, NULL);
     if (result == 0)
-        result = query(
-            &retention->job,
-            "SELECT EXISTS (SELECT 1 FROM entry WHERE seq <= ?1) OR EXISTS (SELECT 1 FROM operation WHERE"
-            " id <= ?1) OR EXISTS (SELECT 1 FROM body WHERE step <= ?1)",
-            retention->pruned_seq, 0, &left, NULL);
+        result = query(&retention->job, STORE_SURVEY_LEFT_OVER, retention->pruned_seq, 0, &left, NULL);
     if (result < 0) {
         if (err)
             *err = STEAL(retention->job.err);

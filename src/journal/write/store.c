@@ -132,6 +132,8 @@ void store_close(struct store *store, bool checkpoint)
         return;
     for (int i = 0; i < STORE_STATEMENT_COUNT; i++)
         sqlite3_finalize(store->statements[i]);
+    for (int i = 0; i < STORE_SURVEY_COUNT; i++)
+        sqlite3_finalize(store->surveys[i]);
     if (store->db && checkpoint)
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
     ENSURE(sqlite3_close(store->db) == SQLITE_OK);

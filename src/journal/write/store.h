@@ -67,12 +67,23 @@ enum store_statement {
         STORE_STATEMENT_COUNT,
 };
 
+/* The queries of retention.c, most of which run every minute. */
+enum store_survey {
+    STORE_SURVEY_BY_AGE,
+    STORE_SURVEY_BY_SIZE,
+    STORE_SURVEY_OLDEST_BODIES,
+    STORE_SURVEY_PRUNED_SEQ,
+    STORE_SURVEY_LEFT_OVER,
+    STORE_SURVEY_COUNT,
+};
+
 struct store {
     const struct place *place;
     sqlite3 *db;
     struct chain *chain;
     sqlite3_stmt *statements[STORE_STATEMENT_COUNT];
-    int64_t tip_seq; /* newest durable entry */
+    sqlite3_stmt *surveys[STORE_SURVEY_COUNT]; /* prepared on first use */
+    int64_t tip_seq;                           /* newest durable entry */
     uint8_t tip_hash[SHA256_SIZE];
     struct place_files files; /* as they were after the first commit */
     bool has_files;
