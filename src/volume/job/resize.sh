@@ -17,12 +17,12 @@ set -eu
 
 timeout_seconds=${RESIZE_TIMEOUT_SECONDS:-300}
 quiet_seconds=${RESIZE_QUIET_SECONDS:-6}
-deletes_max=10 # of one set, each from a newer state of it
-rounds_max=5   # of growing claims that were born meanwhile, and of annotating them
+deletes_max=10 # attempts to delete one StatefulSet, each with its latest resourceVersion
+rounds_max=5   # rounds of expanding newly created PVCs, and of annotating PVCs
 
-# --- how it ends ------------------------------------------------------------------------------------------------------
+# --- exit codes -------------------------------------------------------------------------------------------------------
 
-# sh and jq have a 2 of their own, for slips: only refuse() may end with it, because a Job never tries again after it.
+# The Job does not retry exit code 2, so only refuse() may use it. sh and jq also exit with 2 on errors; that becomes 1.
 refused=
 work=
 finish() {
@@ -47,12 +47,12 @@ refuse() {
     exit 2
 }
 
-# --- asking the server ------------------------------------------------------------------------------------------------
+# --- reading from the API server --------------------------------------------------------------------------------------
 
 ask() { kubectl --namespace "$RESIZE_NAMESPACE" --request-timeout=30s "$@" </dev/null; }
 
-# With a time limit kubectl no longer finds the account of the pod that it runs in, and asks localhost instead
-# (kubernetes/kubernetes#93474): it is told where that is.
+# With --request-timeout, kubectl ignores the pod's ServiceAccount and connects to localhost
+# (kubernetes/kubernetes#93474). So write a kubeconfig for the ServiceAccount.
 use_account_of_pod() {
     if [ -z "${KUBERNETES_SERVICE_HOST:-}" ] || [ -n "${KUBECONFIG:-}" ] || [ -e "${HOME:-}/.kube/config" ]; then return 0; fi
     jq -n --arg account /var/run/secrets/kubernetes.io/serviceaccount '
@@ -65,7 +65,7 @@ use_account_of_pod() {
     export KUBECONFIG="$work/kubeconfig"
 }
 
-# The set, or an empty file: there is none. Anything else is an error.
+# Writes the StatefulSet to the file, which is empty if the StatefulSet does not exist.
 read_set() { # name file
     ask get "statefulsets.apps/$1" --ignore-not-found -o json >"$2" || fail "StatefulSet $1 cannot be read"
 }
@@ -76,21 +76,21 @@ judgement='
 @resize.jq@
 '
 
-# What is to be done: $work/plan, lines that begin with a word; see there.
+# Compares the declared and the live state, and writes $work/plan. Each line starts with a keyword; resize.jq lists them.
 judge() {
     cat "$work"/live.* >"$work/lives"
     jq -nr --slurpfile claims "$work/claims" --slurpfile lives "$work/lives" "$judgement" >"$work/plan" ||
         fail "RESIZE_DECLARED and the cluster cannot be compared"
 }
 tab=$(printf '\t')
-plan() { sed -n "s/^$1$tab//p" "$work/plan"; } # the lines of a word
+plan() { sed -n "s/^$1$tab//p" "$work/plan"; } # the lines with this keyword, without it
 has() { grep -q "^$1$tab" "$work/plan"; }
 complain_of() { plan "$1" | while read -r line; do complain "$line"; done; }
 
 read_all() {
     read_claims
     rm -f "$work"/live.*
-    number=1000 # so that the shell lists them in their order
+    number=1000 # four digits, so that the file names sort in declared order
     while read -r name; do
         number=$((number + 1))
         read_set "$name" "$work/live.$number"
@@ -99,15 +99,15 @@ read_all() {
     judge
 }
 
-# A namespace that was mistyped has nothing to grow either: asked for only when no set is there. Who may not read it, as in
-# a Job, is believed.
+# A mistyped namespace would look like "nothing to expand", so check that it exists if no StatefulSet was found. The check
+# is skipped without permission to get the namespace, as in the Job.
 check_namespace() {
     ! grep -q '{' "$work/lives" || return 0
     ask get "namespaces/$RESIZE_NAMESPACE" --ignore-not-found -o name >"$work/answer" 2>"$work/error" || return 0
     [ -s "$work/answer" ] || fail "there is no namespace $RESIZE_NAMESPACE: check RESIZE_NAMESPACE, or create the namespace"
 }
 
-# --- claims -----------------------------------------------------------------------------------------------------------
+# --- PVCs -------------------------------------------------------------------------------------------------------------
 
 patch_claim() { # name body [more arguments]
     claim=$1
@@ -117,10 +117,11 @@ patch_claim() { # name body [more arguments]
 }
 why() { tr '\n' ' ' <"$work/error"; }
 
-# May this claim grow? A 403 has many meanings. The same size tells whether we may write at all, one byte more whether the
-# class or the amount is in the way; the class is taken for the reason only when the server says so, too, because a quota
-# that is used up to the byte looks alike.
-probe_claim() { # name from to and the patches to the same size, the target, one byte more
+# Checks with server-side dry runs that a PVC can be expanded. Returns 2 if its StorageClass forbids that, and 1 for any
+# other cause. A 403 has several causes, so two more dry runs tell them apart. A patch to the current size tests the RBAC
+# permissions. A patch to one byte more tests whether the amount is the problem. That one also fails under an exhausted
+# ResourceQuota, so the StorageClass is blamed only if the API server's message names it.
+probe_claim() { # name from to patch-to-current-size patch-to-target patch-to-one-byte-more
     patch_claim "$1" "$5" --dry-run=server && return 0
     said=$(why)
     if ! patch_claim "$1" "$4" --dry-run=server; then
@@ -160,20 +161,20 @@ protect_claims() {
     done
 }
 
-# --- the set ----------------------------------------------------------------------------------------------------------
+# --- StatefulSets -----------------------------------------------------------------------------------------------------
 
-# The only maker of a body of a delete, of a StatefulSet, in jq. Nothing may be in the query: a body silences it, and without
-# the policy in the body the pods would be deleted, too.
+# Builds the body of every StatefulSet delete. All options must be in the body, because the API server ignores query
+# parameters when there is one. Without propagationPolicy the pods would be deleted too.
 orphan='def orphan(more): {kind: "DeleteOptions", apiVersion: "v1", propagationPolicy: "Orphan",
     preconditions: (.metadata | {uid, resourceVersion})} + more;'
 
-# The answer is the object with the finalizer orphan, else it was another kind of delete.
+# The response to an orphaning delete is the StatefulSet with the orphan finalizer. is_orphaning checks that.
 delete() { # name
     ask delete --raw "/apis/apps/v1/namespaces/$RESIZE_NAMESPACE/statefulsets/$1" -f "$work/body" >"$work/answer" 2>"$work/error"
 }
 is_orphaning() { jq -e '.kind == "StatefulSet" and (.metadata.finalizers // [] | index("orphan") != null)' "$work/answer" >/dev/null 2>&1; }
 
-# Its status may be written at any moment: tried again from the newer state.
+# Tests the delete with a server-side dry run. A status update causes a conflict, so it retries with the latest version.
 prove_delete() { # name
     tries=0
     while [ "$tries" -lt "$deletes_max" ]; do
@@ -190,8 +191,9 @@ prove_delete() { # name
 }
 
 # The garbage collector deletes, instead of orphaning, a pod that it has not seen yet, and the Job cannot read pods. So the
-# counts in the status must stay as they were when $work/counts.NAME was written. Pods need not be Ready: a full disk may be
-# why, or the next apply may be the fix. Leaves the delete of this very state in $work/body, else an empty file.
+# counts in the status must stay as they were when $work/counts.NAME was written. Pods need not be Ready: the cause may be
+# a full disk, or the next apply may be the fix. If the StatefulSet is unchanged, read_quiet writes the delete body for this
+# resourceVersion to $work/body. Otherwise it fails and leaves the file empty.
 counts='def counts: .status // {} | [.replicas, .readyReplicas, .updatedReplicas | . // 0];'
 read_quiet() { # name uid generation
     read_set "$1" "$work/set"
@@ -254,7 +256,8 @@ wait_gone() { # name uid
     done
 }
 
-# A size that a driver will never reach must not become the set's. Its answer may come a moment after the growth.
+# A size that the CSI driver reports as infeasible must not get into the volumeClaimTemplates. The driver may report that
+# some time after the patch, so this is checked more than once.
 stop_at_infeasible() {
     has infeasible || return 0
     complain_of infeasible
@@ -276,7 +279,7 @@ wait_for_retries() {
     stop_at_infeasible
 }
 
-# --- the whole --------------------------------------------------------------------------------------------------------
+# --- main -------------------------------------------------------------------------------------------------------------
 
 command -v kubectl >/dev/null || fail "kubectl was not found in PATH"
 command -v jq >/dev/null || fail "jq was not found in PATH"
@@ -285,7 +288,7 @@ command -v jq >/dev/null || fail "jq was not found in PATH"
 work=$(mktemp -d) || fail "cannot write temporary files: check TMPDIR"
 use_account_of_pod
 
-# Names become parts of a path: nothing else may be in them.
+# The names become part of a URL path, so accept only valid Kubernetes names.
 jq -rn '$ENV.RESIZE_DECLARED | fromjson | if type == "array" and length > 0 then .[] else error("expected an array of StatefulSets") end |
     .name | if type == "string" and test("\\A[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\z") then . else error("a name is missing or invalid") end' \
     >"$work/names" 2>"$work/error" || fail "RESIZE_DECLARED is not what \`neosetctl resize declared\` prints: $(why)"
@@ -295,7 +298,7 @@ esac
 
 read_all
 check_namespace
-# Refusals and what may pass are all told before it ends with either.
+# Print every refusal before exiting. Below, likewise, every PVC is checked before the script refuses or fails.
 complain_of refused
 ! has refused || refuse
 plan account
@@ -319,7 +322,7 @@ plan set >"$work/sets"
 plan gone >"$work/gone"
 while IFS=$tab read -r name uid generation; do prove_delete "$name"; done <"$work/sets"
 
-# A pod that was born meanwhile made its claim from the small template: looked at again until none is.
+# A pod created meanwhile gets a PVC of the old size, so repeat until no PVC needs expanding.
 round=0
 while [ -s "$work/grow" ]; do
     round=$((round + 1))
