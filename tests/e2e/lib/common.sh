@@ -106,9 +106,10 @@ end_process() {
     return 0
 }
 
-# wait_for SECONDS WHAT COMMAND... until the command succeeds; says what never came.
+# wait_for SECONDS WHAT COMMAND... until the command succeeds; says what never came. It sleeps for a tenth of the time
+# waited so far, from 0.1 to 1 s: a kubectl call every 0.1 s takes a whole core from the servers that it waits for.
 wait_for() {
-    local seconds=$1 what=$2 end
+    local seconds=$1 what=$2 began=$SECONDS end tenths
     shift 2
     end=$((SECONDS + seconds))
     until "$@" >/dev/null 2>&1; do
@@ -116,7 +117,9 @@ wait_for() {
             say "e2e: $what did not come within $seconds s"
             return 1
         fi
-        sleep 0.1
+        tenths=$((SECONDS - began - 1))
+        tenths=$((tenths < 1 ? 1 : tenths > 10 ? 10 : tenths))
+        sleep "$((tenths / 10)).$((tenths % 10))"
     done
 }
 
