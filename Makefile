@@ -32,13 +32,15 @@ PACKAGES := libuv libcurl sqlite3 libcjson yaml-0.1 libcrypto libmicrohttpd zlib
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prototypes -Wmissing-prototypes \
             -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference $(if $(filter 1,$(WERROR)),-Werror)
 CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen
-CFLAGS ?= -O2 -g
+# With sanitizers, -O2 costs more time to compile than it saves in the tests.
+CFLAGS ?= $(if $(SAN),-O1,-O2) -g
 ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g')
 LDLIBS := $(shell pkg-config --libs $(PACKAGES) 2>/dev/null) -lm -lpthread
 LDFLAGS += -Wl,--as-needed
-# -Wnull-dereference follows paths that sanitizer instrumentation makes up.
-SAN_FLAGS := $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer -fno-sanitize-recover=all -Wno-null-dereference)
+# gcc's warnings follow paths that sanitizer instrumentation makes up, so only its build without sanitizers fails on them.
+SAN_FLAGS := $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer -fno-sanitize-recover=all -Wno-null-dereference \
+                         $(if $(findstring clang,$(CC)),,-Wno-error))
 VARIANT_FLAGS := $(if $(filter crash,$(VARIANT)),-DNEOSET_CRASH_POINTS) $(if $(filter nojournal,$(VARIANT)),-DNEOSET_NO_JOURNAL) \
                  $(if $(filter planted crash,$(VARIANT)),-DPLANTED)
 
@@ -146,7 +148,9 @@ $(BUILD)/chart-server: $(call object,tests/release/chart_server.c $(addprefix te
 	$(link)
 $(BUILD)/crash-matrix: $(call object,$(wildcard tests/process/*.c)) $(LIBRARY)
 	$(link)
-$(TESTS): EXTRA_LIBS := -lcmocka -lssl
+# mold links a test in a third of the time. The programs that are shipped use the system's default linker.
+TEST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold -Wl,--no-fork,--no-threads)
+$(TESTS): EXTRA_LIBS := -lcmocka -lssl $(TEST_LINKER)
 $(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
