@@ -5,6 +5,7 @@
 
 #include "neoset/client/view_database.h"
 #include "neoset/model/cache/object.h"
+#include "neoset/model/rules/lost_node.h"
 
 static const struct pod_view *first_trouble(const struct pod_views *pods)
 {
@@ -82,6 +83,14 @@ static char *next_of_unseen(const struct set_view *set, const struct journals_vi
         set->namespace);
 }
 
+/* The command itself is harmless: the taint is not, on a node that still runs. */
+static char *next_of_lost_node(const char *node)
+{
+    CLEANUP_FREE char *word = str_shell_word(node), *command = node_lost_command(node);
+    return xasprintf("kubectl describe node %s   (bring it back; only once it is certainly powered off: %s)",
+                     word, command);
+}
+
 static char *next_of_invalid(const struct set_view *set)
 {
     return xasprintf("kubectl edit neo/%s -n %s   (fix the field named in the message)", set->name,
@@ -126,6 +135,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (shows how to resume or undo the unfinished adoption)",
                          set->namespace);
+    if (pods->lost_node)
+        return next_of_lost_node(pods->lost_node);
     if (set->is_invalid)
         return next_of_invalid(set);
     if (set->template_waits && set->is_stalled && set->available > 0)

@@ -327,7 +327,7 @@ static void time_of_update(const struct set_view *set, const cJSON *object, stru
 static void time_of_pod(const struct set_view *set, const cJSON *object, struct pod_view *pod)
 {
     bool is_being_updated = set->is_rolling && pod->version == POD_ON_UPDATE && !is_done(set, pod->ordinal) &&
-                            !pod->is_terminating;
+                            !pod->is_terminating && !pod->lost_node;
     if (is_being_updated)
         time_of_update(set, object, pod);
     else if (pod->state == POD_TERMINATING)
@@ -390,7 +390,13 @@ static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t
         ret->awaits_patch = message.revision && !str_equal(message.revision, revision);
     gate_message_done(&message);
     struct buf text = BUF_INIT(PHRASE_MAX);
-    if (!ret->is_ready || ret->is_terminating)
+    ret->lost_node = pod_object_lost_node(object, now_us);
+    if (ret->lost_node) {
+        buf_addf(&text, "%snode %s is not ready or does not answer",
+                 ret->is_terminating ? "terminating; " : "", ret->lost_node);
+        ret->is_trouble = true;
+        ret->crashing = NULL;
+    } else if (!ret->is_ready || ret->is_terminating)
         phrase_of_pod(object, now_us, &text, &ret->is_trouble);
     ret->waits_for = buf_take(&text);
 }
@@ -496,7 +502,9 @@ void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t no
     for (size_t i = 0; i < ret->count; i++)
         if (!ret->items[i].is_missing && ret->items[i].state != POD_FOREIGN)
             add_progress(set, &ret->items[i]);
-    pod_views_add_database(set, objects, ret);
+    for (size_t i = 0; i < ret->count; i++)
+        ret->lost_node = ret->items[i].lost_node ? ret->items[i].lost_node : ret->lost_node;
+    pod_views_add_database(set, objects, now_us, ret);
 }
 
 void pod_views_done(struct pod_views *pods)

@@ -102,9 +102,10 @@ struct pod_view {
     const char *revision; /* "-": none */
     char *images;         /* "mysql:8.1" or "mysql=mysql:8.1, exporter=exporter:2"; "-" */
     int64_t restarts;
-    const char *crashing; /* a container in a crash loop, or NULL */
-    char *waits_for;      /* a phrase, "" when nothing is waited for */
-    bool is_trouble;      /* waiting will not help */
+    const char *crashing;  /* a container in a crash loop, or NULL */
+    char *waits_for;       /* a phrase, "" when nothing is waited for */
+    const char *lost_node; /* its node if that is lost, otherwise NULL */
+    bool is_trouble;       /* waiting will not help */
     enum pod_state state;
     int64_t since_us; /* when the wait began, or 0 */
     int64_t until_us; /* the deadline, or 0 */
@@ -121,6 +122,7 @@ struct pod_view {
 struct pod_views {
     struct pod_view *items; /* highest ordinal first */
     size_t count;
+    const char *lost_node; /* of one of them, or of a hook's pod that holds up other hooks; or NULL */
 };
 /* The NeoSet's pods in the array `objects`, and the missing ones. Its hook pods, if they are among the
  * objects, yield hook_pod and hook_logs. */

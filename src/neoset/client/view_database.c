@@ -3,6 +3,7 @@
 
 #include "kube/object.h"
 #include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/lost_node.h"
 #include "neoset/model/rules/order.h"
 #include "neoset/model/rules/selector.h"
 
@@ -10,6 +11,18 @@ bool pod_object_is_helper(const cJSON *object)
 {
     size_t length = 0;
     return kube_object_name(object) && neoset_split_helper_name(kube_object_name(object), &length);
+}
+
+const char *pod_object_lost_node(const cJSON *object, int64_t now_us)
+{
+    if (kube_object_condition_is_true(object, "Ready") && !kube_object_is_deleting(object))
+        return NULL;
+    struct intern *pool = intern_make();
+    struct cached_pod *cached = cached_pod_make(pool, object);
+    bool is_lost = cached && node_lost_from_us(cached) <= now_us;
+    cached_pod_free(cached);
+    intern_free(pool);
+    return is_lost ? json_path_str(object, "spec", "nodeName", NULL) : NULL;
 }
 
 /* --- roles and order ------------------------------------------------------------------------------------ */
@@ -25,21 +38,19 @@ static bool has_update_hook(const struct rollout_status *rollout, const struct p
            hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_AFTER_UPDATE);
 }
 
-/* As plan/facts/roles.c describes a pod, from what a client can see. */
-static struct ordered_pod describe_pod(const struct set_view *set, const struct rollout_status *rollout,
-                                       const struct pod_view *pod)
+static struct pod_standing standing_of(const struct rollout_status *rollout, const struct pod_view *pod)
 {
-    bool is_selected = ordinals_has(&rollout->selected, (int)pod->ordinal);
-    bool is_coming = is_selected && !is_live(pod);
-    return (struct ordered_pod){
+    return (struct pod_standing){
+        .ordinal = (int)pod->ordinal,
+        .revision = pod->is_missing ? NULL : pod->revision,
+        .exists = !pod->is_missing,
+        .has_known_revision = pod->version != POD_ON_OTHER,
+        .is_live = is_live(pod),
         .is_primary = pod->is_primary,
-        .is_failing = pod->is_trouble,
-        .is_updated = pod->version == POD_ON_UPDATE,
-        .is_under_way = is_coming || (is_selected && !pod->is_ready) || has_update_hook(rollout, pod),
-        .has_left = is_coming ||
-                    ((is_selected || pod->version == POD_ON_UPDATE) &&
-                     !str_equal(pod->revision, set->current_revision)) ||
-                    (is_selected && str_equal(set->current_revision, set->update_revision)),
+        .is_failing = pod->is_trouble && !pod->lost_node,
+        .is_out_of_service =
+            str_equal(json_str(kube_object_condition(pod->object, NEOSET_GATE), "status"), "False"),
+        .is_prepared = has_update_hook(rollout, pod),
     };
 }
 
@@ -58,7 +69,7 @@ void pod_views_place(const struct set_view *set, struct pod_views *pods)
             pod->role = pod->is_primary ? "primary" : "replica";
         }
         if (uses_roles && spec_has_ordinal(spec, pod->ordinal))
-            order[pod->ordinal - spec->start] = describe_pod(set, &rollout, pod);
+            order[pod->ordinal - spec->start] = order_describe(&rollout, standing_of(&rollout, pod));
     }
     int held = uses_roles ? order_by_role(spec, !rollout.current_was_available, order) : spec->partition;
     int queued = MAX(held, object_read_int(set->status, "currentPartition", 0, 0));
@@ -171,8 +182,21 @@ static void add_hook(const struct set_view *set, const cJSON *objects, const str
     pod->until_us = 0; /* time in a hook does not count against the readiness deadline */
 }
 
-void pod_views_add_database(const struct set_view *set, const cJSON *objects, struct pod_views *pods)
+static const char *lost_node_of_hooks(const struct set_view *set, const cJSON *objects, int64_t now_us)
 {
+    const cJSON *object = NULL;
+    cJSON_ArrayForEach (object, objects)
+        if (pod_object_is_helper(object) && set->uid && kube_object_is_controlled_by(object, set->uid) &&
+            pod_object_lost_node(object, now_us))
+            return pod_object_lost_node(object, now_us);
+    return NULL;
+}
+
+void pod_views_add_database(const struct set_view *set, const cJSON *objects, int64_t now_us,
+                            struct pod_views *pods)
+{
+    if (!pods->lost_node && (set->owes_hooks || set->is_rolling))
+        pods->lost_node = lost_node_of_hooks(set, objects, now_us);
     struct hook_runs runs;
     hook_runs_read(&runs, json_get(set->status, "hooks"));
     for (size_t i = 0; i < pods->count; i++) {

@@ -8,10 +8,13 @@
 
 /* A pod that runs a hook or prefetches images. The NeoSet owns it, but it is no replica. */
 bool pod_object_is_helper(const cJSON *object);
+/* The name of its node if that is lost, otherwise NULL. */
+const char *pod_object_lost_node(const cJSON *object, int64_t now_us);
 /* Sets each pod's role, and which pods the partitions hold back. */
 void pod_views_place(const struct set_view *set, struct pod_views *pods);
 /* Replaces the state and the phrase of each pod that waits for a hook, a role or the budget. */
-void pod_views_add_database(const struct set_view *set, const cJSON *objects, struct pod_views *pods);
+void pod_views_add_database(const struct set_view *set, const cJSON *objects, int64_t now_us,
+                            struct pod_views *pods);
 /* The command that helps while set->database_wait is set. */
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods);
 /* The command that shows why no pod is the primary, or every pod. */

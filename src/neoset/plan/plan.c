@@ -67,6 +67,7 @@ void plan_done(struct plan *plan)
     free(plan->order);
     free(plan->message);
     free(plan->edited);
+    free(plan->prefetch_skipped);
     free(plan->volumes_text);
     json_delete(plan->accepted_sizes);
     rollout_status_done(&plan->stored);

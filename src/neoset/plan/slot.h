@@ -87,7 +87,9 @@ struct slot {
     bool serving;                  /* settled, without the longer wait for the canary and after crashes */
     bool undisturbed;              /* ready for minReadySeconds, and its last update restarted nothing */
     int64_t available_boot_us;     /* when it will be; INT64_MAX if waiting does not help */
-    bool failing;                  /* not Ready: with an error, for too long, or with an unverified patch */
+    bool
+        node_lost; /* then it is neither available nor failing, and is left alone (model/rules/lost_node.h) */
+    bool failing;  /* not Ready: with an error, for too long, or with an unverified patch */
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */

@@ -102,6 +102,7 @@ struct plan {
     cJSON *accepted_sizes;         /* acceptedStorage; NULL leaves it unchanged */
     bool retention_pending;        /* a PVC may have an owner that the retention policy forbids */
     char *edited;                  /* the message of PodEdited; "" if no pod is; NULL if that is unknown */
+    char *prefetch_skipped;        /* the message of PrefetchSkipped, or NULL */
     const char *status_phase;      /* static */
     enum message_priority priority;
     char *message;

@@ -156,8 +156,11 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
     json_add_item(pod, "spec", spec);
     for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++)
         copy_field(spec, template_spec, pull_fields[i]);
-    copy_field(spec, template_spec, "priorityClassName"); /* quotas are scoped by it */
-    copy_field(spec, template_spec, "hostNetwork");       /* the node may have no pod network */
+    /* Quotas are scoped by the class. But a kubelet kills other pods to admit one of a system class. */
+    const char *class = json_str(template_spec, "priorityClassName");
+    if (class && !str_starts_with(class, "system-"))
+        json_add_str(spec, "priorityClassName", class);
+    copy_field(spec, template_spec, "hostNetwork"); /* the node may have no pod network */
     cJSON *containers = json_add_array(spec, "containers");
     for (size_t i = 0; i < count; i++)
         add_container(containers, &images[i]);

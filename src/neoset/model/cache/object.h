@@ -39,7 +39,8 @@
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
 /* On a revision: the version of the rules that its template is compared by. Absent means 1. */
 #define NEOSET_COMPARISON_ANNOTATION "apps.neo.io/template-comparison"
-/* A condition that exists only while it is True. */
+/* Conditions that exist only while they are True. */
+#define NEOSET_PREFETCH_SKIPPED "PrefetchSkipped"
 #define NEOSET_RETRIES_SUSPENDED "RetriesSuspended"
 /* Condition reasons that are read back. */
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
@@ -49,6 +50,7 @@
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 #define NEOSET_HOOK_FAILED "HookFailed"
 #define NEOSET_RUNNING_HOOK "RunningHook"
+#define NEOSET_NODE_LOST "NodeLost"
 #define NEOSET_NO_PRIMARY "NoPrimary"
 #define NEOSET_NO_REPLICA "NoReplica"
 #define NEOSET_AWAITING_SWITCHOVER "AwaitingSwitchover"
@@ -231,6 +233,7 @@ struct cached_pod {
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
     bool deleting : 1;
+    bool node_lost : 1; /* the node controller has set Ready False; rules/lost_node.h has further signs */
     bool lacks_identity : 1; /* its pod-name or pod-index label is missing or wrong */
     bool was_ready : 1;      /* the pod is not Ready or is terminating, and has been Ready before */
     bool witnessed : 1;      /* our condition lists container IDs for the update in `state` (completion.h) */

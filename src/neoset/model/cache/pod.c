@@ -262,6 +262,13 @@ static void read_conditions(struct cached_pod *cached, const cJSON *object)
     }
 }
 
+/* It changes only the status of Ready. A kubelet always gives a reason with False. */
+static bool is_marked_by_node_controller(const struct cached_pod *cached, const cJSON *object)
+{
+    return cached->node && cached->ready == IS_FALSE && cached_pod_probes_ready(cached) &&
+           !filled(json_str(kube_object_condition(object, "Ready"), "reason"));
+}
+
 /* The registry's error for a prefetch pod. "Back-off pulling image ..." alone gives no reason, but newer
  * kubelets append the error to it. */
 static const char *read_pull_error(const cJSON *object)
@@ -471,6 +478,7 @@ struct cached_pod *cached_pod_make(struct intern *pool, const cJSON *object)
     read_metadata(cached, &block, object);
     read_containers(cached, &block, object);
     read_default_container(cached, object);
+    cached->node_lost = is_marked_by_node_controller(cached, object);
     object_read_pod_trouble(cached, object);
     return cached;
 }

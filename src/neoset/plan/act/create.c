@@ -189,7 +189,7 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
             continue;
         if (lost && is_selected(plan, below))
             continue;
-        if (selected && (below->failing || waiting[below - plan->slots]))
+        if (selected && (below->failing || below->node_lost || waiting[below - plan->slots]))
             continue;
         CLEANUP_FREE char *name = slot_name(plan, slot), *waited = slot_name(plan, below);
         plan_report(plan, MESSAGE_CREATING, "%s will be created once %s is available.", name, waited);
@@ -291,19 +291,17 @@ static void report_foreign(struct plan *plan, const struct slot *slot)
             slot->pod->name);
 }
 
-/* A pod on a lost node stays terminating. Only a person can know that it has stopped. */
+/* report/explain_nodes.c tells of one that stays terminating because its node is lost. */
 static void report_terminating(struct plan *plan, const struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
-    int64_t left_us = pod->deletion_us + TERMINATING_GRACE_US - plan->snapshot->wall_us;
-    /* No watch event will come, because the kubelet is silent. */
-    plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
-    if (pod->deletion_us > 0 && left_us <= 0)
+    if (!slot->node_lost && pod->deletion_us > 0 &&
+        plan_has_passed(plan, pod->deletion_us + TERMINATING_GRACE_US))
         plan_report(
             plan, MESSAGE_BLOCKED,
-            "%s is stuck terminating; if its node %s is permanently lost: kubectl delete pod %s -n %s "
-            "--force.",
-            pod->name, pod->node ? pod->node : "", pod->name, plan->set->namespace);
+            "%s is stuck terminating%s%s. Check its finalizers and volumes: kubectl describe pod %s -n %s.",
+            pod->name, pod->node ? " on node " : "", pod->node ? pod->node : "", pod->name,
+            plan->set->namespace);
     else if (slot->is_desired)
         plan_report(plan, MESSAGE_CREATING, "%s is terminating and will be recreated.", pod->name);
 }

@@ -313,8 +313,8 @@ static bool is_rolling_out(const struct plan *plan)
 /* The pod's update may start now, and has not started. */
 static bool is_candidate(const struct plan *plan, const struct slot *slot)
 {
-    if (!slot_is_live(slot) || slot->updated || slot->failing || slot_is_being_taken_down(slot) ||
-        plan_holds_pod(plan, slot))
+    if (!slot_is_live(slot) || slot->updated || slot->failing || slot->node_lost ||
+        slot_is_being_taken_down(slot) || plan_holds_pod(plan, slot))
         return false;
     if (slot->pod->has_gate && slot->pod->gate == IS_FALSE &&
         str_equal(slot->pod->gate_closed_for, plan->update_revision->name))
@@ -452,6 +452,18 @@ static void start_pull(struct plan *plan, const struct slot *slot, const struct 
     pull_for_batch(plan, slot);
 }
 
+static void report_skipped(struct plan *plan, const struct slot *slot, const struct need *need,
+                           const char *why)
+{
+    CLEANUP_FREE char *images = images_text(need);
+    plan_event(plan, -1, true, NEOSET_PREFETCH_SKIPPED, slot, "Skipping prefetch of %s to node %s: %.*s.",
+               images, need->node, ERROR_LENGTH_MAX, why);
+    free(plan->prefetch_skipped);
+    plan->prefetch_skipped =
+        xasprintf("%s is updated before %s is on node %s, so a wrong image would take the pod down: %.*s",
+                  slot->pod->name, images, need->node, ERROR_LENGTH_MAX, why);
+}
+
 bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool start)
 {
     if (slot->failing) /* it has no service to protect, and its fix must not wait */
@@ -460,10 +472,8 @@ bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool star
     bool ready = !need_make(plan, slot, &need) || is_pulled(plan, &need);
     CLEANUP_FREE char *why = ready ? NULL : obstacle(plan, &need);
     if (why && plan->spec->prefetch == NEOSET_PREFETCH_IF_POSSIBLE) {
-        CLEANUP_FREE char *images = images_text(&need);
         if (start)
-            plan_event(plan, -1, true, "PrefetchSkipped", slot, "Skipping prefetch of %s to node %s: %.*s.",
-                       images, need.node, ERROR_LENGTH_MAX, why);
+            report_skipped(plan, slot, &need, why);
         ready = true;
     }
     if (!ready && start)

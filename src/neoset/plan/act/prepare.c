@@ -24,7 +24,7 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
         return !slot->is_draining && owe_after_update(plan, slot);
     const struct hook_run *after = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if ((after && after->state != HOOK_DUE) || plan_hook_backs_off(plan, slot, HOOK_BEFORE_UPDATE) ||
-        !plan_reserve(plan, slot))
+        plan_before_update_is_stuck(plan, slot) || !plan_reserve(plan, slot))
         return false;
     bool is_prepared = owe_after_update(plan, slot);
     if (plan_has_hook(plan, HOOK_BEFORE_UPDATE)) {

@@ -68,13 +68,13 @@ static void write_entry(struct plan *plan, const struct slot *slot, enum step_ki
 /* --- reservations that exist ---------------------------------------------------------------------------- */
 
 /* A pod keeps its reservation while it is not Ready: the disruption controller may not have seen that yet. */
-static bool is_needed(const struct plan *plan, const struct slot *slot)
+static bool is_needed(struct plan *plan, const struct slot *slot)
 {
     if (slot->wants_reservation || slot->phase == PHASE_LEAVING_SERVICE)
         return true;
     const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
     if (before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED) && !slot->updated)
-        return !plan->spec->pause;
+        return !plan->spec->pause && !plan_before_update_is_stuck(plan, slot);
     if (!slot->updated) /* it may have been patched for an earlier revision */
         return !slot_is_verified(slot) && !slot->failing && slot->verification != VERIFICATION_TIMED_OUT;
     if (!slot->settled)

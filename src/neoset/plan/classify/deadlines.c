@@ -13,10 +13,10 @@ static bool has_wait(const struct plan *plan, const char *action, const char *po
     return plan_find_wait(plan, action, KUBE_POD, pod, 0, NULL);
 }
 
-/* Time in a hook does not count. */
+/* Time in a hook, or on a lost node, does not count. */
 static bool is_suspended(const struct plan *plan, const struct slot *slot)
 {
-    return plan->spec->pause || (slot->settled && !slot->available);
+    return plan->spec->pause || slot->node_lost || (slot->settled && !slot->available);
 }
 
 static void keep_ready_wait(struct plan *plan, const struct slot *slot)
@@ -192,8 +192,8 @@ static void track_first_pod(struct plan *plan, const struct slot *slot)
         announce_failure(plan, slot, text);
 }
 
-/* The template has changed, but is rejected or not checked yet. Nothing is retried or blamed meanwhile. The
- * counts stay, because the template may change back. */
+/* The pod's node is lost; or the template has changed, but is rejected or not checked yet. Nothing is retried
+ * or blamed meanwhile. The counts stay, because the node may return and the template may change back. */
 static void keep_waits(struct plan *plan, const struct slot *slot)
 {
     keep_failure(plan, slot);
@@ -206,7 +206,8 @@ static void track(struct plan *plan, struct slot *slot)
 {
     bool is_done = ordinals_has(&plan->next.done, slot->ordinal);
     bool runs_update = slot_is_live(slot) && slot->updated;
-    if (!slot->available && (plan->dry_run_pending || plan->refused)) {
+    if (!slot->available &&
+        (plan->dry_run_pending || plan->refused || (slot->node_lost && slot_is_live(slot)))) {
         keep_waits(plan, slot);
     } else if (slot_awaits_availability(slot)) {
         track_updated_pod(plan, slot);

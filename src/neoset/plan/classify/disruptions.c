@@ -41,7 +41,7 @@ bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
 bool plan_is_stuck(struct plan *plan, const struct slot *slot)
 {
     if (slot_is_live(slot))
-        return slot->pod->unschedulable || slot->failing_container ||
+        return slot->node_lost || slot->pod->unschedulable || slot->failing_container ||
                (slot->failing && slot_is_verified(slot));
     if (slot->pod)
         return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);

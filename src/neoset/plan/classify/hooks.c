@@ -87,7 +87,8 @@ static char *describe_end(const struct cached_pod *pod, const struct cached_cont
                      is_plain ? "" : container->reason);
 }
 
-static void check_rejection(struct plan *plan, struct hook_run *run)
+/* An attempt that cannot get a pod ends too. One that only waited for a controller does not. */
+static void check_creation(struct plan *plan, struct hook_run *run, bool is_open)
 {
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, run->pod, STEP_CREATE_POD);
@@ -95,6 +96,14 @@ static void check_rejection(struct plan *plan, struct hook_run *run)
         fail(plan, run,
              xasprintf("the API server rejected its pod: %s",
                        *refusal->message ? refusal->message : "no reason given"));
+    const struct cached_pod *stopping = plan_stopping_hook_pod(plan);
+    int64_t seconds = plan->set->hooks[run->kind].timeout_seconds;
+    if (run->state == HOOK_RUNNING && (stopping || is_open) &&
+        plan_has_passed(plan, run->since_us + seconds * US_PER_S))
+        fail(plan, run,
+             stopping ? xasprintf("it did not start within %lld s, because the hook pod %s has not stopped",
+                                  (long long)seconds, stopping->name)
+                      : xasprintf("its pod could not be created within %lld s", (long long)seconds));
 }
 
 static void check_running(struct plan *plan, struct hook_run *run)
@@ -110,7 +119,7 @@ static void check_running(struct plan *plan, struct hook_run *run)
         else if (!is_open && !str_equal(run->digest, hook->digest))
             str_replace(&run->digest, hook->digest);
         else
-            check_rejection(plan, run);
+            check_creation(plan, run, is_open);
         return;
     }
     const struct cached_container *container = hook_pod_container(pod);

@@ -64,6 +64,12 @@ bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_k
 /* Also true if the clock was set back past the start of that state. */
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
 const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name);
+/* The stored run that names this hook pod, or NULL. */
+const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod);
+/* The hook pod is ours, and neither runs the current attempt nor is kept for its logs. */
+bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod);
+/* An unwanted hook pod that may still run, or NULL. No other one is created meanwhile. */
+const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan);
 /* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
 char *hook_pod_obstacle(const struct cached_pod *pod);
 /* "the afterUpdate hook for db-1". */
@@ -71,6 +77,8 @@ char *hook_title(const struct plan *plan, const struct hook_run *run);
 
 /* observe.c */
 void plan_observe(struct plan *plan);
+/* For a pod of any kind. Requeues for the time when that becomes true. */
+bool plan_node_is_lost(struct plan *plan, const struct cached_pod *pod);
 /* The pod was Ready before its update, and another controller's readiness gate now holds it. */
 bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 
@@ -86,6 +94,8 @@ bool plan_is_calling_off(const struct plan *plan);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
 /* Sets `available` from `settled` and plan->next. */
 void plan_withhold_availability(struct plan *plan);
+/* beforeUpdate cannot start for now, so the pod needs no reservation. */
+bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot);
 /* The pod's update will not happen soon. */
 bool plan_is_called_off(const struct plan *plan, const struct slot *slot);
 

@@ -3,6 +3,7 @@
  * Questions about the hooks in status.hooks and their pods. classify/hooks.c has the states. */
 #include "neoset/plan/facts/facts.h"
 
+#include "neoset/model/bodies/hook_pod.h"
 #include "neoset/model/rules/kubelet_reason.h"
 
 #define RETRY_FIRST_US (10 * US_PER_S)
@@ -66,4 +67,45 @@ char *hook_pod_obstacle(const struct cached_pod *pod)
 char *hook_title(const struct plan *plan, const struct hook_run *run)
 {
     return xasprintf("the %s hook for %s-%d", hook_kind_text(run->kind), plan->set->name, run->ordinal);
+}
+
+const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
+        const struct hook_run *run = &plan->stored.hooks.items[i];
+        if (str_equal(run->pod, pod->name) || str_equal(run->failed_pod, pod->name))
+            return run;
+    }
+    return NULL;
+}
+
+static bool is_running(const struct hook_run *run, const struct cached_pod *pod)
+{
+    return run && run->state == HOOK_RUNNING && str_equal(run->pod, pod->name);
+}
+
+/* A pod that has stopped stays for its logs until the hook has done its work. */
+static bool is_kept(const struct plan *plan, const struct hook_run *run, const struct cached_pod *pod)
+{
+    if (!run || is_running(run, pod) || !hook_pod_has_stopped(pod))
+        return is_running(run, pod);
+    const struct slot *slot = plan_find_slot(plan, run->ordinal);
+    return run->state != HOOK_SUCCEEDED ||
+           (run->kind != HOOK_AFTER_UPDATE && slot && plan_must_switch_over(plan, slot));
+}
+
+bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod)
+{
+    return (!pod->owner_uid || str_equal(pod->owner_uid, plan->set->uid)) &&
+           !is_kept(plan, plan_run_of(plan, pod), pod);
+}
+
+const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->snapshot->hook_pod_count; i++) {
+        const struct cached_pod *pod = plan->snapshot->hook_pods[i];
+        if (!hook_pod_has_stopped(pod) && plan_hook_pod_is_unwanted(plan, pod))
+            return pod;
+    }
+    return NULL;
 }

@@ -5,6 +5,7 @@
 #include "neoset/plan/facts/facts.h"
 
 #include "neoset/model/rules/kubelet_reason.h"
+#include "neoset/model/rules/lost_node.h"
 
 enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
 /* The kubelet, too, forgets the crashes of a container that has run this long. */
@@ -174,7 +175,7 @@ static bool is_before_update_running(const struct plan *plan, const struct slot 
  * abandoned, or after readinessTimeoutSeconds. */
 static void observe_failure(struct plan *plan, struct slot *slot)
 {
-    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE)
+    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE || slot->node_lost)
         return;
     for (size_t i = 0; i < slot->pod->container_count; i++) {
         const struct cached_container *container = &slot->pod->containers[i];
@@ -222,12 +223,19 @@ static void observe_revision(const struct plan *plan, struct slot *slot)
             slot->revision_name = known[i]->name;
 }
 
+bool plan_node_is_lost(struct plan *plan, const struct cached_pod *pod)
+{
+    int64_t from_us = node_lost_from_us(pod);
+    return from_us != INT64_MAX && plan_has_passed(plan, from_us);
+}
+
 static void observe_pod(struct plan *plan, struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
     slot->presence = presence_of(plan, pod);
     plan->has_foreign_pods |= slot->presence == PRESENCE_FOREIGN;
     slot->seen = observed_pod(plan->snapshot->observed, pod->ordinal, pod->uid);
+    slot->node_lost = slot_is_ours(slot) && plan_node_is_lost(plan, pod);
     observe_revision(plan, slot);
     completion_check(pod, slot->seen, plan->snapshot->boot_us, &slot->completion);
     plan_requeue_at(plan, slot->completion.again_boot_us);
@@ -235,7 +243,8 @@ static void observe_pod(struct plan *plan, struct slot *slot)
     if (slot_is_live(slot) && (slot->completion.done || pod->gate_says_verified || was_seen_verified(slot) ||
                                status_shows_available(plan, slot)))
         slot->verification = VERIFICATION_DONE;
-    slot->ready = slot_is_live(slot) && !plan_awaits_foreign_gate(plan, slot) && is_ready(plan, pod);
+    slot->ready = slot_is_live(slot) && !slot->node_lost && !plan_awaits_foreign_gate(plan, slot) &&
+                  is_ready(plan, pod);
     if (verification_timed_out(plan, slot))
         slot->verification = VERIFICATION_TIMED_OUT;
     observe_availability(plan, slot);

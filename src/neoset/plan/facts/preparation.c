@@ -4,10 +4,30 @@
  */
 #include "neoset/plan/facts/facts.h"
 
+#include "neoset/model/bodies/hook_pod.h"
+
+/* A working kubelet has reported on a new pod by then. */
+#define UNSEEN_US (60 * US_PER_S)
+
+bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
+    if (!plan_has_hook(plan, HOOK_BEFORE_UPDATE) || (run && run->state == HOOK_SUCCEEDED))
+        return false;
+    const struct cached_pod *pod =
+        run && run->state == HOOK_RUNNING ? plan_find_hook_pod(plan, run->pod) : NULL;
+    if (!pod)
+        return plan_stopping_hook_pod(plan) != NULL;
+    CLEANUP_FREE char *obstacle = hook_pod_obstacle(pod);
+    const struct cached_container *container = hook_pod_container(pod);
+    return obstacle || (container && container->state == CONTAINER_UNKNOWN &&
+                        plan_has_passed(plan, pod->created_us + UNSEEN_US));
+}
+
 bool plan_is_called_off(const struct plan *plan, const struct slot *slot)
 {
-    return !slot_update_began(slot) &&
-           (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) || plan_holds_pod(plan, slot));
+    return !slot_update_began(slot) && (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) ||
+                                        plan_holds_pod(plan, slot) || slot->node_lost);
 }
 
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
@@ -18,7 +38,7 @@ bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
 
 bool plan_is_drained(const struct plan *plan, const struct slot *slot)
 {
-    return slot_is_live(slot) && !slot_is_healthy(slot) &&
+    return slot_is_live(slot) && !slot_is_healthy(slot) && !slot->node_lost &&
            plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
 }
 

@@ -29,7 +29,7 @@ void plan_observe_resize(struct plan *plan, struct slot *slot)
         slot->awaits_resize = false;
     } else if (view.expired) {
         slot->resize.state = RESIZE_FAILED;
-    } else if (!plan->spec->pause) {
+    } else if (!plan->spec->pause && !slot->node_lost) {
         plan_requeue_for_wait(plan, &view,
                               may_be_done ? CPU_LIMIT_REPORTED_US : plan_resize_limit_us(plan, slot));
     }

@@ -15,21 +15,19 @@ void plan_observe_roles(struct plan *plan)
     }
 }
 
-static struct ordered_pod describe_pod(const struct plan *plan, const struct slot *slot)
+static struct pod_standing standing_of(const struct slot *slot)
 {
-    bool is_selected = ordinals_has(&plan->next.selected, slot->ordinal);
-    bool is_down = slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
-    bool is_coming = is_selected && !slot_is_live(slot);
-    /* A pod whose revision was deleted may never have left it. */
-    bool runs_another = (is_selected || slot->revision) && slot_is_ours(slot) &&
-                        !slot_has_revision(slot, plan->next.current_revision);
-    return (struct ordered_pod){
+    return (struct pod_standing){
+        .ordinal = slot->ordinal,
+        .revision = slot_is_ours(slot) ? slot->revision_name : NULL,
+        .exists = slot_is_ours(slot),
+        .has_known_revision = slot->revision != NULL,
+        .is_live = slot_is_live(slot),
         .is_primary = slot->is_primary,
         .is_failing = slot->failing && !slot_is_healthy(slot),
-        .is_updated = slot_has_revision(slot, plan->next.update_revision),
-        .is_under_way = is_coming || (is_selected && is_down) || slot->is_under_way,
-        .has_left = is_coming || runs_another ||
-                    (is_selected && str_equal(plan->next.current_revision, plan->next.update_revision)),
+        .is_out_of_service =
+            slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot)),
+        .is_prepared = slot->is_under_way,
     };
 }
 
@@ -43,7 +41,7 @@ void plan_order(struct plan *plan)
         first++;
     CLEANUP_FREE struct ordered_pod *pods = xcalloc((size_t)spec->replicas, sizeof(*pods));
     for (int i = 0; i < spec->replicas; i++)
-        pods[i] = describe_pod(plan, &first[i]);
+        pods[i] = order_describe(&plan->next, standing_of(&first[i]));
     plan->partition = order_by_role(spec, !plan->next.current_was_available, pods);
     for (int i = 0; i < spec->replicas; i++) {
         first[i].position = pods[i].position;
@@ -56,8 +54,9 @@ void plan_order(struct plan *plan)
 /* A pod that left service while it was a replica, or as the last one, is not Ready any more. */
 static bool is_acting_primary(const struct slot *slot)
 {
-    return slot->is_primary && (slot_is_healthy(slot) || !slot->failing ||
-                                (slot->phase == PHASE_LEAVING_SERVICE && cached_pod_probes_ready(slot->pod)));
+    return slot->is_primary && !slot->node_lost &&
+           (slot_is_healthy(slot) || !slot->failing ||
+            (slot->phase == PHASE_LEAVING_SERVICE && cached_pod_probes_ready(slot->pod)));
 }
 
 bool plan_must_switch_over(const struct plan *plan, const struct slot *slot)

@@ -223,6 +223,14 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
             plan, list, old_list, NEOSET_RETRIES_SUSPENDED, "NeverFullyAvailable",
             xstrdup("the pods are older than this status, as after a restore from a backup. Until all "
                     "are Ready, none is deleted for missing its deadline"));
+    /* It stays until this rollout is over. */
+    const char *skipped = plan->prefetch_skipped;
+    if (!skipped && plan_is_rolling_out(plan) &&
+        str_equal(plan->stored.update_revision, plan->next.update_revision))
+        skipped = json_str(find_condition(old_list, NEOSET_PREFETCH_SKIPPED), "message");
+    if (skipped)
+        add_exception(plan, list, old_list, NEOSET_PREFETCH_SKIPPED, "PrefetchPodCannotRun",
+                      xstrdup(skipped));
     /* While that is unknown, the stored condition stays. */
     if (plan->edited)
         add_exception(plan, list, old_list, "PodEdited", "ImageDiffers",
@@ -236,7 +244,8 @@ static void add_others(cJSON *list, const cJSON *old_list)
     const cJSON *other = NULL;
     cJSON_ArrayForEach (other, old_list)
         if (!find_condition(list, json_str(other, "type")) &&
-            !str_equal(json_str(other, "type"), NEOSET_RETRIES_SUSPENDED))
+            !str_equal(json_str(other, "type"), NEOSET_RETRIES_SUSPENDED) &&
+            !str_equal(json_str(other, "type"), NEOSET_PREFETCH_SKIPPED))
             json_append_item(others, json_copy(other));
     while (others->child)
         json_append_item(list, cJSON_DetachItemViaPointer(others, others->child));

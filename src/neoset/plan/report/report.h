@@ -24,6 +24,9 @@ void explain_hooks(struct plan *plan);
 /* HOOK_FAILURES_REPORTED attempts of one hook have failed in a row. */
 bool plan_hook_has_failed(const struct plan *plan);
 
+/* explain_nodes.c */
+void explain_lost_nodes(struct plan *plan);
+
 /* operations.c */
 void plan_end_operations(struct plan *plan);
 

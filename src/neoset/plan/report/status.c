@@ -104,6 +104,7 @@ static void report_overall_state(struct plan *plan)
         plan_report(plan, MESSAGE_INVALID, "the NeoSet is being deleted.");
     if (plan->spec->pause && !plan->set->waits_for_pods)
         plan_report(plan, MESSAGE_PAUSED, "paused: set spec.updateStrategy.pause to false to allow updates.");
+    explain_lost_nodes(plan);
     CLEANUP_FREE char *version = revision_text(plan->update_revision, plan->current_revision);
     if (plan->spec->replicas == 0)
         plan_report(plan, MESSAGE_STEADY, "scaled to zero (replicas is 0).");

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/lost_node.h"
+
+#include "base/alloc.h"
+
+/* A working kubelet syncs each pod at least this often. */
+#define SYNC_US (90 * US_PER_S)
+/* And it has killed a deleted pod this long after its grace period. */
+#define KILLED_US (60 * US_PER_S)
+
+/* A kubelet that is busy with an earlier patch, as in a slow pull, answers late. */
+static bool ignores_patch(const struct cached_pod *pod)
+{
+    if (!pod->state || pod->observed_generation == 0 || pod->observed_generation >= pod->generation)
+        return false;
+    for (size_t i = 0; i < pod->state->container_count; i++)
+        if (!pod->state->containers[i].settled || pod->state->containers[i].attempt_count > 0)
+            return false;
+    return pod->ready != IS_TRUE && cached_pod_probes_ready(pod);
+}
+
+static bool ignores_open_gate(const struct cached_pod *pod)
+{
+    return pod->has_gate && pod->gate == IS_TRUE && !pod->kubelet_saw_true && !pod->foreign_gate_down &&
+           cached_pod_probes_ready(pod);
+}
+
+/* The node controller marks only pods that were Ready. For the others, the sign is a write that the kubelet
+ * does not answer. */
+int64_t node_lost_from_us(const struct cached_pod *pod)
+{
+    if (!pod->node || pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED)
+        return INT64_MAX;
+    if (pod->node_lost)
+        return 0;
+    if (pod->deleting)
+        return pod->deletion_us > 0 ? pod->deletion_us + KILLED_US : INT64_MAX;
+    if (ignores_patch(pod))
+        return pod->state->at_us + SYNC_US;
+    return ignores_open_gate(pod) ? MAX(pod->gate_changed_us, pod->ready_changed_us) + SYNC_US : INT64_MAX;
+}
+
+char *node_lost_command(const char *node)
+{
+    CLEANUP_FREE char *word = str_shell_word(node);
+    return xasprintf("kubectl taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", word);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Names a lost node, and the remedy. Only a person can know that its pods have stopped. */
+#include "neoset/plan/report/report.h"
+
+#include "neoset/model/rules/lost_node.h"
+
+/* A node that only restarts must not set Stalled: kstatus clients give up at once. */
+static bool has_lasted(struct plan *plan, const struct slot *slot)
+{
+    if (!slot_is_live(slot))
+        return true;
+    int64_t since_us = slot->seen ? slot->seen->not_ready_boot_us : NEOSET_NEVER;
+    if (since_us == NEOSET_NEVER)
+        return false;
+    int64_t at_us = since_us + plan->spec->readiness_timeout_seconds * US_PER_S;
+    plan_requeue_at(plan, at_us);
+    return plan->snapshot->boot_us >= at_us;
+}
+
+/* The node is often the cause of another message, such as a missing primary, so it is always told. */
+static void explain(struct plan *plan, const char *subject, const char *node, bool is_blocked)
+{
+    CLEANUP_FREE char *command = node_lost_command(node);
+    CLEANUP_FREE char *text =
+        xasprintf("%s is on node %s, which is not ready or does not answer. Bring the node back; or, once it "
+                  "is certainly powered off, release its pods and volumes: %s",
+                  subject, node, command);
+    enum message_priority priority = is_blocked ? MESSAGE_BLOCKED : MESSAGE_RETRYING;
+    if (plan->priority < priority) {
+        plan_report_as(plan, priority, NEOSET_NODE_LOST, "%s.", text);
+    } else {
+        CLEANUP_FREE char *other = plan->message;
+        plan->message = xasprintf("%s Also: %s.", other, text);
+    }
+    plan_event(plan, -1, true, NEOSET_NODE_LOST, NULL, "%s.", text);
+}
+
+void explain_lost_nodes(struct plan *plan)
+{
+    const struct slot *first = NULL;
+    int others = 0;
+    bool is_blocked = false;
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (!slot->node_lost)
+            continue;
+        others += first != NULL;
+        first = first ? first : slot;
+        is_blocked |= has_lasted(plan, slot);
+    }
+    if (first) {
+        CLEANUP_FREE char *subject =
+            others > 0 ? xasprintf("%d pods are on lost nodes; %s", others + 1, first->pod->name)
+                       : xstrdup(first->pod->name);
+        explain(plan, subject, first->pod->node, is_blocked);
+        return;
+    }
+    /* A hook's pod holds up only other hooks. */
+    bool needs_hook = plan->next.hooks.count > 0 || (plan->active && plan_has_hook(plan, HOOK_BEFORE_UPDATE));
+    const struct cached_pod *pod = needs_hook ? plan_stopping_hook_pod(plan) : NULL;
+    if (pod && plan_node_is_lost(plan, pod)) {
+        CLEANUP_FREE char *subject =
+            xasprintf("no hook starts while the hook pod %s may still run. It", pod->name);
+        explain(plan, subject, pod->node, true);
+    }
+}
