@@ -507,14 +507,14 @@ spec:
                       nullable: true
                       required: [template]
                       properties: &hook
-                        timeoutSeconds:
+                        timeoutSeconds: &hook-timeout
                           description: How long one attempt may take, from the creation of its pod.
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 604800
                           default: 600
-                        template:
+                        template: &hook-template
                           description: Template of the hook's pod. The exit code of its first container is the result.
                           type: object
                           required: [spec]
@@ -547,7 +547,14 @@ spec:
                       type: object
                       nullable: true
                       required: [template]
-                      properties: *hook
+                      properties:
+                        timeoutSeconds: *hook-timeout
+                        template: *hook-template
+                        afterReplacement:
+                          description: >-
+                            Also run the hook for a pod that replaces an evicted, deleted or ended one, and hold evictions until it
+                            succeeds. It needs updateStrategy.podDisruptionBudget and the readiness gate.
+                          type: boolean
                     beforeScaleDown:
                       description: Must succeed before a scale-down deletes a pod. It does not run when scaling to 0.
                       type: object
@@ -807,6 +814,7 @@ spec:
                       attempt: {description: "From 1, or 0 while the hook is due.", type: integer, format: int32}
                       since: {description: When the state was entered., type: string, format: date-time}
                       started: {description: Whether the container of some attempt has run., type: boolean}
+                      replacement: {description: "Whether afterUpdate runs for a replaced pod, and not for an update.", type: boolean}
                       revision: {description: The update revision that the hook belongs to., type: string}
                       pod: {description: The hook pod of the latest attempt., type: string}
                       digest: {description: Identifies the hook's spec in the latest attempt., type: string}
@@ -831,7 +839,7 @@ spec:
                 conditions:
                   description: >-
                     Ready, Reconciling and Stalled sum up the state. The others are Available, Progressing,
-                    VolumesConverged, PodEdited, SelectorShared and JournalWentBack.
+                    VolumesConverged, PodEdited, PrefetchSkipped, SelectorShared and JournalWentBack.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

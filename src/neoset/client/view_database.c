@@ -35,7 +35,7 @@ static bool is_live(const struct pod_view *pod)
 static bool has_update_hook(const struct rollout_status *rollout, const struct pod_view *pod)
 {
     return hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_BEFORE_UPDATE) ||
-           hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_AFTER_UPDATE);
+           hook_run_is_for_update(hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_AFTER_UPDATE));
 }
 
 static struct pod_standing standing_of(const struct rollout_status *rollout, const struct pod_view *pod)
@@ -148,8 +148,9 @@ static char *phrase_of_hook(const struct hook_run *run, const cJSON *hook_pod)
     const char *kind = hook_kind_text(run->kind), *failure = run->failure ? run->failure : "no reason given";
     int failures = hook_run_failures(run);
     if (failures == 0)
-        return xasprintf("%s hook %s in pod %s", kind,
-                         has_started(hook_pod) ? "is running" : "has not started yet", run->pod);
+        return xasprintf("%s hook %s in pod %s%s", kind,
+                         has_started(hook_pod) ? "is running" : "has not started yet", run->pod,
+                         run->is_replacement ? "; drains wait for it" : "");
     return xasprintf("%s hook failed (attempt %d): %s%s", kind, failures, failure,
                      has_started(hook_pod) ? "; it is running again" : "");
 }

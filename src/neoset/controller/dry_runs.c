@@ -78,6 +78,7 @@ struct unjournaled_request dry_run_of_check(const char *namespace, const struct 
                                         .name = check->pod,
                                         .subresource = check->kind == ADMISSION_RESIZE ? "resize" : NULL,
                                         .content_type = is_patch ? KUBE_STRATEGIC : KUBE_JSON,
+                                        .is_strict = check->kind == ADMISSION_HOOK,
                                         .body = next_body(check, responses),
                                         .timeout_us = timeout_us};
 }

@@ -36,7 +36,14 @@ bool preview_template(struct plan *plan)
 
 bool preview_update(struct plan *plan, const struct slot *slot)
 {
-    (void)plan_check_admission(plan, slot);
+    if (plan_check_admission(plan, slot) && slot_is_healthy(slot) && plan_takes_down(plan, slot))
+        (void)plan_check_hook(plan, slot, HOOK_BEFORE_UPDATE);
+    return is_accepted(plan);
+}
+
+bool preview_removal(struct plan *plan, const struct slot *slot)
+{
+    (void)plan_check_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
     return is_accepted(plan);
 }
 

@@ -15,6 +15,7 @@ void preview_forget(struct plan *plan);
  * if plan->message says that the API server rejects the write. */
 bool preview_template(struct plan *plan);
 bool preview_update(struct plan *plan, const struct slot *slot);
+bool preview_removal(struct plan *plan, const struct slot *slot);
 void preview_new_pod(struct plan *plan);
 /* The next expansions of PVCs. */
 void preview_volumes(struct plan *plan);

@@ -49,6 +49,7 @@ static cJSON *variables_of(const struct cached_set *set, const struct hook_run *
     add_variable(env, "NEOSET_ROLE", role);
     add_variable(env, "NEOSET_CLAIMS", claims);
     add_variable(env, "NEOSET_ATTEMPT", attempt);
+    add_variable(env, "NEOSET_CAUSE", hook_run_cause(run));
     return env;
 }
 

@@ -78,6 +78,18 @@ void hook_runs_remove(struct hook_runs *runs, int ordinal, enum hook_kind kind)
     memmove(run, run + 1, (--runs->count - (size_t)(run - runs->items)) * sizeof(*run));
 }
 
+const char *hook_run_cause(const struct hook_run *run)
+{
+    return run->is_replacement                   ? "replacement"
+           : run->kind == HOOK_BEFORE_SCALE_DOWN ? "scale-down"
+                                                 : "update";
+}
+
+bool hook_run_is_for_update(const struct hook_run *run)
+{
+    return run && run->kind != HOOK_BEFORE_SCALE_DOWN && !run->is_replacement;
+}
+
 int hook_run_failures(const struct hook_run *run)
 {
     if (run->state == HOOK_RUNNING)
@@ -93,7 +105,8 @@ bool hook_run_equal(const struct hook_run *a, const struct hook_run *b)
         if (!str_equal(TEXT(a, i), TEXT(b, i)))
             return false;
     return a->ordinal == b->ordinal && a->kind == b->kind && a->state == b->state &&
-           a->attempt == b->attempt && a->has_started == b->has_started;
+           a->attempt == b->attempt && a->has_started == b->has_started &&
+           a->is_replacement == b->is_replacement;
 }
 
 static int index_of(const char *const *words, int count, const char *text)
@@ -118,6 +131,7 @@ static void read_run(struct hook_runs *runs, const cJSON *item)
     run->attempt = MIN(object_read_int(item, "attempt", 0, 0), INT32_MAX - 1);
     run->since_us = object_read_time(json_str(item, "since"));
     run->has_started = json_bool_or(item, "started", false);
+    run->is_replacement = kind == HOOK_AFTER_UPDATE && json_bool_or(item, "replacement", false);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(&TEXT(run, i), json_str(item, texts[i].key));
 }
@@ -163,6 +177,8 @@ cJSON *hook_runs_json(const struct hook_runs *runs)
         json_add_str(item, "since", since);
         if (run->has_started)
             json_add_bool(item, "started", true);
+        if (run->is_replacement)
+            json_add_bool(item, "replacement", true);
         for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
             if (TEXT(run, i))
                 json_add_str(item, texts[i].key, TEXT(run, i));

@@ -22,14 +22,15 @@ struct hook_run {
     int ordinal;
     enum hook_kind kind;
     enum hook_state state;
-    int attempt;      /* from 1; 0 while it is due */
-    int64_t since_us; /* when the state was entered, in whole seconds of the wall clock */
-    bool has_started; /* the container of some attempt has run */
-    char *revision;   /* the update revision that it belongs to */
-    char *pod;        /* of the latest attempt */
-    char *digest;     /* of the hook's spec in the latest attempt */
-    char *failed_pod; /* of the last attempt that failed */
-    char *failure;    /* why it failed, for people; never the hook's output */
+    int attempt;         /* from 1; 0 while it is due */
+    int64_t since_us;    /* when the state was entered, in whole seconds of the wall clock */
+    bool has_started;    /* the container of some attempt has run */
+    bool is_replacement; /* an afterUpdate for a pod that replaces a lost one, and not for an update */
+    char *revision;      /* the update revision that it belongs to */
+    char *pod;           /* of the latest attempt */
+    char *digest;        /* of the hook's spec in the latest attempt */
+    char *failed_pod;    /* of the last attempt that failed */
+    char *failure;       /* why it failed, for people; never the hook's output */
 };
 
 /* Sorted by ordinal, then kind. Adding or removing a run moves the others. */
@@ -42,6 +43,10 @@ struct hook_run *hook_runs_find(const struct hook_runs *runs, int ordinal, enum 
 /* Returns the run, after adding it as due if there is none. */
 struct hook_run *hook_runs_need(struct hook_runs *runs, int ordinal, enum hook_kind kind);
 void hook_runs_remove(struct hook_runs *runs, int ordinal, enum hook_kind kind);
+/* Why the hook runs: "update", "replacement" or "scale-down". */
+const char *hook_run_cause(const struct hook_run *run);
+/* The run belongs to a pod's update. It may be NULL. */
+bool hook_run_is_for_update(const struct hook_run *run);
 /* How many attempts in a row have failed. */
 int hook_run_failures(const struct hook_run *run);
 /* Equal but for the time. Either may be NULL. */

@@ -113,10 +113,12 @@ struct cached_set {
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */
     struct hook_spec hooks[HOOK_KIND_COUNT];
+    bool after_replacement; /* hooks.afterUpdate.afterReplacement is set, and all that it needs is valid */
 
     /* From status. */
     struct rollout_status rollout;
     int64_t observed_generation;
+    int shown_replicas;        /* status.replicas */
     char *summary;             /* see neoset_summary_text() */
     char *conditions;          /* as compact JSON */
     char *accepted_sizes;      /* acceptedStorage as compact JSON */

@@ -213,6 +213,7 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     if (str_equal(json_str(status, "phase"), "Failed") && str_equal(reason, NEOSET_DEADLINE_EXCEEDED))
         cached->failed_pod = xstrdup(update_pod ? update_pod : "");
     cached->observed_generation = json_int64_or(status, "observedGeneration", 0);
+    cached->shown_replicas = object_read_int(status, "replicas", 0, 0);
     if (cached->observed_generation == cached->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
         cached->refusal = filled_copy(status, "message");
     cached->shows_primaries = json_get(status, "primaryPods") != NULL;

@@ -92,10 +92,27 @@ static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_ki
     hook->digest = hex_encode(digest, HOOK_DIGEST_LENGTH / 2);
 }
 
+static void read_after_replacement(struct cached_set *cached, const cJSON *spec)
+{
+    if (!json_bool_or(json_path(spec, "hooks", "afterUpdate", NULL), "afterReplacement", false))
+        return;
+    if (!cached->budget)
+        spec_complain(&cached->bad_setting,
+                      "spec.hooks.afterUpdate.afterReplacement needs a PodDisruptionBudget: "
+                      "name it in spec.updateStrategy.podDisruptionBudget.");
+    else if (cached->spec.no_gate)
+        spec_complain(&cached->bad_setting,
+                      "spec.hooks.afterUpdate.afterReplacement needs the readiness gate: remove "
+                      "spec.updateStrategy.inPlaceUpdateStrategy.readinessGate.");
+    else
+        cached->after_replacement = cached->hooks[HOOK_AFTER_UPDATE].template_text != NULL;
+}
+
 void object_read_database(struct cached_set *cached, const cJSON *spec)
 {
     read_primary(cached, spec);
     read_budget(cached, spec);
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
         read_hook(cached, spec, kind);
+    read_after_replacement(cached, spec);
 }

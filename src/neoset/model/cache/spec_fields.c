@@ -12,7 +12,7 @@ static const struct {
      " hooks minReadySeconds ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy replicas"
      " revisionHistoryLimit selector serviceName template updateStrategy volumeClaimTemplates "},
     {"spec.hooks", " afterUpdate beforeScaleDown beforeUpdate "},
-    {"spec.hooks.afterUpdate", " template timeoutSeconds "},
+    {"spec.hooks.afterUpdate", " afterReplacement template timeoutSeconds "},
     {"spec.hooks.beforeScaleDown", " template timeoutSeconds "},
     {"spec.hooks.beforeUpdate", " template timeoutSeconds "},
     {"spec.ordinals", " start "},

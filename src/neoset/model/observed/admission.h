@@ -18,6 +18,8 @@ enum admission_kind {
     ADMISSION_PATCH,
     /* The same for pods/resize, which must also leave the values that were sent. */
     ADMISSION_RESIZE,
+    /* One create of a hook's pod. Finds out whether it is accepted. */
+    ADMISSION_HOOK,
 };
 
 struct admission_check {

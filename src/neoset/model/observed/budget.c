@@ -64,15 +64,23 @@ static char *read_error(const struct budget *budget)
                      budget->http == 403 ? " Apply deploy/rbac.yaml of this version." : "");
 }
 
-char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod, bool *ret_is_lasting)
+char *budget_why_not_listed(const struct budget *budget, const struct cached_pod *pod)
 {
-    *ret_is_lasting = budget->http == 403;
     if (budget->error)
         return read_error(budget);
     if (!selects(budget, pod))
         return xasprintf("the PodDisruptionBudget %s does not select that pod. Correct its selector, or "
                          "spec.updateStrategy.podDisruptionBudget.",
                          budget->name);
+    return NULL;
+}
+
+char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod, bool *ret_is_lasting)
+{
+    *ret_is_lasting = budget->http == 403;
+    char *not_listed = budget_why_not_listed(budget, pod);
+    if (not_listed)
+        return not_listed;
     const cJSON *status = json_get(budget->object, "status");
     if (json_int64_or(status, "observedGeneration", 0) <
         json_int64_or(json_get(budget->object, "metadata"), "generation", 0))
@@ -100,15 +108,21 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
                      word, pod->namespace);
 }
 
-cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t wall_us)
+cJSON *budget_entry_body(const char *pod, int64_t wall_us)
 {
     char now[TIME_TEXT_SIZE];
     time_format_seconds(wall_us, now);
-    cJSON *body = json_new_object(), *status = json_add_object(body, "status");
+    cJSON *body = json_new_object();
+    json_add_str(json_add_object(json_add_object(body, "status"), "disruptedPods"), pod, now);
+    return body;
+}
+
+cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t wall_us)
+{
+    cJSON *body = budget_entry_body(pod, wall_us);
     if (!budget_lists(budget, pod, NULL))
-        json_add_int64(status, "disruptionsAllowed",
+        json_add_int64(json_get(body, "status"), "disruptionsAllowed",
                        json_int64_or(json_get(budget->object, "status"), "disruptionsAllowed", 0) - 1);
-    json_add_str(json_add_object(status, "disruptedPods"), pod, now);
     return body;
 }
 

@@ -10,6 +10,7 @@
 /* Kubernetes drops an entry of disruptedPods after 120 s. */
 #define RESERVATION_RENEW_US (30 * US_PER_S)
 #define RESERVATION_TRUSTED_US (60 * US_PER_S)
+#define RESERVATION_POLL_US (5 * US_PER_S)
 
 struct budget {
     char *name;
@@ -28,9 +29,13 @@ void budget_free(struct budget *budget);
 bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us);
 /* Fewer pods are healthy than it needs. Kubernetes does not count those in disruptedPods. */
 bool budget_is_exceeded(const struct budget *budget);
+/* Why the pod can have no entry, with the remedy and a full stop; or NULL. The caller frees it. */
+char *budget_why_not_listed(const struct budget *budget, const struct cached_pod *pod);
 /* Why the pod cannot be disrupted now, with the remedy and a full stop; or NULL. *ret_is_lasting tells
  * whether a person must act. The caller frees it. */
 char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod, bool *ret_is_lasting);
 /* Merge patches of the status. Reserving a pod that is listed only renews its time. The caller frees them. */
 cJSON *budget_reserve_body(const struct budget *budget, const char *pod, int64_t wall_us);
+/* Only the entry, for a pod that the PodDisruptionBudget does not count as healthy yet. */
+cJSON *budget_entry_body(const char *pod, int64_t wall_us);
 cJSON *budget_unreserve_body(const char *pod);

@@ -2,6 +2,7 @@
 #include "neoset/model/rules/lost_node.h"
 
 #include "base/alloc.h"
+#include "base/time_text.h"
 
 /* A working kubelet syncs each pod at least this often. */
 #define SYNC_US (90 * US_PER_S)

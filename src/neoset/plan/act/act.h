@@ -9,6 +9,7 @@
 bool plan_check_images(struct plan *plan, const struct slot *slot);
 bool plan_check_injection(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change);
+bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 bool plan_restarts_nothing(struct plan *plan, const struct slot *slot, const cJSON *patch);
 /* True once plan_new_pod_images() has a result. */
 bool plan_request_images(struct plan *plan);
@@ -36,6 +37,11 @@ const char *plan_operation_of(const struct plan *plan, const struct slot *slot);
 
 /* gate.c */
 void plan_open_gates(struct plan *plan);
+
+/* hold_evictions.c */
+void plan_hold_evictions(struct plan *plan);
+/* False while the pod must get its entry in the PodDisruptionBudget first. That takes 10 s at the most. */
+bool plan_gate_may_open(struct plan *plan, const struct slot *slot);
 
 /* hook_changes.c */
 /* The reason of an `advance` step that changes the state of a hook, or NULL. */
@@ -78,6 +84,10 @@ void plan_protect_claims(struct plan *plan);
 /* True if the pod has a recent reservation, or needs none. Otherwise plan_reservations() makes one. */
 bool plan_reserve(struct plan *plan, struct slot *slot);
 void plan_reservations(struct plan *plan);
+/* kind is STEP_RESERVE or STEP_UNRESERVE. Reads the PodDisruptionBudget first, unless that was done just now.
+ */
+void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind kind);
+void plan_poll_budget(struct plan *plan, int64_t interval_us);
 
 /* resize.c */
 bool plan_check_resize(struct plan *plan, const struct slot *slot, const struct pod_change *change);

@@ -4,6 +4,8 @@
  * until a real write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/act/act.h"
 
+#include "neoset/model/bodies/hook_pod.h"
+
 #define RECHECK_US (15 * US_PER_S)
 
 static cJSON *dry_run_pod(const struct plan *plan, const struct cached_revision *revision, int ordinal)
@@ -85,6 +87,46 @@ bool plan_check_injection(struct plan *plan, const struct slot *slot, const stru
     }
     return plan_wait_for_result(plan, slot, admission,
                                 has_metadata ? "new labels and annotations" : "new resources");
+}
+
+/* --- hooks ---------------------------------------------------------------------------------------------- */
+
+/* Its pod would take up the quota that the dry run asks for. */
+static bool is_any_hook_running(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->stored.hooks.count; i++)
+        if (plan->stored.hooks.items[i].state == HOOK_RUNNING)
+            return true;
+    return false;
+}
+
+bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind)
+{
+    if (!plan->snapshot->can_dry_run || !plan->set->hooks[kind].template_text || is_any_hook_running(plan))
+        return true;
+    const char *hook = hook_kind_text(kind);
+    CLEANUP_FREE char *key = xasprintf("hook/%s", hook);
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    if (admission.state == ADMISSION_SAME)
+        return true;
+    if (admission.state == ADMISSION_REJECTED) {
+        plan_report(plan, MESSAGE_REFUSED,
+                    "%s is not %s: the API server would reject the pod of the %s hook: %s. Correct "
+                    "spec.hooks.%s, or the quota or policy that rejects it.",
+                    slot->pod->name, kind == HOOK_BEFORE_SCALE_DOWN ? "deleted" : "updated", hook,
+                    admission.detail, hook);
+        plan_requeue_at(plan, admission.since_boot_us + RECHECK_US);
+        plan_deselect_untouched(plan);
+        if (plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US)
+            return false;
+    }
+    struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
+    struct hook_run run = {.ordinal = slot->ordinal, .kind = kind, .attempt = 1};
+    CLEANUP_FREE char *name = run.pod = hook_pod_name(plan->set, &run);
+    if (check)
+        json_append_item(check->bodies, hook_pod(plan->set, &run, slot->pod));
+    CLEANUP_FREE char *what = xasprintf("%s hook", hook);
+    return plan_wait_for_result(plan, slot, admission, what);
 }
 
 /* --- patches -------------------------------------------------------------------------------------------- */

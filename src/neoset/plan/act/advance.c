@@ -135,6 +135,14 @@ static void report_pruned_field(struct plan *plan, const struct step_request *re
                "The API server drops status.%s: apply deploy/crd.yaml of this version.", field);
 }
 
+static bool has_replacement(const struct hook_runs *runs)
+{
+    for (size_t i = 0; i < runs->count; i++)
+        if (runs->items[i].is_replacement)
+            return true;
+    return false;
+}
+
 static const char *operation_of(const struct plan *plan)
 {
     const struct rollout_status *stored = &plan->stored;
@@ -144,8 +152,10 @@ static const char *operation_of(const struct plan *plan)
     bool starts_rollout =
         stored->current_was_available && !str_equal(stored->update_revision, plan->next.update_revision);
     for (size_t i = 0; i < stored->hooks.count; i++)
-        ends_rollout |= stored->hooks.items[i].kind != HOOK_BEFORE_SCALE_DOWN;
-    return plan->active || ends_rollout || starts_rollout ? "rollout" : "scale";
+        ends_rollout |= hook_run_is_for_update(&stored->hooks.items[i]);
+    if (plan->active || ends_rollout || starts_rollout)
+        return "rollout";
+    return has_replacement(&stored->hooks) || has_replacement(&plan->next.hooks) ? "repair" : "scale";
 }
 
 /* The same decision is the same step, whatever the time and the summary that status.c adds later. */

@@ -64,7 +64,7 @@ static bool revisions_are_settled(const struct plan *plan)
 static bool is_lost(const struct plan *plan, const struct slot *slot)
 {
     if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
-        ordinals_has(&plan->stored.done, slot->ordinal))
+        ordinals_has(&plan->stored.done, slot->ordinal) || plan_replacement_hook(plan, slot))
         return true;
     for (const struct slot *above = slot + 1; above < plan->slots + plan->slot_count; above++)
         if (above->is_desired && slot_is_live(above) &&
@@ -156,7 +156,8 @@ static void create_pod(struct plan *plan, const struct slot *slot)
 {
     const char *operation = plan_operation_of(plan, slot);
     const struct cached_revision *revision = plan_revision_for(plan, slot);
-    if (!ensure_claims(plan, slot, operation) || !revision || !revision->template_text)
+    if (!ensure_claims(plan, slot, operation) || !revision || !revision->template_text ||
+        (!slot->open_step && plan_replacement_must_wait(plan, slot)))
         return;
     CLEANUP_FREE char *name = slot_name(plan, slot);
     struct step_request *request = plan_request(plan, STEP_CREATE_POD, KUBE_POD, name, NULL, NULL, operation);
@@ -187,7 +188,8 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
     for (const struct slot *below = plan->slots; below < slot; below++) {
         if (!below->is_desired || below->available || (lost && !selected && below->serving))
             continue;
-        if (lost && is_selected(plan, below))
+        /* Its hook may need this pod. */
+        if (lost && (is_selected(plan, below) || (below->serving && plan_replacement_hook(plan, below))))
             continue;
         if (selected && (below->failing || below->node_lost || waiting[below - plan->slots]))
             continue;

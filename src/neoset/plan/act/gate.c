@@ -98,7 +98,7 @@ void plan_open_gates(struct plan *plan)
         bool is_closed = pod->has_gate && pod->gate != IS_TRUE && !is_starting(pod);
         if (unfinished && needs_acknowledgement(slot))
             request_acknowledgement(plan, pod);
-        else if (needs_witness || is_closed)
+        else if ((needs_witness || is_closed) && plan_gate_may_open(plan, slot))
             open_gate(plan, slot, unfinished ? pod->state->step : NULL);
     }
 }

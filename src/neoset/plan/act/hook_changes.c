@@ -25,7 +25,9 @@ char *describe_hook_change(const struct plan *plan)
         return xasprintf("%s failed (attempt %d): %s", title, shown->attempt, shown->failure);
     if (shown->state == HOOK_RUNNING)
         return xasprintf("%s begins (attempt %d)", title, shown->attempt);
-    return xasprintf("%s %s", title, shown->state == HOOK_DUE ? "is due" : "succeeded");
+    if (shown->state == HOOK_DUE)
+        return xasprintf("%s is due%s", title, shown->is_replacement ? ", because the pod is replaced" : "");
+    return xasprintf("%s succeeded", title);
 }
 
 void announce_hooks(struct plan *plan, int step)

@@ -8,7 +8,7 @@
 static const char *operation_of(const struct plan *plan, const struct hook_run *run)
 {
     if (run)
-        return run->kind == HOOK_BEFORE_SCALE_DOWN ? "scale" : "rollout";
+        return hook_operation(run);
     return plan->active ? "rollout" : "cleanup";
 }
 

@@ -107,7 +107,7 @@ bool plan_new_pod_fits(struct plan *plan)
 
 /* --- all checks ----------------------------------------------------------------------------------------- */
 
-bool plan_check_admission(struct plan *plan, const struct slot *slot)
+static bool check_pod(struct plan *plan, const struct slot *slot)
 {
     const struct pod_change *change = &plan_next_for(plan, slot)->change;
     if (change->method == CHANGE_RECREATE)
@@ -117,6 +117,13 @@ bool plan_check_admission(struct plan *plan, const struct slot *slot)
     return plan_check_images(plan, slot) && plan_check_injection(plan, slot, change) &&
            plan_check_resize(plan, slot, change) && plan_check_announcement(plan, slot, change) &&
            plan_check_patch(plan, slot, change);
+}
+
+/* A rollout cannot finish without afterUpdate. A rejected beforeUpdate stops it in time by itself. */
+bool plan_check_admission(struct plan *plan, const struct slot *slot)
+{
+    return check_pod(plan, slot) && (!slot_is_healthy(slot) || !plan_takes_down(plan, slot) ||
+                                     plan_check_hook(plan, slot, HOOK_AFTER_UPDATE));
 }
 
 /* A check that returns false reports why, and makes sure that another reconcile follows: by a request, or

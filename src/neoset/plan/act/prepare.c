@@ -13,7 +13,7 @@ static bool owe_after_update(struct plan *plan, const struct slot *slot)
         return true;
     plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
     const struct hook_run *stored = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
-    return stored && stored->state == HOOK_DUE;
+    return hook_run_is_for_update(stored) && stored->state == HOOK_DUE;
 }
 
 bool plan_prepare(struct plan *plan, struct slot *slot)

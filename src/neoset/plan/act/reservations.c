@@ -2,12 +2,12 @@
  *
  * Reserves each update's disruption in updateStrategy.podDisruptionBudget (model/observed/budget.h), renews
  * the reservation and releases it. The PodDisruptionBudget is the only record: an entry for a selected pod
- * that is not done is ours. It is not watched, but read before and after each write. */
+ * that is not done, or for a replacement whose hook is owed, is ours. It is not watched, but read before and
+ * after each write. */
 #include "neoset/plan/act/act.h"
 
 #define FRESH_US (2 * US_PER_S)
 #define POLL_FIRST_US (100 * US_PER_MS)
-#define POLL_MOST_US (5 * US_PER_S)
 /* A younger entry of a pod that we have not touched may be that of an eviction under way. */
 #define EVICTION_US (5 * US_PER_S)
 
@@ -22,7 +22,7 @@ static bool is_read_within(struct plan *plan, int64_t age_us)
     return is_fresh;
 }
 
-static void poll_every(struct plan *plan, int64_t interval_us)
+void plan_poll_budget(struct plan *plan, int64_t interval_us)
 {
     if (is_read_within(plan, interval_us))
         plan_requeue_at(plan, plan_budget(plan)->read_boot_us + interval_us);
@@ -44,7 +44,7 @@ static bool is_rejected(struct plan *plan, const struct slot *slot, enum step_ki
     return plan->snapshot->boot_us < refusal->again_boot_us;
 }
 
-static void write_entry(struct plan *plan, const struct slot *slot, enum step_kind kind)
+void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind kind)
 {
     if (is_rejected(plan, slot, kind) || !is_read_within(plan, FRESH_US))
         return;
@@ -52,13 +52,17 @@ static void write_entry(struct plan *plan, const struct slot *slot, enum step_ki
     const cJSON *metadata = json_get(budget->object, "metadata");
     const char *pod = slot->pod->name, *version = json_str(metadata, "resourceVersion");
     struct step_request *request =
-        plan_request(plan, kind, KUBE_BUDGET, budget->name, json_str(metadata, "uid"), version, "rollout");
+        plan_request(plan, kind, KUBE_BUDGET, budget->name, json_str(metadata, "uid"), version,
+                     plan_replacement_hook(plan, slot) ? "repair" : "rollout");
     request->subresource = xstrdup("status");
-    request->body = kind == STEP_RESERVE ? budget_reserve_body(budget, pod, plan->snapshot->wall_us)
-                                         : budget_unreserve_body(pod);
+    bool is_hold = !slot->wants_reservation && plan_holds_evictions(plan, slot);
+    request->body = kind == STEP_UNRESERVE ? budget_unreserve_body(pod)
+                    : is_hold              ? budget_entry_body(pod, plan->snapshot->wall_us)
+                                           : budget_reserve_body(budget, pod, plan->snapshot->wall_us);
     request->fingerprint = xasprintf("%s/%s/%s", step_kind_info(kind)->text, pod, version ? version : "");
     const char *verb = kind == STEP_UNRESERVE            ? "release its"
                        : budget_lists(budget, pod, NULL) ? "renew its"
+                       : is_hold                         ? "until it has caught up, count it as a"
                                                          : "reserve a";
     request->reason = xasprintf("%s: %s disruption in the PodDisruptionBudget %s", pod, verb, budget->name);
     request->restores_service = kind == STEP_UNRESERVE;
@@ -70,8 +74,10 @@ static void write_entry(struct plan *plan, const struct slot *slot, enum step_ki
 /* A pod keeps its reservation while it is not Ready: the disruption controller may not have seen that yet. */
 static bool is_needed(struct plan *plan, const struct slot *slot)
 {
-    if (slot->wants_reservation || slot->phase == PHASE_LEAVING_SERVICE)
+    if (slot->wants_reservation || slot->phase == PHASE_LEAVING_SERVICE || plan_holds_evictions(plan, slot))
         return true;
+    if (plan_replacement_hook(plan, slot))
+        return false;
     const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
     if (before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED) && !slot->updated)
         return !plan->spec->pause && !plan_before_update_is_stuck(plan, slot);
@@ -87,15 +93,18 @@ static void keep_or_release(struct plan *plan, const struct slot *slot)
 {
     int64_t at_us = 0;
     /* If our writes fail, the entry expires. */
-    poll_every(plan, budget_is_unknown(plan_budget(plan)) ? POLL_MOST_US : RESERVATION_TRUSTED_US);
+    bool is_urgent = budget_is_unknown(plan_budget(plan)) || plan_holds_evictions(plan, slot);
+    plan_poll_budget(plan, is_urgent ? RESERVATION_POLL_US : RESERVATION_TRUSTED_US);
     if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us))
         return;
     bool is_ahead = at_us > plan->snapshot->wall_us + RESERVATION_RENEW_US;
+    bool is_ours = plan_replacement_hook(plan, slot) ? plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)
+                                                     : slot->updated;
     if (is_needed(plan, slot)) {
         if (is_ahead || plan_has_passed(plan, at_us + RESERVATION_RENEW_US))
-            write_entry(plan, slot, STEP_RESERVE);
-    } else if (slot->updated || is_ahead || plan_has_passed(plan, at_us + EVICTION_US)) {
-        write_entry(plan, slot, STEP_UNRESERVE);
+            plan_write_entry(plan, slot, STEP_RESERVE);
+    } else if (is_ours || is_ahead || plan_has_passed(plan, at_us + EVICTION_US)) {
+        plan_write_entry(plan, slot, STEP_UNRESERVE);
     }
 }
 
@@ -134,7 +143,7 @@ static void wait_for_budget(struct plan *plan, const struct slot *slot, const ch
         plan_event(plan, -1, true, NEOSET_DISRUPTION_BUDGET, NULL, "%s is not updated: %s", slot->pod->name,
                    obstacle);
     /* The allowance that the previous pod has released is usually back within moments. */
-    poll_every(plan, MIN(MAX(view.spent_us / 2, POLL_FIRST_US), POLL_MOST_US));
+    plan_poll_budget(plan, MIN(MAX(view.spent_us / 2, POLL_FIRST_US), RESERVATION_POLL_US));
 }
 
 /* While the PodDisruptionBudget is being read. */
@@ -178,7 +187,7 @@ static void reserve(struct plan *plan, const struct slot *slot)
     }
     plan_end_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name);
     if (slot->wants_reservation)
-        write_entry(plan, slot, STEP_RESERVE);
+        plan_write_entry(plan, slot, STEP_RESERVE);
 }
 
 void plan_reservations(struct plan *plan)

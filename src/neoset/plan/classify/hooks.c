@@ -38,6 +38,7 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind)
     struct hook_run *run = hook_runs_need(&plan->next.hooks, ordinal, kind);
     if (is_new || run->state != HOOK_DUE)
         begin_again(plan, run);
+    run->is_replacement = false;
     if (kind != HOOK_BEFORE_SCALE_DOWN)
         str_replace(&run->revision, plan->next.update_revision);
 }

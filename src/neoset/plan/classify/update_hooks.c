@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Drops the hooks of updates that are over or called off, and starts afterUpdate once its pod has settled. */
+ * Drops the hooks of updates that are over or called off. Owes afterUpdate for a replaced pod, and starts it
+ * once its pod has settled. */
 #include "neoset/plan/classify/classify.h"
 
 /* What beforeUpdate has found or done is trusted this long. */
@@ -25,15 +26,49 @@ static bool follow_before(struct plan *plan, const struct slot *slot)
     return has_expired;
 }
 
+/* A selected pod that is evicted comes back updated. */
+static bool returns_updated(const struct plan *plan, const struct slot *slot)
+{
+    return slot->phase == PHASE_RECREATING && !ordinals_has(&plan->next.done, slot->ordinal) &&
+           plan->spec->strategy != NEOSET_ON_DELETE;
+}
+
+/* Whatever an earlier attempt has found was about the previous pod. */
+static void owe_for_new_pod(struct plan *plan, const struct slot *slot)
+{
+    plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+    hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE)->is_replacement =
+        !returns_updated(plan, slot) || plan_is_held_back(plan, slot);
+}
+
+/* The run stays until its entry in the PodDisruptionBudget is released, because it shows that the entry is
+ * ours. */
+static void follow_replacement(struct plan *plan, const struct slot *slot, const struct hook_run *run)
+{
+    if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE) || !plan->set->after_replacement) {
+        if (!slot->is_reserved)
+            hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    } else if (hook_run_failures(run) >= HOOK_FAILURES_REPORTED && !slot->is_reserved && !slot->updated &&
+               !str_equal(run->revision, plan->next.update_revision) && !plan->spec->pause &&
+               plan->spec->strategy != NEOSET_ON_DELETE) {
+        /* A new template may be the remedy. The pod gets it first, and the hook follows that update. */
+        plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+    } else if (slot->settled) {
+        plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);
+    }
+}
+
 static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)) {
+    if (plan_is_being_replaced(plan, slot)) {
+        owe_for_new_pod(plan, slot);
+    } else if (run && run->is_replacement) {
+        follow_replacement(plan, slot, run);
+    } else if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)) {
         hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (!run) {
-        /* A selected pod that is evicted comes back updated. */
-        if (slot->phase == PHASE_RECREATING && !ordinals_has(&plan->next.done, slot->ordinal) &&
-            plan->spec->strategy != NEOSET_ON_DELETE)
+        if (returns_updated(plan, slot))
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (!str_equal(run->revision, plan->next.update_revision)) {
         /* A primary goes last, and its hook may never pass on the abandoned revision. */

@@ -21,9 +21,11 @@ bool budget_is_unknown(const struct budget *budget)
 
 bool plan_may_be_reserved(const struct plan *plan, const struct slot *slot)
 {
-    return plan->set->budget && slot->is_desired && slot_is_live(slot) &&
-           ordinals_has(&plan->stored.selected, slot->ordinal) &&
-           !ordinals_has(&plan->stored.done, slot->ordinal) &&
+    if (!plan->set->budget || !slot->is_desired || !slot_is_live(slot))
+        return false;
+    bool is_updating = ordinals_has(&plan->stored.selected, slot->ordinal) &&
+                       !ordinals_has(&plan->stored.done, slot->ordinal);
+    return (is_updating || plan_replacement_hook(plan, slot) || plan_holds_evictions(plan, slot)) &&
            (budget_is_unknown(plan_budget(plan)) || budget_lists(plan_budget(plan), slot->pod->name, NULL) ||
             plan_budget_is_being_written(plan));
 }

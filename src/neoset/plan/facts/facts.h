@@ -72,6 +72,8 @@ bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod 
 const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan);
 /* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
 char *hook_pod_obstacle(const struct cached_pod *pod);
+/* The kind of operation that the hook's steps belong to; static. */
+const char *hook_operation(const struct hook_run *run);
 /* "the afterUpdate hook for db-1". */
 char *hook_title(const struct plan *plan, const struct hook_run *run);
 
@@ -132,6 +134,16 @@ bool plan_update_revision_is_outdated(const struct plan *plan);
 bool plan_is_rolling_out(const struct plan *plan);
 /* The revision that a missing pod is created with. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot);
+
+/* replacements.c */
+/* Under afterReplacement: the ordinal has lost its pod, or is losing it. */
+bool plan_is_being_replaced(const struct plan *plan, const struct slot *slot);
+/* The stored afterUpdate, if it is for a replacement. */
+const struct hook_run *plan_replacement_hook(const struct plan *plan, const struct slot *slot);
+/* The new pod is not created until the status says that its hook is due. */
+bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot);
+/* Under afterReplacement: the pod has yet to catch up, after a replacement or after its update. */
+bool plan_holds_evictions(const struct plan *plan, const struct slot *slot);
 
 /* resize.c */
 void plan_observe_resize(struct plan *plan, struct slot *slot);

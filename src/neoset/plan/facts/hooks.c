@@ -64,6 +64,11 @@ char *hook_pod_obstacle(const struct cached_pod *pod)
     return kubelet_reason_is_error(reason) ? xasprintf("cannot be started (%s)", reason) : NULL;
 }
 
+const char *hook_operation(const struct hook_run *run)
+{
+    return run->is_replacement ? "repair" : run->kind == HOOK_BEFORE_SCALE_DOWN ? "scale" : "rollout";
+}
+
 char *hook_title(const struct plan *plan, const struct hook_run *run)
 {
     return xasprintf("the %s hook for %s-%d", hook_kind_text(run->kind), plan->set->name, run->ordinal);

@@ -77,14 +77,16 @@ bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
     return run && run->state != HOOK_SUCCEEDED &&
-           (run->state != HOOK_DUE || slot_has_revision(slot, plan->next.update_revision));
+           (run->state != HOOK_DUE || run->is_replacement ||
+            slot_has_revision(slot, plan->next.update_revision));
 }
 
 void plan_withhold_availability(struct plan *plan)
 {
     for (size_t i = 0; (plan->stored.hooks.count > 0 || plan->set->budget) && i < plan->slot_count; i++) {
         struct slot *slot = &plan->slots[i];
-        bool awaits_release = slot->is_reserved && slot_has_revision(slot, plan->next.update_revision);
+        bool awaits_release = slot->is_reserved && (slot_has_revision(slot, plan->next.update_revision) ||
+                                                    plan_replacement_hook(plan, slot));
         slot->available = slot->settled && !awaits_release && !plan_owes_after_update(plan, slot) &&
                           !(slot->is_desired && plan_removal_began(plan, slot));
     }

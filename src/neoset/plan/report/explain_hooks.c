@@ -67,8 +67,8 @@ static void explain_running(struct plan *plan, const struct hook_run *run)
         plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s has not started yet in pod %s.", title,
                        run->pod);
     else
-        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.", title,
-                       run->pod);
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.%s", title,
+                       run->pod, run->is_replacement ? " Evictions wait until the pod has caught up." : "");
 }
 
 /* The journal shows each attempt as a wait. */

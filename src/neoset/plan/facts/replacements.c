@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Questions about hooks.afterUpdate.afterReplacement: a pod that replaces a lost one must catch up before it
+ * counts as available, and before the PodDisruptionBudget counts it as healthy. */
+#include "neoset/plan/facts/facts.h"
+
+/* The lists lack the pods that a rollout has not reached. The last count of pods shows those. */
+static bool had_pod(const struct plan *plan, const struct slot *slot)
+{
+    return slot_is_ours(slot) || ordinals_has(&plan->stored.done, slot->ordinal) ||
+           ordinals_has(&plan->stored.selected, slot->ordinal) || plan_replacement_hook(plan, slot) ||
+           (plan->active && slot->ordinal - plan->spec->start < plan->set->shown_replicas);
+}
+
+bool plan_is_being_replaced(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->after_replacement && slot->is_desired && !slot_is_live(slot) &&
+           plan->stored.current_was_available && !plan->snapshot->journal_is_full && had_pod(plan, slot);
+}
+
+const struct hook_run *plan_replacement_hook(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    return run && run->is_replacement ? run : NULL;
+}
+
+/* Service comes first, so a status that cannot be written delays no pod. */
+bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot)
+{
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_NEOSET, plan->set->name, STEP_ADVANCE);
+    return plan_is_being_replaced(plan, slot) && !(refusal && refusal->http != 409) &&
+           !hook_run_equal(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE),
+                           hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE));
+}
+
+bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->after_replacement && slot->is_desired && slot_is_live(slot) &&
+           plan_owes_after_update(plan, slot) &&
+           hook_run_failures(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE)) < HOOK_FAILURES_REPORTED;
+}
