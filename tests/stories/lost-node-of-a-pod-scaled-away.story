@@ -8,9 +8,9 @@ behave db-2 node-lost
 When one is wanted
 scale db 1
 Then the message names the command
-wait_until 75 message_says db "db-2 is stuck terminating.*kubectl delete pod db-2 .*--force"
+wait_until 75 message_says db "db-2 is on node .*kubectl taint node .*out-of-service"
 check pods_are db "0 1 2"
-When a person forces it
+When a person has it removed
 delete pod db-2 now
 Then the next one goes
 wait_until pods_are db 0

@@ -1,5 +1,5 @@
 # A node is lost: its pod stays Terminating, and is never doubled, since it may still run somewhere. The message says when a person
-# may force it, and then it comes back (kubernetes 74689, 54368, 128970; kruise 204).
+# may have it removed, and then it comes back (kubernetes 74689, 54368, 128970; kruise 204).
 needs behaviours
 
 Given three pods, one on a node that falls silent
@@ -14,8 +14,8 @@ Then it stays, there is no second one, and the message names it
 stays 5 pod_is db-1 .metadata.uid "$old"
 wait_until message_says db db-1
 And after a minute in which nothing happens it says how
-wait_until 75 message_says db "db-1 is stuck terminating.*kubectl delete pod db-1 .*--force"
-When a person forces it
+wait_until 75 message_says db "db-1 is on node .*kubectl taint node .*out-of-service"
+When a person has it removed
 delete pod db-1 now
 Then it comes back
 wait_until not pod_is db-1 .metadata.uid "$old"

@@ -125,8 +125,22 @@ static void add_creation(struct plan *plan, const struct slot *slot, struct fore
                      revision && revision->first_image ? revision->first_image : "unknown");
 }
 
-static void add_scaling(struct plan *plan, struct forecast *forecast)
+static bool passes_removal_hook(struct rehearsal *rehearsal, const struct slot *slot,
+                                struct forecast *forecast)
 {
+    bool is_accepted = true;
+    do
+        is_accepted = rehearsal->plan.spec->replicas == 0 || preview_removal(&rehearsal->plan, slot);
+    while (rehearsal_answer(rehearsal));
+    if (!is_accepted)
+        add_message(forecast, FORECAST_REFUSED, slot->pod->name, rehearsal->plan.message);
+    preview_forget(&rehearsal->plan);
+    return is_accepted;
+}
+
+static void add_scaling(struct rehearsal *rehearsal, struct forecast *forecast)
+{
+    struct plan *plan = &rehearsal->plan;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         bool is_removed = slot->is_desired && slot_is_live(slot) && plan_removal_began(plan, slot);
@@ -135,9 +149,14 @@ static void add_scaling(struct plan *plan, struct forecast *forecast)
         if (is_removed || (slot->is_desired && !slot_is_live(slot)))
             add_creation(plan, slot, forecast);
     }
-    for (size_t i = plan->slot_count; i-- > 0;)
-        if (!plan->slots[i].is_desired && slot_is_ours(&plan->slots[i]) && !plan->slots[i].pod->deleting)
-            add_deletion(plan, &plan->slots[i], forecast);
+    for (size_t i = plan->slot_count; i-- > 0;) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->is_desired || !slot_is_ours(slot) || slot->pod->deleting)
+            continue;
+        if (!passes_removal_hook(rehearsal, slot, forecast))
+            return;
+        add_deletion(plan, slot, forecast);
+    }
 }
 
 /* --- updates -------------------------------------------------------------------------------------------- */
@@ -349,7 +368,7 @@ void forecast_neoset_pods(const struct forecast_input *input, struct forecast *f
     if (cached_set_invalid(rehearsal.set)) {
         add_message(forecast, FORECAST_REFUSED, NULL, cached_set_invalid(rehearsal.set));
     } else if (accepts_template(&rehearsal, forecast)) {
-        add_scaling(&rehearsal.plan, forecast);
+        add_scaling(&rehearsal, forecast);
         check_new_pod(&rehearsal, forecast);
         add_updates(&rehearsal, forecast);
     }

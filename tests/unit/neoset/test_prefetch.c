@@ -444,7 +444,10 @@ static void if_possible_goes_on_without_what_cannot_be_had(void **state)
         CLEANUP_FAKE struct fake *fake = make_running(2, "IfPossible");
         fake->refuse_prefetches = i == 0 ? 403 : 0;
         fake_set_image(fake, images[i]);
+        assert_true(fake_run_until(fake, "RollingOut", 90));
+        assert_true(fake_condition_is(fake, "PrefetchSkipped", "True"));
         assert_true(fake_run_until(fake, "Completed", 90));
+        assert_false(fake_condition_is(fake, "PrefetchSkipped", "True"));
         assert_non_null(strstr(fake->events, "PrefetchSkipped"));
         /* then a pod of the set runs the image there */
         assert_int_equal(fake->counts.prefetches, i == 0 ? PREFETCH_FORM_COUNT : 1);

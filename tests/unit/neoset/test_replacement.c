@@ -110,6 +110,26 @@ static void the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected
     assert_null(json_get(spec, "tolerations"));
 }
 
+static void a_prefetch_pod_has_no_class_that_preempts(void **state)
+{
+    (void)state;
+    static const char *const classes[][2] = {
+        {"fast", "fast"}, {"system-cluster-critical", NULL}, {"system-node-critical", NULL}};
+    CLEANUP_FAKE struct fake *fake = fake_make(1, "db:1");
+    struct cached_set *set = cached_set_make(fake->pool, fake->set);
+    for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
+        CLEANUP_JSON cJSON *template = json_new_object();
+        json_add_str(json_add_object(template, "spec"), "priorityClassName", classes[i][0]);
+        for (enum prefetch_form form = 0; form < PREFETCH_FORM_COUNT; form++) {
+            CLEANUP_JSON cJSON *pod =
+                prefetch_pod(set, template, "p", &(struct cached_pod){.node = "n"},
+                             &(struct prefetch_image){"main", "db:2", PULL_UNSAID}, 1, form);
+            assert_true(str_equal(json_path_str(pod, "spec", "priorityClassName", NULL), classes[i][1]));
+        }
+    }
+    cached_set_free(set);
+}
+
 static void a_failed_prefetch_names_the_way_to_other_nodes(void **state)
 {
     (void)state;
@@ -132,6 +152,7 @@ int main(void)
         cmocka_unit_test(a_rejection_after_the_canary_deletes_no_more_pods),
         cmocka_unit_test(a_crd_without_gated_ordinals_blocks_no_rollout),
         cmocka_unit_test(the_fallback_prefetch_pod_resembles_the_workload_but_is_not_selected),
+        cmocka_unit_test(a_prefetch_pod_has_no_class_that_preempts),
         cmocka_unit_test(a_failed_prefetch_names_the_way_to_other_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

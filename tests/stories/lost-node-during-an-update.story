@@ -1,0 +1,25 @@
+# A node is lost while its pod is out of service for an update, so the node controller has no Ready condition to change. The
+# kubelet's silence is the sign. The pod's deadline waits, and the pod is not deleted.
+needs behaviours
+
+Given a canary that has left service
+neoset db timeout=120 grace=5
+wait_until settled db
+uids=$(uids db)
+node=$(get pod db-2 .spec.nodeName)
+set_image db app:v2
+wait_until pod_ready db-2 False
+When its node falls silent before the patch
+behave db-2 node-lost
+Then the node is named
+wait_until 120 message_says db "db-2 is on node $node"
+And the deadline passes without a failure
+pause_for 150
+check reports db Stalled NodeLost
+check not event_says RolloutFailed
+check images_are db app:v1 app:v1 app:v2
+When the node returns
+behave db-2 ok
+Then the rollout completes in place
+wait_until 120 completed db
+check uids_are db "$uids"

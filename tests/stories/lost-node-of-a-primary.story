@@ -1,0 +1,32 @@
+# A pod on a lost node says nothing about a release: it is no canary, is not patched, and fails nothing. Its last status does not
+# make it the primary. The status, an Event and `why` name the node.
+needs behaviours
+
+Given a primary whose node falls silent
+neoset db timeout=10 "$(primary)"
+wait_until settled db
+promote db-0
+node=$(get pod db-0 .spec.nodeName)
+behave db-0 node-lost
+wait_until pod_ready db-0 False
+Then the node is named at once, and the NeoSet is not Stalled yet
+wait_until message_says db "db-0 is on node $node, .*powered off.*kubectl taint node $node node.kubernetes.io/out-of-service"
+check condition_is db Stalled False
+When a release arrives
+from_now
+set_image db app:v2
+pause_for 90
+Then no pod is touched, and nothing has failed
+check steps_were db
+check is True "$(pod_events | gojq -rn '[inputs.object.status.conditions[] | select(.type == "apps.neo.io/in-place-ready").status] + ["True"] | unique | join(" ")')"
+check not phase_is db Failed
+check condition_is db Stalled True
+check message_says db "on node $node"
+check event_says "NodeLost: db-0 is on node $node"
+check why_says db "kubectl describe node $node"
+check not why_says db undo
+When the node returns
+behave db-0 ok
+Then the rollout completes, with the primary last
+wait_until 120 completed db
+check steps_were db update:2 update:1 update:0
