@@ -128,6 +128,8 @@ void database_add_fields(const struct world *world, cJSON *spec)
     for (int i = 0; i < HOOK_KIND_COUNT; i++)
         if (database->has_hook[i])
             json_add_item(json_ensure_object(spec, "hooks"), hook_kind_name(i), make_hook(HOOK_IMAGE));
+    if (database->after_replacement)
+        json_add_bool(json_path(spec, "hooks", "afterUpdate", NULL), "afterReplacement", true);
 }
 
 static void set_hook_image(struct world *world, int set, enum hook_kind kind, const char *image)

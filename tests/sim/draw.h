@@ -131,6 +131,7 @@ struct database_draw {
     bool has_primary, after_switchover;
     bool has_hook[HOOK_KIND_COUNT];
     bool has_budget;
+    bool after_replacement;
 };
 
 enum world_kind { WORLDS_ALL, WORLDS_NEOSET, WORLDS_RESIZE, WORLDS_DATABASE };

@@ -80,6 +80,8 @@ void draw_database(struct draw *draw)
         draw_insert(draw, (int)dice_below(&dice, (uint32_t)draw->count + 1), &operation);
     }
     draw_mistakes(draw);
+    database->after_replacement =
+        database->has_budget && database->has_hook[HOOK_AFTER_UPDATE] && !dice_one_in(&dice, 3);
 }
 
 const char *hook_kind_name(enum hook_kind kind)

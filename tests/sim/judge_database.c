@@ -262,6 +262,9 @@ static void check_reservation(struct judge *judge, const struct seen_pod *pod,
 {
     const cJSON *before = json_get(change->before, "status"), *after = json_get(change->after, "status");
     int64_t allowed = json_int64_or(before, "disruptionsAllowed", 0);
+    /* A pod that has yet to catch up takes no allowance. */
+    if (database_of(judge)->after_replacement && json_int64_or(after, "disruptionsAllowed", 0) == allowed)
+        return;
     if (json_int64_or(after, "disruptionsAllowed", 0) != allowed - 1)
         judge_break(judge, 23, "%s is reserved without taking one of the %lld allowed disruptions", pod->name,
                     (long long)allowed);
@@ -287,6 +290,23 @@ void judge_take_budget(struct judge *judge, const struct kubesim_change *change)
         else if (had)
             pod->member.reserved_until_us = judge_now_us(judge) + (by_us ? 0 : RESERVATION_US);
     }
+}
+
+/* The gate of a replacement waits 10 s for its entry. */
+void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordinal,
+                            const struct seen_pod *before)
+{
+    struct seen_pod *pod = &set->pods[ordinal];
+    struct seen_member *member = &pod->member;
+    int64_t now_us = judge_now_us(judge);
+    if (before->there && !pod->there)
+        member->replaced_us = before->done_generation != 0 ? now_us : 0;
+    int64_t since_us = judge_since_us(judge, member->replaced_us);
+    if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
+        before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < 10 * US_PER_S &&
+        seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us && !judge->clock_jumped &&
+        !seen_spec_now(set)->has_bad_setting)
+        judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
 
 /* --- our writes to pods --------------------------------------------------------------------------------- */

@@ -56,6 +56,7 @@ struct seen_member {
     int64_t restarted_us; /* by our update */
     int restarted_epoch;
     int64_t scaled_down_us;
+    int64_t replaced_us; /* when a pod that was done went away */
     struct seen_hook hooks[HOOK_KIND_COUNT];
 };
 
@@ -273,6 +274,8 @@ void judge_move(struct judge *judge, struct seen_set *set, int ordinal, const st
 void judge_note_delete(struct judge *judge, const struct seen_key *key);
 
 /* judge_database.c */
+void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordinal,
+                            const struct seen_pod *before);
 void judge_take_role(struct judge *judge, struct seen_set *set, int ordinal,
                      const struct kubesim_change *change);
 /* False: it is no hook pod. */

@@ -68,6 +68,7 @@ static const struct plant plants[] = {
     {"primary-not-last", 23, "the primary is updated like any other pod"},
     {"hook-not-awaited", 23, "a pod goes down before its beforeUpdate hook has succeeded"},
     {"budget-not-reserved", 23, "a pod goes down without a reservation in the PDB"},
+    {"evictions-not-held", 23, "a replacement becomes Ready without an entry in the PDB"},
 };
 
 size_t plant_count(void)

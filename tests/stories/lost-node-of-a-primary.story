@@ -23,8 +23,7 @@ check not phase_is db Failed
 check condition_is db Stalled True
 check message_says db "on node $node"
 check event_says "NodeLost: db-0 is on node $node"
-check why_says db "kubectl describe node $node"
-check not why_says db undo
+check why_says db "db-0: node $node is not ready"
 When the node returns
 behave db-0 ok
 Then the rollout completes, with the primary last

@@ -218,6 +218,38 @@ static void names_the_command_that_helps(void **state)
     }
 }
 
+static void a_lost_node_is_named_instead_of_undo(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *metadata, *ready, *node;
+    } table[] = {
+        {"", "'status':'False'", "n1"},
+        {"", "'status':'False','reason':'ContainersNotReady'", NULL},
+        {",'deletionTimestamp':'2026-11-30T07:58:00Z'", "'status':'True'", "n1"},
+        {",'deletionTimestamp':'2026-11-30T07:59:30Z'", "'status':'True'", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_JSON cJSON *object = set_of("", ROLLING);
+        CLEANUP_JSON cJSON *pods = json_new_array();
+        CLEANUP_FREE char *status = xasprintf(
+            "'phase':'Running','conditions':[{'type':'Ready',%s},{'type':'" NEOSET_GATE "','status':'True'}],"
+            "'containerStatuses':[{'name':'mysql','ready':true,'state':{'running':{}}}]",
+            table[i].ready);
+        json_append_item(pods, pod_of(2, "new", "mysql:8.1", table[i].metadata, status));
+        json_add_str(json_get(pods->child, "spec"), "nodeName", "n1");
+        struct set_view set;
+        struct pod_views views;
+        set_view_make(object, &set);
+        set.phase = "Failed";
+        pod_views_make(&set, pods, NOW_US, &views);
+        assert_true(str_equal(views.lost_node, table[i].node));
+        CLEANUP_FREE char *next = set_view_next(&set, &views, NULL);
+        assert_true(str_starts_with(next, table[i].node ? "kubectl describe node n1" : "neosetctl undo"));
+        pod_views_done(&views);
+    }
+}
+
 static void malformed_objects_are_shown_as_far_as_they_go(void **state)
 {
     (void)state;
@@ -353,6 +385,7 @@ int main(void)
         cmocka_unit_test(a_pod_beyond_the_wanted_ones_is_to_be_deleted),
         cmocka_unit_test(pods_of_others_are_not_shown),
         cmocka_unit_test(names_the_command_that_helps),
+        cmocka_unit_test(a_lost_node_is_named_instead_of_undo),
         cmocka_unit_test(malformed_objects_are_shown_as_far_as_they_go),
         history_test(reports_are_as_agreed),
         history_test(the_table_shows_that_a_stalled_set_lacks_a_pod),

@@ -110,13 +110,18 @@ int plan_count_further_along(const struct plan *plan)
  * a quota. */
 bool plan_has_room_to_scale_down(struct plan *plan)
 {
-    if ((plan->disruptions.began_unavailable == 0 && plan->stored.hooks.count == 0) ||
-        plan->failure != FAILURE_NONE || plan->spec->pause)
+    if ((!plan->active && plan->stored.hooks.count == 0) || plan->failure != FAILURE_NONE ||
+        plan->spec->pause)
         return true;
     int down = 0;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        bool has_begun = slot_update_began(slot) || slot->is_draining || plan_is_drained(plan, slot);
+        /* A new template does not end the pod's downtime for the previous one. */
+        bool is_unfinished = slot_is_live(slot) && !slot_is_verified(slot) &&
+                             !plan_is_held_back(plan, slot) &&
+                             ordinals_has(&plan->next.selected, slot->ordinal);
+        bool has_begun =
+            slot_update_began(slot) || is_unfinished || slot->is_draining || plan_is_drained(plan, slot);
         down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
                 !plan_is_stuck(plan, slot);
     }
