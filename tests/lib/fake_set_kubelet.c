@@ -36,6 +36,10 @@ static void put_condition(struct fake *fake, cJSON *status, const char *type, bo
     time_format_seconds(fake_wall_us(fake), now);
     json_set_str(found, "status", text);
     json_set_str(found, "lastTransitionTime", now);
+    /* Only the node controller writes False without a reason. */
+    json_remove(found, "reason");
+    if (!value)
+        json_add_str(found, "reason", "ContainersNotReady");
 }
 
 static cJSON *container_status(const cJSON *name, const cJSON *run)

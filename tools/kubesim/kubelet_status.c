@@ -220,9 +220,9 @@ void status_set_sandbox(struct kubelet *kubelet, struct pod *pod)
 
 void status_set_lost(struct kubelet *kubelet, struct pod *pod)
 {
-    if (!pod->shown_spec)
+    if (!pod->shown_spec || !pod->conditions[CONDITION_READY].is_true)
         return;
-    /* The node controller writes this, in the absence of the kubelet. */
+    /* The node controller writes this, in the absence of the kubelet, and only for a Ready pod. */
     set_condition(kubelet, pod, CONDITION_READY, false, NULL, NULL);
     pod->conditions[CONDITION_READY].generation = pod->shown_generation;
     post_soon(kubelet, pod);

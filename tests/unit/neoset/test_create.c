@@ -378,7 +378,7 @@ static void a_terminating_pod_is_never_doubled(void **state)
     int creates = fake->counts.creates;
     fake_run(fake, 120);
     assert_int_equal(fake->counts.creates, creates);
-    assert_non_null(strstr(fake_text(fake, "message"), "out-of-service"));
+    assert_non_null(strstr(fake_text(fake, "message"), "db-1 is stuck terminating"));
 }
 
 /* --- revisions ------------------------------------------------------------------------------------------ */

@@ -144,7 +144,7 @@ static void a_hook_pod_inherits_nothing_and_stays_in_the_namespace(void **state)
         "{'name':'NEOSET_REPLICAS','value':'3'},{'name':'NEOSET_POD','value':'db-1'},"
         "{'name':'NEOSET_POD_IP','value':'10.0.0.5'},{'name':'NEOSET_ROLE','value':'primary'},"
         "{'name':'NEOSET_CLAIMS','value':'data-db-1 wal-db-1'},{'name':'NEOSET_ATTEMPT','value':'2'},"
-        "{'name':'OWN','value':'a'}]}]}}");
+        "{'name':'NEOSET_CAUSE','value':'update'},{'name':'OWN','value':'a'}]}]}}");
     size_t length = 0;
     assert_true(step_is_contained(wanted, pod));
     assert_string_equal(kube_object_name(pod), name);

@@ -22,8 +22,8 @@ static bool ignores_patch(const struct cached_pod *pod)
 
 static bool ignores_open_gate(const struct cached_pod *pod)
 {
-    return pod->has_gate && pod->gate == IS_TRUE && !pod->kubelet_saw_true && !pod->foreign_gate_down &&
-           cached_pod_probes_ready(pod);
+    return pod->has_gate && pod->gate == IS_TRUE && pod->ready == IS_FALSE && !pod->kubelet_saw_true &&
+           !pod->foreign_gate_down && cached_pod_probes_ready(pod);
 }
 
 /* The node controller marks only pods that were Ready. For the others, the sign is a write that the kubelet
