@@ -232,10 +232,11 @@ static void a_lost_node_is_named_instead_of_undo(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *object = set_of("", ROLLING);
         CLEANUP_JSON cJSON *pods = json_new_array();
-        CLEANUP_FREE char *status = xasprintf(
-            "'phase':'Running','conditions':[{'type':'Ready',%s},{'type':'" NEOSET_GATE "','status':'True'}],"
-            "'containerStatuses':[{'name':'mysql','ready':true,'state':{'running':{}}}]",
-            table[i].ready);
+        CLEANUP_FREE char *status =
+            xasprintf("'phase':'Running','conditions':[{'type':'Ready',%s},{'type':'apps.neo.io/"
+                      "in-place-ready','status':'True'}],"
+                      "'containerStatuses':[{'name':'mysql','ready':true,'state':{'running':{}}}]",
+                      table[i].ready);
         json_append_item(pods, pod_of(2, "new", "mysql:8.1", table[i].metadata, status));
         json_add_str(json_get(pods->child, "spec"), "nodeName", "n1");
         struct set_view set;

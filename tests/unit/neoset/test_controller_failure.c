@@ -290,8 +290,9 @@ static void tries_of_another_target_do_not_count(void **state)
 {
     struct scene *scene = *state;
     run_and_break(scene, "mysql:none1");
+    pass(scene, 15 * US_PER_S); /* it fails to pull, so nothing shows that its node is lost */
     behave(scene, PODS_PATH "/mysql-2", "node-lost");
-    pass(scene, 60 * US_PER_S); /* deleted for its first retry, and terminating for ever */
+    pass(scene, 45 * US_PER_S); /* deleted for its first retry, and terminating for ever */
     assert_int_equal(made_anew(scene), 1);
     set_image(scene, "mysql:8.1");
     pass(scene, 5 * US_PER_S);
