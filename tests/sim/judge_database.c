@@ -305,7 +305,8 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
         before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < 10 * US_PER_S &&
         seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us && !judge->clock_jumped &&
-        !seen_spec_now(set)->has_bad_setting)
+        !seen_spec_now(set)->has_bad_setting &&
+        judge_find(judge, "policy", "poddisruptionbudgets", DATABASE_BUDGET))
         judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
 

@@ -12,7 +12,9 @@
 static char *lasting_obstacle(const struct plan *plan, const struct slot *slot)
 {
     const struct budget *budget = plan_budget(plan);
-    return budget_is_unknown(budget) ? NULL : budget_why_not_listed(budget, slot->pod);
+    bool is_known = !budget_is_unknown(budget) &&
+                    plan->snapshot->boot_us < budget->read_boot_us + 2 * RESERVATION_POLL_US;
+    return is_known ? budget_why_not_listed(budget, slot->pod) : NULL;
 }
 
 static void warn(struct plan *plan, const struct slot *slot, const char *why)
@@ -30,9 +32,7 @@ void plan_hold_evictions(struct plan *plan)
         CLEANUP_FREE char *obstacle = lasting_obstacle(plan, slot);
         if (obstacle)
             warn(plan, slot, obstacle);
-        else if (!plan_budget(plan))
-            plan->out->read_budget = true;
-        else if (!plan_budget(plan)->error)
+        else if (plan_budget(plan) && !plan_budget(plan)->error)
             plan_write_entry(plan, slot, STEP_RESERVE);
         plan_poll_budget(plan, RESERVATION_POLL_US);
     }
