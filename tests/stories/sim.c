@@ -331,6 +331,19 @@ static void on_commands(uv_poll_t *poll, int status, int events)
 /* --- life -------------------------------------------------------------------------------------------------
  */
 
+/* These replace the C library's functions, also for SQLite. Only the controller dies here, never the machine,
+ * so waiting for the disk would test nothing. tests/power tests power loss. */
+int fsync(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+int fdatasync(int fildes)
+{
+    return fsync(fildes);
+}
+
 static void write_audit(void *context, const char *line, size_t length)
 {
     struct story *story = context;
