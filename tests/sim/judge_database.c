@@ -15,6 +15,8 @@
 #define RESERVATION_US (60 * US_PER_S)
 /* The PDB's status follows its pods within this time. */
 #define BUDGET_LAG_US (50 * US_PER_MS)
+/* The gate of a replacement waits this long for its entry, and a missing PDB is believed as long. */
+#define GATE_WAITS_US (10 * US_PER_S)
 
 static const struct database_draw *database_of(const struct judge *judge)
 {
@@ -292,7 +294,6 @@ void judge_take_budget(struct judge *judge, const struct kubesim_change *change)
     }
 }
 
-/* The gate of a replacement waits 10 s for its entry. */
 void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordinal,
                             const struct seen_pod *before)
 {
@@ -303,9 +304,9 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
         member->replaced_us = before->done_generation != 0 ? now_us : 0;
     int64_t since_us = judge_since_us(judge, member->replaced_us);
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
-        before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < 10 * US_PER_S &&
-        seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us && !judge->clock_jumped &&
-        !seen_spec_now(set)->has_bad_setting &&
+        before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < GATE_WAITS_US &&
+        seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us - GATE_WAITS_US &&
+        !judge->clock_jumped && !seen_spec_now(set)->has_bad_setting &&
         judge_find(judge, "policy", "poddisruptionbudgets", DATABASE_BUDGET))
         judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
