@@ -93,8 +93,8 @@ struct slot {
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
-    bool is_draining;     /* not Ready while its beforeUpdate runs: the hook's timeout applies */
-    bool has_update_hook; /* the stored status has its beforeUpdate or afterUpdate */
+    bool is_down_in_hook; /* not Ready while its beforeUpdate runs: the hook's timeout applies */
+    bool has_update_hook; /* the stored status has a hook of its update; that of a replacement is none */
     bool is_under_way;    /* it has such a hook or is resizing, so it goes before other healthy pods */
     bool is_reserved;     /* the PodDisruptionBudget has our entry for it, or has yet to be read */
 

@@ -12,7 +12,8 @@
 /* A kubelet that is busy with an earlier patch, as in a slow pull, answers late. */
 static bool ignores_patch(const struct cached_pod *pod)
 {
-    if (!pod->state || pod->observed_generation == 0 || pod->observed_generation >= pod->generation)
+    if (!pod->state || pod->state->is_announcement || pod->observed_generation == 0 ||
+        pod->observed_generation >= pod->generation)
         return false;
     for (size_t i = 0; i < pod->state->container_count; i++)
         if (!pod->state->containers[i].settled || pod->state->containers[i].attempt_count > 0)
@@ -20,10 +21,30 @@ static bool ignores_patch(const struct cached_pod *pod)
     return pod->ready != IS_TRUE && cached_pod_probes_ready(pod);
 }
 
+/* The kubelet posts no status while it stops a container and pulls its image, which can take any time. */
+static bool awaits_restart(const struct cached_pod *pod)
+{
+    for (size_t i = 0; pod->state && i < pod->state->container_count; i++) {
+        const struct container_baseline *baseline = &pod->state->containers[i];
+        const struct cached_container *container = cached_pod_container(pod, baseline->name);
+        if (container && str_equal(container->container_id, baseline->container_id))
+            return true;
+    }
+    return cached_pod_is_resizing(pod);
+}
+
+static bool has_stopped(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].state != CONTAINER_TERMINATED)
+            return false;
+    return true;
+}
+
 static bool ignores_open_gate(const struct cached_pod *pod)
 {
     return pod->has_gate && pod->gate == IS_TRUE && pod->ready == IS_FALSE && !pod->kubelet_saw_true &&
-           !pod->foreign_gate_down && cached_pod_probes_ready(pod);
+           !pod->foreign_gate_down && cached_pod_probes_ready(pod) && !awaits_restart(pod);
 }
 
 /* The node controller marks only pods that were Ready. For the others, the sign is a write that the kubelet
@@ -35,7 +56,7 @@ int64_t node_lost_from_us(const struct cached_pod *pod)
     if (pod->node_lost)
         return 0;
     if (pod->deleting)
-        return pod->deletion_us > 0 ? pod->deletion_us + KILLED_US : INT64_MAX;
+        return pod->deletion_us > 0 && !has_stopped(pod) ? pod->deletion_us + KILLED_US : INT64_MAX;
     if (ignores_patch(pod))
         return pod->state->at_us + SYNC_US;
     return ignores_open_gate(pod) ? MAX(pod->gate_changed_us, pod->ready_changed_us) + SYNC_US : INT64_MAX;

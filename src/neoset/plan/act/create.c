@@ -61,7 +61,7 @@ static bool revisions_are_settled(const struct plan *plan)
 /* --- creating ------------------------------------------------------------------------------------------- */
 
 /* The ordinal had a pod before: the status lists it, or a higher ordinal has an older pod. */
-static bool is_lost(const struct plan *plan, const struct slot *slot)
+static bool had_pod_before(const struct plan *plan, const struct slot *slot)
 {
     if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
         ordinals_has(&plan->stored.done, slot->ordinal) || plan_replacement_hook(plan, slot))
@@ -82,7 +82,7 @@ const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
 {
     if (is_selected(plan, slot))
         return "rollout";
-    return plan->stored.current_was_available && is_lost(plan, slot) ? "repair" : "scale";
+    return plan->stored.current_was_available && had_pod_before(plan, slot) ? "repair" : "scale";
 }
 
 static char *fingerprint_of(const char *revision)
@@ -174,7 +174,11 @@ static void create_pod(struct plan *plan, const struct slot *slot)
         step_request_free(request); /* until the selection is stored */
         return;
     }
-    plan_emit(plan, request);
+    int step = plan_emit(plan, request);
+    if (step >= 0 && plan_is_being_replaced(plan, slot) && !plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE))
+        plan_event(plan, step, true, "EvictionsNotHeld", NULL,
+                   "A drain may evict another pod before %s has caught up: the status cannot be written.",
+                   name);
     plan_report(plan, MESSAGE_CREATING, "%s is being created.", name);
 }
 
@@ -183,7 +187,7 @@ static void create_pod(struct plan *plan, const struct slot *slot)
  * failing pod, whose fix waits for this one, nor for a missing pod that is itself waiting. */
 static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const bool *waiting)
 {
-    bool lost = is_lost(plan, slot);
+    bool lost = had_pod_before(plan, slot);
     bool selected = is_selected(plan, slot);
     for (const struct slot *below = plan->slots; below < slot; below++) {
         if (!below->is_desired || below->available || (lost && !selected && below->serving))

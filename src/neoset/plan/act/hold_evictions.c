@@ -4,7 +4,8 @@
  * Kubernetes then counts it as unhealthy, so a drain waits. reservations.c renews and releases the entry. */
 #include "neoset/plan/act/act.h"
 
-/* Kubernetes drops the entry of a pod that it has not seen yet. It has had its turn after this time. */
+/* Kubernetes drops the entry of a pod that it has not seen yet. Its disruption controller has done so within
+ * this time. */
 #define KEPT_AFTER_US (1 * US_PER_S)
 #define GATE_WAITS_US (10 * US_PER_S)
 
@@ -72,9 +73,11 @@ bool plan_gate_may_open(struct plan *plan, const struct slot *slot)
     (void)plan_find_wait(plan, WAIT_BUDGET, KUBE_POD, name, GATE_WAITS_US, &view);
     plan_keep_pod_wait(plan, WAIT_BUDGET, name, GATE_WAITS_US,
                        "until the PodDisruptionBudget holds evictions");
-    if (view.expired)
+    /* Not view.expired, which gives a controller that has just started another minute. */
+    bool is_late = view.spent_us >= GATE_WAITS_US;
+    if (is_late)
         warn(plan, slot, "the PodDisruptionBudget could not be written in time.");
     else
-        plan_requeue_for_wait(plan, &view, GATE_WAITS_US);
-    return view.expired;
+        plan_requeue_at(plan, plan->snapshot->boot_us + GATE_WAITS_US - view.spent_us);
+    return is_late;
 }

@@ -81,6 +81,9 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
     const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
     if (before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED) && !slot->updated)
         return !plan->spec->pause && !plan_before_update_is_stuck(plan, slot);
+    if (plan_is_between_updates(plan, slot) && plan->failure == FAILURE_NONE &&
+        !plan_before_update_is_stuck(plan, slot))
+        return true;
     if (!slot->updated) /* it may have been patched for an earlier revision */
         return !slot_is_verified(slot) && !slot->failing && slot->verification != VERIFICATION_TIMED_OUT;
     if (!slot->settled)

@@ -164,7 +164,7 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 {
     for (; search->next_prepared < plan->spec->replicas; search->next_prepared++) {
         struct slot *slot = plan->order[search->next_prepared];
-        if (((slot->available && !search->is_calling_off) || plan_is_drained(plan, slot)) &&
+        if (((slot->available && !search->is_calling_off) || plan_is_down_after_hook(plan, slot)) &&
             !slot->updating_now && plan_is_being_prepared(plan, slot))
             return slot;
     }

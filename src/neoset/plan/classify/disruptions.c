@@ -120,8 +120,8 @@ bool plan_has_room_to_scale_down(struct plan *plan)
         bool is_unfinished = slot_is_live(slot) && !slot_is_verified(slot) &&
                              !plan_is_held_back(plan, slot) &&
                              ordinals_has(&plan->next.selected, slot->ordinal);
-        bool has_begun =
-            slot_update_began(slot) || is_unfinished || slot->is_draining || plan_is_drained(plan, slot);
+        bool has_begun = slot_update_began(slot) || is_unfinished || slot->is_down_in_hook ||
+                         plan_is_down_after_hook(plan, slot);
         down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
                 !plan_is_stuck(plan, slot);
     }

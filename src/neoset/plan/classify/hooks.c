@@ -93,12 +93,15 @@ static void check_creation(struct plan *plan, struct hook_run *run, bool is_open
 {
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, run->pod, STEP_CREATE_POD);
-    if (refusal && refusal->http != 409)
+    int64_t seconds = plan->set->hooks[run->kind].timeout_seconds;
+    /* Three quick failures would end the hold on drains before anything was checked. */
+    bool is_retried = run->kind == HOOK_AFTER_UPDATE && plan->set->after_replacement;
+    if (refusal && refusal->http != 409 &&
+        (!is_retried || plan_has_passed(plan, run->since_us + seconds * US_PER_S)))
         fail(plan, run,
              xasprintf("the API server rejected its pod: %s",
                        *refusal->message ? refusal->message : "no reason given"));
     const struct cached_pod *stopping = plan_stopping_hook_pod(plan);
-    int64_t seconds = plan->set->hooks[run->kind].timeout_seconds;
     if (run->state == HOOK_RUNNING && (stopping || is_open) &&
         plan_has_passed(plan, run->since_us + seconds * US_PER_S))
         fail(plan, run,

@@ -45,7 +45,8 @@ static void owe_for_new_pod(struct plan *plan, const struct slot *slot)
  * ours. */
 static void follow_replacement(struct plan *plan, const struct slot *slot, const struct hook_run *run)
 {
-    if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE) || !plan->set->after_replacement) {
+    bool is_unset = !plan->set->after_replacement && !plan->set->bad_setting;
+    if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE) || is_unset) {
         if (!slot->is_reserved)
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (hook_run_failures(run) >= HOOK_FAILURES_REPORTED && !slot->is_reserved && !slot->updated &&
@@ -78,7 +79,8 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (slot->settled && !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
                (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
-                plan_is_called_off(plan, slot))) {
+                plan_is_called_off(plan, slot) ||
+                (plan->spec->pause && plan_is_between_updates(plan, slot)))) {
         plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);
     }
 }

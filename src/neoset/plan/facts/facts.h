@@ -88,7 +88,7 @@ bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 /* The outdated pod has a hook or is resizing, and goes before all other healthy pods. */
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
 /* Its beforeUpdate has succeeded, and it is no longer Ready. */
-bool plan_is_drained(const struct plan *plan, const struct slot *slot);
+bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot);
 /* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
@@ -142,6 +142,8 @@ bool plan_is_being_replaced(const struct plan *plan, const struct slot *slot);
 const struct hook_run *plan_replacement_hook(const struct plan *plan, const struct slot *slot);
 /* The new pod is not created until the status says that its hook is due. */
 bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot);
+/* Under afterReplacement: a new template has stopped the hook of the pod's previous update, or may have. */
+bool plan_is_between_updates(const struct plan *plan, const struct slot *slot);
 /* Under afterReplacement: the pod has yet to catch up, after a replacement or after its update. */
 bool plan_holds_evictions(const struct plan *plan, const struct slot *slot);
 

@@ -182,8 +182,8 @@ static void observe_failure(struct plan *plan, struct slot *slot)
         if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
             slot->failing_container = container;
     }
-    slot->is_draining = !slot->failing_container && is_before_update_running(plan, slot);
-    if (slot->is_draining)
+    slot->is_down_in_hook = !slot->failing_container && is_before_update_running(plan, slot);
+    if (slot->is_down_in_hook)
         return;
     slot->failing = slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot);
     if (slot->failing || !slot->seen || slot->seen->not_ready_boot_us == NEOSET_NEVER)

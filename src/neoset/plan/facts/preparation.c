@@ -36,7 +36,7 @@ bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
            !plan_is_called_off(plan, slot);
 }
 
-bool plan_is_drained(const struct plan *plan, const struct slot *slot)
+bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot)
 {
     return slot_is_live(slot) && !slot_is_healthy(slot) && !slot->node_lost &&
            plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);

@@ -4,7 +4,8 @@
  * counts as available, and before the PodDisruptionBudget counts it as healthy. */
 #include "neoset/plan/facts/facts.h"
 
-/* The lists lack the pods that a rollout has not reached. The last count of pods shows those. */
+/* The done and selected ordinals lack the pods that a rollout has not reached. status.replicas counts those.
+ */
 static bool had_pod(const struct plan *plan, const struct slot *slot)
 {
     return slot_is_ours(slot) || ordinals_has(&plan->stored.done, slot->ordinal) ||
@@ -34,9 +35,17 @@ bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot
                            hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE));
 }
 
+bool plan_is_between_updates(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->after_replacement && slot_is_live(slot) && !slot->updated &&
+           !slot_has_revision(slot, plan->next.current_revision) &&
+           hook_run_is_for_update(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE));
+}
+
+/* A pod whose update cannot be verified never gets its hook, so it would hold drains for ever. */
 bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
 {
     return plan->set->after_replacement && slot->is_desired && slot_is_live(slot) &&
-           plan_owes_after_update(plan, slot) &&
+           slot->verification != VERIFICATION_TIMED_OUT && plan_owes_after_update(plan, slot) &&
            hook_run_failures(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE)) < HOOK_FAILURES_REPORTED;
 }
