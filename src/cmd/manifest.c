@@ -194,8 +194,34 @@ static char *source_of(const cJSON *object, struct cursor *cursor, int line)
     return is_same ? STEAL(source) : NULL;
 }
 
-static int add_text(struct reading *reading, const struct buf *text, const char *name)
+static bool is_helm_progress(const char *line)
 {
+    static const char *const starts[] = {"Pulled: ",          "Digest: ",
+                                         "Pulling ",          "Getting updates for ",
+                                         "Hang tight while ", "...Successfully got ",
+                                         "Update Complete. ", "Saving ",
+                                         "Downloading ",      "Already downloaded ",
+                                         "Dependency ",       "Deleting outdated charts"};
+    for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
+        if (str_starts_with(line, starts[i]))
+            return true;
+    return false;
+}
+
+/* `helm template` prints these lines before its first "---" when it downloads a chart. They become blank, so
+ * that line numbers stay. */
+static void blank_helm_progress(struct buf *text)
+{
+    const char *start = buf_text(text), *at = start;
+    while (is_helm_progress(at) && strchr(at, '\n'))
+        at = strchr(at, '\n') + 1;
+    for (size_t i = 0; str_starts_with(at, "---") && start + i < at; i++)
+        text->data[i] = start[i] == '\n' ? '\n' : ' ';
+}
+
+static int add_text(struct reading *reading, struct buf *text, const char *name)
+{
+    blank_helm_progress(text);
     struct yaml_documents documents = {0};
     struct warnings warnings = {0};
     int r = documents_parse(buf_text(text), text->length, name, warnings_print, &warnings, &documents,

@@ -163,9 +163,11 @@ static const struct option_command commands[] = {
          .more =
              "Compares the manifests in -f with the cluster and writes nothing. For each NeoSet and "
              "StatefulSet, lists what happens to its pods and PVCs, in which order and why, and any setting "
-             "that would avoid a recreation. Other kinds get a server-side dry run. Unchanged objects and "
+             "that would avoid a recreation. A Deployment or DaemonSet whose pods are replaced has a "
+             "rollout. Other kinds get a server-side dry run. Unchanged objects and "
              "Helm hooks are left out. Only images and sizes are printed as values.\nThe actions are create, "
-             "patch, resize, restart, recreate, delete, grow, held and refused. A row is marked unchecked if "
+             "patch, resize, restart, recreate, rollout, delete, grow, held and refused. A row is marked "
+             "unchecked if "
              "a dry run was not possible, as for a read-only user. With --journal, DOWN is how long a pod "
              "was not Ready after the same action in earlier rollouts."},
     [INDEX_APPLY] =

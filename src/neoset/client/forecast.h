@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What a new spec will do to the pods and PVCs of a NeoSet or StatefulSet, for `neosetctl plan`. No I/O: the
+ * What a new spec will do to the pods and PVCs of a workload, for `neosetctl plan`. No I/O: the
  * caller sends the dry runs. No text here quotes a value of the spec, other than an image or a size. */
 #pragma once
 
@@ -15,6 +15,7 @@
     X(RESIZE, "resize")                                                                                      \
     X(RESTART, "restart")                                                                                    \
     X(RECREATE, "recreate")                                                                                  \
+    X(ROLLOUT, "rollout")                                                                                    \
     X(DELETE, "delete")                                                                                      \
     X(GROW, "grow")                                                                                          \
     X(HELD, "held")                                                                                          \
@@ -39,7 +40,8 @@ struct forecast_row {
 struct forecast {
     struct forecast_row *rows; /* PVCs, then scaling, then the updates in their order */
     size_t count;
-    bool is_unchecked; /* a dry run was not possible */
+    bool is_unchecked;        /* a dry run was not possible */
+    unsigned waiting_actions; /* a bit for each action that is held only until a pod is Ready */
 };
 /* Copies target. The row is valid until the next one is added. */
 struct forecast_row *forecast_add(struct forecast *forecast, enum forecast_action action, const char *target,
@@ -75,3 +77,5 @@ struct forecast_input {
 void forecast_neoset_volumes(const struct forecast_input *input, struct forecast *forecast);
 void forecast_neoset_pods(const struct forecast_input *input, struct forecast *forecast);
 void forecast_statefulset_pods(const struct forecast_input *input, struct forecast *forecast);
+/* For a Deployment or DaemonSet that exists. */
+void forecast_rollout(const struct forecast_input *input, struct forecast *forecast);

@@ -167,7 +167,10 @@ struct updates {
     const struct slot *checked; /* the last pod whose dry runs passed */
     const struct slot *sample;  /* a live pod of the current revision, or NULL */
     struct template_diff diff;  /* from the current revision; only needed without a sample */
-    bool has_met_budget;
+    char *budget_obstacle;      /* of the last pod that had one */
+    int reserving_batch;        /* the last batch with a pod that reserves a disruption */
+    int reservations;           /* in that batch */
+    int repairs;                /* pods that are not Ready, and whose update comes earlier */
     struct preview_batches batches;
 };
 
@@ -240,22 +243,50 @@ static const char *role_obstacle(const struct plan *plan, const struct slot *slo
     return plan_awaits_manual_switchover(plan, slot) ? AWAITS_SWITCHOVER : NULL;
 }
 
-/* What surrounds the pod's downtime. Only the first Ready pod meets the PodDisruptionBudget as it is now. */
+/* The disruptions that the PodDisruptionBudget allows once the earlier batches are Ready. */
+static int64_t allowed_disruptions(const struct updates *updates)
+{
+    const cJSON *status = json_get(updates->rehearsal->input->budget->object, "status");
+    int64_t spare = json_int64_or(status, "currentHealthy", 0) - json_int64_or(status, "desiredHealthy", 0);
+    return MAX(json_int64_or(status, "disruptionsAllowed", 0),
+               updates->repairs > 0 ? spare + updates->repairs : 0);
+}
+
+static void note_budget(struct updates *updates, const struct slot *slot, struct forecast_row *row)
+{
+    const struct budget *budget = updates->rehearsal->input->budget;
+    if (!budget || !slot_is_live(slot) || budget_lists(budget, slot->pod->name, NULL))
+        return;
+    bool is_selected = budget->object && budget_selects(budget, slot->pod), is_lasting = false;
+    if (slot->pod->ready != IS_TRUE) {
+        updates->repairs += is_selected;
+        return;
+    }
+    long long allowed = allowed_disruptions(updates);
+    if (is_selected && allowed > 0) {
+        updates->reservations = updates->reserving_batch == row->batch ? updates->reservations + 1 : 1;
+        updates->reserving_batch = row->batch;
+        if (updates->reservations > allowed)
+            forecast_note(row, "waits: the PodDisruptionBudget %s allows %lld at a time", budget->name,
+                          allowed);
+        return;
+    }
+    CLEANUP_FREE char *obstacle = budget_obstacle(budget, slot->pod, &is_lasting);
+    if (obstacle && str_equal(obstacle, updates->budget_obstacle))
+        forecast_note(row, "waits for the PodDisruptionBudget %s, as above", budget->name);
+    else if (obstacle)
+        forecast_note(row, "waits: %.*s", (int)strlen(obstacle) - 1, obstacle);
+    str_replace(&updates->budget_obstacle, obstacle);
+}
+
+/* What surrounds the pod's downtime. */
 static void note_preparation(struct updates *updates, const struct slot *slot, struct forecast_row *row)
 {
     const struct plan *plan = &updates->rehearsal->plan;
-    const struct budget *budget = updates->rehearsal->input->budget;
     if (!slot_is_live(slot) || slot_is_healthy(slot))
         note_hook(plan, HOOK_BEFORE_UPDATE, row);
     note_hook(plan, HOOK_AFTER_UPDATE, row);
-    if (!budget || updates->has_met_budget || !slot_is_live(slot) || slot->pod->ready != IS_TRUE)
-        return;
-    updates->has_met_budget = true;
-    bool is_lasting = false;
-    CLEANUP_FREE char *obstacle =
-        budget_lists(budget, slot->pod->name, NULL) ? NULL : budget_obstacle(budget, slot->pod, &is_lasting);
-    if (obstacle)
-        forecast_note(row, "waits: %.*s", (int)strlen(obstacle) - 1, obstacle);
+    note_budget(updates, slot, row);
 }
 
 static struct pod_change classify_templates(struct updates *updates)
@@ -322,6 +353,7 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
         if (!goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
     template_diff_done(&updates.diff);
+    free(updates.budget_obstacle);
 }
 
 /* --- the NeoSet ----------------------------------------------------------------------------------------- */

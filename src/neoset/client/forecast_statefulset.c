@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What Kubernetes' StatefulSet controller does: it creates missing pods, deletes surplus ones, and then
- * recreates every outdated pod from the highest ordinal down to the partition. */
-#include "neoset/client/forecast.h"
+ * recreates every outdated pod from the highest ordinal down to the partition. Under OrderedReady, a pod that
+ * is not Ready stops all of that, even if the new template would repair it. */
+#include "neoset/client/forecast_template.h"
 
 #include "base/redact.h"
+#include "kube/manifest.h"
+#include "neoset/model/rules/quota.h"
 
 struct statefulset {
     const struct forecast_input *input;
@@ -12,39 +15,73 @@ struct statefulset {
     const char *name;
     struct neoset_spec spec; /* a NeoSet has all of a StatefulSet's settings */
     const cJSON *template;
-    const cJSON **desired; /* the pods by ordinal, from spec.start */
+    bool counts_unavailable; /* the feature gate MaxUnavailableStatefulSet is on */
+    const cJSON **desired;   /* the pods by ordinal, from spec.start */
     struct ordinals surplus;
-    cJSON *changes; /* by revision: what differs from the new template, or "" */
+    cJSON *changes;        /* by revision: what differs from the new template, or "" */
+    const cJSON *awaited;  /* the pod that the rows from here on wait for, or NULL */
+    int new_index;         /* of a pod that gets the new template, or -1 */
+    const cJSON *replaced; /* the first pod that is deleted for an update, or NULL */
+    bool adds_pod;
 };
+
+/* --- pods ----------------------------------------------------------------------------------------------- */
+
+static bool is_foreign(const struct statefulset *set, const cJSON *pod)
+{
+    return kube_object_controller(pod) &&
+           !kube_object_is_controlled_by(pod, kube_object_uid(set->input->object));
+}
+
+static bool has_terminated(const cJSON *pod)
+{
+    const char *phase = json_path_str(pod, "status", "phase", NULL);
+    return str_equal(phase, "Failed") || str_equal(phase, "Succeeded");
+}
+
+/* A missing or terminated pod is replaced, and the plan assumes that its replacement becomes Ready. */
+static bool stays_unready(const cJSON *pod)
+{
+    return pod && !has_terminated(pod) && !kube_object_condition_is_true(pod, "Ready");
+}
+
+static char *pod_name(const struct statefulset *set, int ordinal)
+{
+    return xasprintf("%s-%d", set->name, ordinal);
+}
 
 static void find_pods(struct statefulset *set)
 {
     const cJSON *pod = NULL;
     cJSON_ArrayForEach (pod, set->input->pods) {
-        const char *name = kube_object_name(pod), *owner = kube_object_controller_uid(pod);
+        const char *name = kube_object_name(pod);
         size_t length = 0;
         int ordinal = 0;
         if (!name || !neoset_split_pod_name(name, &length, &ordinal) || length != strlen(set->name) ||
-            !str_starts_with(name, set->name) || kube_object_is_deleting(pod) ||
-            (owner && !str_equal(owner, kube_object_uid(set->input->object))))
+            !str_starts_with(name, set->name) || kube_object_is_deleting(pod))
             continue;
-        if (spec_has_ordinal(&set->spec, ordinal))
+        bool is_desired = spec_has_ordinal(&set->spec, ordinal);
+        if (is_desired && is_foreign(set, pod))
+            forecast_add(set->forecast, FORECAST_REFUSED, name, "the pod belongs to another controller");
+        else if (is_desired)
             set->desired[ordinal - set->spec.start] = pod;
-        else
+        else if (!is_foreign(set, pod))
             ordinals_add(&set->surplus, ordinal);
     }
 }
 
-static void add_deletion(struct statefulset *set, int ordinal)
+/* Returns whether the row is held. */
+static bool hold_if_waiting(struct statefulset *set, struct forecast_row *row)
 {
-    CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, ordinal);
-    struct forecast_row *row =
-        forecast_add(set->forecast, FORECAST_DELETE, pod, "scale to %d", set->spec.replicas);
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, json_path(set->input->object, "spec", "volumeClaimTemplates", NULL))
-        if (set->spec.delete_claims_scaled && kube_object_name(template))
-            forecast_note(row, "deletes PVC %s-%s", kube_object_name(template), pod);
+    if (!set->awaited)
+        return false;
+    CLEANUP_FREE char *cause = xasprintf("%s is not Ready", kube_object_name(set->awaited));
+    set->forecast->waiting_actions |= 1U << row->action;
+    forecast_hold(row, cause);
+    return true;
 }
+
+/* --- revisions ------------------------------------------------------------------------------------------ */
 
 /* The caller frees it. NULL if the revision is unknown. */
 static cJSON *template_of(const struct forecast_input *input, const char *revision)
@@ -62,65 +99,195 @@ static cJSON *template_of(const struct forecast_input *input, const char *revisi
     return template;
 }
 
-static void describe_change(const struct statefulset *set, const cJSON *from, struct forecast_row *row)
+/* The current revision if a new pod at this index starts on it; NULL if it gets the new template. Without
+ * rollingUpdate, Kubernetes takes status.currentReplicas for the partition here. */
+static const char *start_revision(const struct statefulset *set, int index)
 {
-    CLEANUP_FREE char *before = json_print(from), *after = json_print(set->template);
-    struct template_diff diff;
-    template_diff_make(before, after, &diff);
-    forecast_note_patch(row, &diff);
-    if (diff.resources)
-        forecast_note(row, "%s changes", diff.resources);
-    /* Unlike a NeoSet, a StatefulSet tells apart templates that mean the same. */
-    CLEANUP_FREE char *spelling = set->input->has_defaults && !*row->why && !diff.recreate
-                                      ? template_first_difference(from, set->template)
-                                      : NULL;
-    if (spelling || (diff.recreate && !str_starts_with(diff.recreate, "metadata.")))
-        forecast_note(row, "%s changes", spelling ? spelling : diff.recreate);
-    template_diff_done(&diff);
+    const cJSON *strategy = json_path(set->input->object, "spec", "updateStrategy", NULL);
+    const cJSON *status = json_get(set->input->live, "status");
+    int64_t partition = set->spec.strategy == NEOSET_ON_DELETE ? 0 : set->spec.partition;
+    if (set->spec.strategy == NEOSET_ROLLING_UPDATE && !cJSON_IsObject(json_get(strategy, "rollingUpdate")))
+        partition = json_int64_or(status, "currentReplicas", 0);
+    return index < partition ? json_str(status, "currentRevision") : NULL;
 }
 
-static const char *change_of(struct statefulset *set, const cJSON *pod)
+/* What an update of the pod at this index changes, or "". */
+static const char *change_at(struct statefulset *set, int index)
 {
-    const char *revision = kube_object_label(pod, KUBE_REVISION_LABEL);
+    const cJSON *pod = set->desired[index];
+    bool is_new = !pod || has_terminated(pod);
+    const char *revision = is_new ? start_revision(set, index) : kube_object_label(pod, KUBE_REVISION_LABEL);
+    if (is_new && !revision)
+        return "";
     revision = revision ? revision : "(none)";
     if (!json_get(set->changes, revision)) {
         CLEANUP_JSON cJSON *from = template_of(set->input, revision);
-        struct forecast_row row = {.why = xstrdup("")};
-        if (from)
-            describe_change(set, from, &row);
-        else
-            forecast_note(&row, "its revision %s is not known", revision);
-        json_add_str(set->changes, revision, row.why);
-        free(row.why);
+        CLEANUP_FREE char *change = from ? forecast_template_change(set->input, from)
+                                         : xasprintf("its revision %s is not known", revision);
+        json_add_str(set->changes, revision, change);
     }
     return json_str(set->changes, revision);
 }
 
+/* --- scaling -------------------------------------------------------------------------------------------- */
+
 static void add_creation(struct statefulset *set, int index)
 {
-    CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, set->spec.start + index);
-    bool is_held = index < set->spec.partition && set->spec.strategy != NEOSET_ON_DELETE;
-    const char *current = json_path_str(set->input->live, "status", "currentRevision", NULL);
-    CLEANUP_JSON cJSON *held = is_held && current ? template_of(set->input, current) : NULL;
+    CLEANUP_FREE char *pod = pod_name(set, set->spec.start + index);
+    const char *revision = start_revision(set, index);
+    CLEANUP_JSON cJSON *current = revision ? template_of(set->input, revision) : NULL;
     const cJSON *first =
-        cJSON_GetArrayItem(json_path(held ? held : set->template, "spec", "containers", NULL), 0);
+        cJSON_GetArrayItem(json_path(current ? current : set->template, "spec", "containers", NULL), 0);
     CLEANUP_FREE char *image = redact_image(json_str(first, "image"));
-    forecast_add(set->forecast, FORECAST_CREATE, pod, "image %s", image ? image : "unknown");
+    struct forecast_row *row =
+        set->desired[index]
+            ? forecast_add(set->forecast, FORECAST_RECREATE, pod, "the pod has terminated")
+            : forecast_add(set->forecast, FORECAST_CREATE, pod, "image %s", image ? image : "unknown");
+    (void)hold_if_waiting(set, row);
+    if (!*change_at(set, index)) {
+        set->new_index = index;
+        /* A terminating pod still counts against a quota, but its replacement waits for it. */
+        set->adds_pod = set->adds_pod || !kube_object_find(set->input->pods, pod);
+    }
+}
+
+static void add_creations(struct statefulset *set)
+{
+    for (int index = 0; index < set->spec.replicas; index++) {
+        const cJSON *pod = set->desired[index];
+        if (!pod || has_terminated(pod))
+            add_creation(set, index);
+        else if (!set->awaited && set->spec.management == NEOSET_ORDERED_READY && stays_unready(pod))
+            set->awaited = pod;
+    }
+}
+
+static const cJSON *surplus_pod(const struct statefulset *set, size_t position)
+{
+    CLEANUP_FREE char *name = pod_name(set, set->surplus.items[position]);
+    return kube_object_find(set->input->pods, name);
+}
+
+/* Under OrderedReady, a surplus pod that is not Ready is deleted only if every pod below it is Ready. */
+static void add_deletions(struct statefulset *set)
+{
+    size_t first_unready = 0;
+    while (first_unready < set->surplus.count &&
+           kube_object_condition_is_true(surplus_pod(set, first_unready), "Ready"))
+        first_unready++;
+    for (size_t i = set->surplus.count; i-- > 0;) {
+        const cJSON *pod = surplus_pod(set, i), *template = NULL;
+        struct forecast_row *row = forecast_add(set->forecast, FORECAST_DELETE, kube_object_name(pod),
+                                                "scale to %d", set->spec.replicas);
+        cJSON_ArrayForEach (template, json_path(set->input->object, "spec", "volumeClaimTemplates", NULL))
+            if (set->spec.delete_claims_scaled && kube_object_name(template))
+                forecast_note(row, "deletes PVC %s-%s", kube_object_name(template), row->target);
+        if (!set->awaited && set->spec.management == NEOSET_ORDERED_READY && i > first_unready &&
+            !kube_object_condition_is_true(pod, "Ready"))
+            set->awaited = pod;
+        (void)hold_if_waiting(set, row);
+    }
+}
+
+/* --- updates -------------------------------------------------------------------------------------------- */
+
+/* How many pods are recreated at a time. With the feature gate, every pod that is not Ready counts. */
+static int find_batch_size(struct statefulset *set)
+{
+    int room = set->counts_unavailable ? set->spec.max_unavailable : 1;
+    for (int index = 0; set->counts_unavailable && !set->awaited && index < set->spec.replicas; index++)
+        if (stays_unready(set->desired[index]) && --room == 0)
+            set->awaited = set->desired[index];
+    return room;
 }
 
 static void add_updates(struct statefulset *set)
 {
-    int started = 0;
+    int started = 0, batch_size = find_batch_size(set);
     for (int index = set->spec.replicas; index-- > 0;) {
         const cJSON *pod = set->desired[index];
-        const char *change = pod ? change_of(set, pod) : "";
-        if (!*change)
+        const char *change = change_at(set, index);
+        if (!*change) {
+            /* Without the feature gate, Parallel waits only for the pods that it has passed. */
+            if (!set->awaited && !set->counts_unavailable && stays_unready(pod))
+                set->awaited = pod;
             continue;
-        struct forecast_row *row =
-            forecast_add(set->forecast, FORECAST_RECREATE, kube_object_name(pod), "%s", change);
-        if (!forecast_hold_by_spec(row, &set->spec, index < set->spec.partition))
-            row->batch = 1 + started++ / set->spec.max_unavailable;
+        }
+        CLEANUP_FREE char *name = pod_name(set, set->spec.start + index);
+        struct forecast_row *row = forecast_add(set->forecast, FORECAST_RECREATE, name, "%s", change);
+        set->new_index = index;
+        if (forecast_hold_by_spec(row, &set->spec, index < set->spec.partition))
+            continue;
+        set->replaced = set->replaced ? set->replaced : pod;
+        if (!hold_if_waiting(set, row))
+            row->batch = 1 + started++ / batch_size;
+        else if (pod == set->awaited)
+            forecast_note(row, "delete it after the deployment, or Kubernetes keeps waiting");
     }
+}
+
+/* --- admission ------------------------------------------------------------------------------------------ */
+
+/* A PVC replaces the pod's volume of its template's name. */
+static void add_claim_volumes(const struct statefulset *set, cJSON *pod)
+{
+    const cJSON *templates = json_path(set->input->object, "spec", "volumeClaimTemplates", NULL),
+                *item = NULL;
+    cJSON *spec = json_get(pod, "spec"), *volumes = json_new_array();
+    cJSON_ArrayForEach (item, templates) {
+        if (!kube_object_name(item))
+            continue;
+        CLEANUP_FREE char *claim = xasprintf("%s-%s", kube_object_name(item), kube_object_name(pod));
+        cJSON *volume = json_new_object();
+        json_add_str(volume, "name", kube_object_name(item));
+        json_add_str(json_add_object(volume, "persistentVolumeClaim"), "claimName", claim);
+        json_append_item(volumes, volume);
+    }
+    cJSON_ArrayForEach (item, json_get(spec, "volumes"))
+        if (!kube_object_find(templates, json_str(item, "name")))
+            json_append_item(volumes, json_copy(item));
+    json_set_item(spec, "volumes", volumes);
+}
+
+static cJSON *new_pod(const struct statefulset *set, int ordinal)
+{
+    const cJSON *object = set->input->object;
+    CLEANUP_FREE char *name = pod_name(set, ordinal), *index = xasprintf("%d", ordinal);
+    cJSON *pod = forecast_template_pod(set->input, name);
+    cJSON *metadata = json_get(pod, "metadata"), *labels = json_ensure_object(metadata, "labels");
+    json_set_str(labels, NEOSET_POD_NAME_LABEL, name);
+    json_set_str(labels, NEOSET_INDEX_LABEL, index);
+    CLEANUP_FREE char *revision = xasprintf("%s-plan", set->name);
+    json_set_str(labels, KUBE_REVISION_LABEL, revision);
+    cJSON *owner = kube_owner_reference(KUBE_STATEFULSET, set->name, kube_object_uid(object), false);
+    json_set_item(owner, "controller", cJSON_CreateTrue());
+    json_append_item(json_add_array(metadata, "ownerReferences"), owner);
+    json_set_str(json_get(pod, "spec"), "hostname", name);
+    if (json_path_str(object, "spec", "serviceName", NULL))
+        json_set_str(json_get(pod, "spec"), "subdomain", json_path_str(object, "spec", "serviceName", NULL));
+    add_claim_volumes(set, pod);
+    return pod;
+}
+
+/* The API server accepts such a StatefulSet. Its controller then deletes a pod, and cannot replace it. */
+static void check_new_pod(const struct statefulset *set)
+{
+    CLEANUP_JSON cJSON *pod = new_pod(set, set->spec.start + set->new_index);
+    CLEANUP_FREE char *quota = forecast_try_pod(set->input, pod, set->forecast);
+    CLEANUP_FREE char *freed = quota_usage(json_get(set->replaced, "spec"));
+    /* A scale-down comes before the updates, and frees more than one pod's share. */
+    if (quota && (set->adds_pod ||
+                  (set->replaced && set->surplus.count == 0 && !quota_fits_after_delete(quota, freed))))
+        forecast_add(set->forecast, FORECAST_REFUSED, NULL, "a pod of the new template: %.500s", quota);
+}
+
+/* --- the StatefulSet ------------------------------------------------------------------------------------ */
+
+/* The API server stores maxUnavailable only if the feature gate is on. */
+static bool counts_unavailable(const struct forecast_input *input)
+{
+    const cJSON *stored = input->has_defaults || !input->live ? input->object : input->live;
+    return json_path(stored, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable", NULL) != NULL;
 }
 
 void forecast_statefulset_pods(const struct forecast_input *input, struct forecast *forecast)
@@ -129,7 +296,9 @@ void forecast_statefulset_pods(const struct forecast_input *input, struct foreca
     struct statefulset set = {.input = input,
                               .forecast = forecast,
                               .name = kube_object_name(input->object),
-                              .template = json_get(spec, "template")};
+                              .template = json_get(spec, "template"),
+                              .counts_unavailable = counts_unavailable(input),
+                              .new_index = -1};
     CLEANUP_FREE char *problem = cJSON_IsObject(set.template) ? NULL : xstrdup("spec.template is required.");
     neoset_spec_read(spec, &set.spec, &problem, &problem);
     if (problem) {
@@ -139,12 +308,13 @@ void forecast_statefulset_pods(const struct forecast_input *input, struct foreca
     set.changes = json_new_object();
     set.desired = xcalloc((size_t)set.spec.replicas + 1, sizeof(const cJSON *));
     find_pods(&set);
-    for (int index = 0; index < set.spec.replicas; index++)
-        if (!set.desired[index])
-            add_creation(&set, index);
-    for (size_t i = set.surplus.count; i-- > 0;)
-        add_deletion(&set, set.surplus.items[i]);
-    add_updates(&set);
+    if (!forecast_has(forecast, FORECAST_REFUSED)) {
+        add_creations(&set);
+        add_deletions(&set);
+        add_updates(&set);
+    }
+    if (set.new_index >= 0)
+        check_new_pod(&set);
     ordinals_done(&set.surplus);
     free(set.desired);
     json_delete(set.changes);

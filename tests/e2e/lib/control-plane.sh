@@ -60,6 +60,7 @@ start_api_server() {
         --service-account-key-file="$pki/accounts.pub" --service-account-signing-key-file="$pki/accounts.key" \
         --service-cluster-ip-range=10.96.0.0/16 \
         --kubelet-preferred-address-types=InternalIP --goaway-chance="${NEOSET_E2E_GOAWAY:-0}" \
+        ${NEOSET_E2E_FEATURE_GATES:+"--feature-gates=$NEOSET_E2E_FEATURE_GATES"} \
         --audit-policy-file="${E2E_AUDIT_POLICY:-$E2E_DIR/conf/audit-policy.yaml}" \
         --audit-log-path="$E2E_STATE/log/audit.log" \
         --audit-log-mode=blocking --audit-log-maxsize=4096 # an answer is not sent before its line is written
@@ -78,6 +79,7 @@ start_controller_manager() {
         --kubeconfig="$E2E_STATE/controller-manager.kubeconfig" --controllers="$controllers" \
         --leader-elect=false --secure-port=0 --kube-api-qps=200 --kube-api-burst=400 \
         ${NEOSET_E2E_NODE_GRACE_SECONDS:+"--node-monitor-grace-period=${NEOSET_E2E_NODE_GRACE_SECONDS}s"} \
+        ${NEOSET_E2E_FEATURE_GATES:+"--feature-gates=$NEOSET_E2E_FEATURE_GATES"} \
         --service-account-private-key-file="$E2E_STATE/pki/accounts.key" \
         --root-ca-file="$E2E_STATE/pki/ca.crt"
 }

@@ -80,6 +80,12 @@ is "UTF-16 and CRLF" "$(set_of db | convert)" "$(set_of db | sed 's/$/\r/' | ico
 json='{"apiVersion":"v1","kind":"A"} {"apiVersion":"v1","kind":"List","items":[
 {"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},"spec":{}},{"apiVersion":"v1","kind":"B"}]}'
 is "JSON and Lists" "A NeoSet B" "$(convert <<<"$json" | values kind)"
+for lines in $'Pulled: registry.example/db:1.0.0\nDigest: sha256:0123' $'Saving 1 charts\nDeleting outdated charts'; do
+    is "after ${lines%% *}" "$(set_of db | convert)" "$({ echo "$lines" && set_of db; } | convert)"
+done
+is "an object that begins like that" 1 "$(convert <<<$'Digest: a\napiVersion: v1\nkind: A' | grep -c Digest)"
+refuses "Helm's lines in the middle" "line 5" "$(set_of db)"$'\n---\nPulled: db:1\n---'
+refuses "Helm's error" "has no kind" $'Pulled: db:1\nError: no chart\n'"$(set_of db)"
 set_of db >"$scratch/db.yaml"
 is "-f" NeoSet "$(convert -f "$scratch/db.yaml" </dev/null | values kind)"
 

@@ -84,7 +84,18 @@ budget() { echo '{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "met
 is "a missing PDB" "restart: *; canary; waits: *db does not exist*" "$(first "$guarded")"
 write POST json /apis/policy/v1/namespaces/default/poddisruptionbudgets "$(budget 5)"
 is "a PDB that allows nothing" "restart: *; canary; waits: the PodDisruptionBudget db allows no disruption*" "$(first "$guarded")"
+is "every pod waits for it" "*|*waits for the PodDisruptionBudget db, as above|*above|*above|*above|" "$(rows "$guarded" '\(.why)')"
 is "unless the deployment relaxes it" "restart: image db:1 -> db:2; canary" "$(first "($guarded), $(budget 4)")"
+waits() { rows "$1" '\(.target)\(.why | split("; waits")[1] // "" | .[:60])'; }
+is "a changed PDB that leaves a pod out" "db-4|db-3: the PodDisruptionBudget db does not select *|db-2 for *" \
+    "$(waits "($guarded), ($(budget 4) | .spec.selector.matchLabels.role = \"primary\")")"
+pdb=/apis/policy/v1/namespaces/default/poddisruptionbudgets/db
+write PATCH merge-patch+json $pdb '{"spec": {"minAvailable": 3}}'
+is "a PDB that allows less than a batch" "db-4|db-3|db-2|db-1: * allows 2 at a time|db-0: * allows 2 at a time|" \
+    "$(waits "$guarded | strategy.maxUnavailable = 4")"
+write PATCH merge-patch+json $pdb '{"spec": {"selector": {"matchExpressions":
+    [{"key": "apps.kubernetes.io/pod-index", "operator": "NotIn", "values": ["0"]}]}}}'
+is "a PDB that leaves the last pod out" "db-4|db-3|db-2|db-1|db-0: * does not select *|" "$(waits "$guarded")"
 
 is "the table" "OBJECT     BATCH  TARGET  ACTION   WHY                         DOWN
 neoset/db      1  db-4    restart  image db:1 -> db:2; canary  unknown

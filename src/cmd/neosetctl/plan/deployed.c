@@ -57,6 +57,24 @@ static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
                               json_copy(member));
 }
 
+/* Keeps the pod template's labels or annotations that only other managers have set, as Reloader does. */
+static void keep_template_metadata(cJSON *spec, const cJSON *live, const cJSON *deployed, const char *map)
+{
+    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL), *entry = NULL,
+                *field = NULL;
+    cJSON *template = json_get(spec, "template");
+    CLEANUP_FREE char *key = xasprintf("f:%s", map);
+    if (!deployed->child || !cJSON_IsObject(template))
+        return;
+    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
+        cJSON_ArrayForEach (field,
+                            json_path(entry, "fieldsV1", "f:spec", "f:template", "f:metadata", key, NULL))
+            if (str_starts_with(field->string, "f:") && is_given(values, field->string + 2) &&
+                !json_path(deployed, "f:template", "f:metadata", key, field->string, NULL))
+                keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values,
+                     field->string + 2);
+}
+
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
 {
     cJSON *object = json_copy(live);
@@ -69,6 +87,9 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     keep(spec, old, "replicas");
     keep_foreign(spec, old, deployed, "updateStrategy");
     keep_foreign(spec, old, deployed, "hooks");
+    keep_foreign(spec, old, deployed, "paused");
+    keep_template_metadata(spec, live, deployed, "labels");
+    keep_template_metadata(spec, live, deployed, "annotations");
     if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))
         keep(json_ensure_object(spec, "updateStrategy"), json_get(old, "updateStrategy"), "pause");
     const cJSON *annotations = json_path(old, "template", "metadata", "annotations", NULL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Shared by the files of `neosetctl plan`. plan.c reads the manifests and prints the rows, workload.c asks
- * the API server about a NeoSet or StatefulSet, deployed.c merges a manifest with the live object, and
+ * the API server about a workload, deployed.c merges a manifest with the live object, and
  * downtime.c reads the journal. */
 #pragma once
 
@@ -18,6 +18,9 @@ struct plan_shared {
 };
 int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                   struct error **err);
+/* For a Deployment or DaemonSet that exists and has had its dry run. Adds rows only if its pods change. */
+int plan_deployment(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
+                    struct error **err);
 
 /* The live object after the manifest is deployed, without the API server's defaults. The caller frees it. */
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live);

@@ -81,9 +81,21 @@ static bool is_workload(const struct apply_item *item)
     return item->is_known && (item->resource == KUBE_NEOSET || item->resource == KUBE_STATEFULSET);
 }
 
+static bool may_roll_out(const struct apply_item *item)
+{
+    if (item->result != APPLY_CHANGED && item->result != APPLY_UNCHANGED)
+        return false;
+    const struct kube_resource_info *info = kube_resource_info(item->resource);
+    /* Without a selector, the manifest is a partial one for server-side apply. */
+    return json_path(item->manifest->object, "spec", "selector", NULL) && str_equal(info->group, "apps") &&
+           (str_equal(info->kind, "Deployment") || str_equal(info->kind, "DaemonSet"));
+}
+
 static void add_other_kind(const struct apply_item *item, struct forecast *forecast)
 {
-    forecast->is_unchecked = item->is_unchecked || item->is_untried;
+    forecast->is_unchecked |= item->is_unchecked || item->is_untried;
+    if (forecast->count > 0)
+        return;
     if (item->result == APPLY_REFUSED)
         forecast_add(forecast, item->is_unchecked ? FORECAST_UNCHECKED : FORECAST_REFUSED, NULL, "%s",
                      item->problem);
@@ -106,6 +118,7 @@ static int plan_all(struct apply *apply, struct audit *journals, struct planned 
         const struct apply_item *item = &apply->items[i];
         if (!is_workload(item)) {
             planned[i].object = apply_object_text(item);
+            r = may_roll_out(item) ? plan_deployment(&shared, item, &planned[i].forecast, err) : 0;
             add_other_kind(item, &planned[i].forecast);
             continue;
         }
@@ -169,7 +182,7 @@ static void show_row(struct sheet *sheet, const struct planned *planned, const c
                                  cell_number(forecast->is_unchecked),
                                  cell_text(row->hint)};
     cells[4].tone = row->action == FORECAST_REFUSED || row->action == FORECAST_DELETE ? TONE_BAD
-                    : downtime_applies(row)                                           ? TONE_WARN
+                    : downtime_applies(row) || row->action == FORECAST_ROLLOUT        ? TONE_WARN
                                                                                       : TONE_NONE;
     sheet_row(sheet, cells);
 }
@@ -215,6 +228,7 @@ static int conclude(const struct apply *apply, const struct planned *planned, un
     for (size_t i = 0; i < apply->count; i++) {
         const struct forecast *forecast = &planned[i].forecast;
         unchanged += forecast->count == 0;
+        occurring |= forecast->waiting_actions;
         for (size_t k = 0; k < forecast->count; k++)
             occurring |= 1U << forecast->rows[k].action;
         /* Without a dry run, a removed field can look like no change. */

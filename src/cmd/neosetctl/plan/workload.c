@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reads a NeoSet or StatefulSet with its pods and dry-runs the manifest. neoset/client/forecast.h then
+ * Reads a workload with its pods and dry-runs the manifest. neoset/client/forecast.h then
  * predicts the effects. */
 #include "cmd/neosetctl/plan/internal.h"
 #include "cmd/neosetctl/resize/converge.h"
@@ -75,8 +75,18 @@ static const cJSON *list_once(struct workload *workload, enum kube_resource reso
     return items;
 }
 
-/* The PodDisruptionBudget that the NeoSet names. NULL also if the deployment changes it, or it is unreadable.
- */
+/* Kubernetes has not computed the status of a new or changed PodDisruptionBudget, so only its selector
+ * counts. */
+static struct budget *declared_budget(const char *name, const cJSON *manifest)
+{
+    CLEANUP_JSON cJSON *object = json_copy(manifest);
+    json_remove(json_get(object, "metadata"), "generation");
+    json_remove(object, "status");
+    json_add_int64(json_add_object(object, "status"), "disruptionsAllowed", NEOSET_REPLICAS_MAX);
+    return budget_make(name, object, 0, NULL, 0);
+}
+
+/* The PodDisruptionBudget that the NeoSet names. NULL also if it is unreadable. */
 static struct budget *read_budget(struct workload *workload)
 {
     const char *name = json_path_str(workload->object, "spec", "updateStrategy", "podDisruptionBudget", NULL);
@@ -92,7 +102,7 @@ static struct budget *read_budget(struct workload *workload)
         if (item->resource == KUBE_BUDGET && str_equal(item->namespace, namespace) &&
             str_equal(item->name, name) &&
             !json_equal(json_get(item->manifest->object, "spec"), json_get(object, "spec")))
-            return NULL;
+            return declared_budget(name, item->manifest->object);
     }
     if (r == -ERROR_NOT_FOUND)
         return budget_make(name, NULL, 404, "not found", 0);
@@ -101,8 +111,20 @@ static struct budget *read_budget(struct workload *workload)
 
 /* --- dry runs ------------------------------------------------------------------------------------------- */
 
-/* The pod needs an object that the same deployment creates first. */
-static bool awaits_object(const struct workload *workload, const cJSON *pod)
+/* The deployment changes what admission allows in the pod's namespace, and a dry run meets the old rules. */
+static bool changes_rules(const struct apply_item *item, const char *namespace, const char *rejection)
+{
+    const char *kind = json_str(item->manifest->object, "kind");
+    if (item->result != APPLY_CHANGED)
+        return false;
+    if (str_equal(kind, "Namespace"))
+        return str_equal(item->name, namespace) && strstr(rejection, "violates PodSecurity");
+    return str_equal(kind, "ResourceQuota") && str_equal(item->namespace, namespace) &&
+           strstr(rejection, " quota: ");
+}
+
+/* The pod needs an object that the same deployment creates or changes first. */
+static bool awaits_object(const struct workload *workload, const cJSON *pod, const char *rejection)
 {
     static const char *const references[][2] = {{"ServiceAccount", "serviceAccountName"},
                                                 {"ServiceAccount", "serviceAccount"},
@@ -110,6 +132,8 @@ static bool awaits_object(const struct workload *workload, const cJSON *pod)
                                                 {"RuntimeClass", "runtimeClassName"}};
     for (size_t i = 0; i < workload->apply->count; i++) {
         const struct apply_item *item = &workload->apply->items[i];
+        if (changes_rules(item, workload->item->namespace, rejection))
+            return true;
         for (size_t k = 0; item->result == APPLY_CREATED && k < ARRAY_SIZE(references); k++)
             if (str_equal(json_str(item->manifest->object, "kind"), references[k][0]) &&
                 str_equal(item->name, json_path_str(pod, "spec", references[k][1], NULL)))
@@ -137,7 +161,7 @@ static void answered(void *context, const struct kube_answer *answer)
         CLEANUP_FREE char *sentence = kube_answer_sentence(answer, what);
         fail(workload, sentence);
     } else if (!apply_lacks_permission(answer) &&
-               !(answer->http == 403 && awaits_object(workload, request->body))) {
+               !(answer->http == 403 && awaits_object(workload, request->body, answer->message))) {
         question->is_answered = true;
         question->done(question->context, answer);
     }
@@ -411,33 +435,61 @@ static void add_rows(struct workload *workload)
         add_other_change(workload);
 }
 
-int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
-                  struct error **err)
+static void workload_done(struct workload *workload)
+{
+    json_delete(workload->live);
+    json_delete(workload->object);
+    json_delete(workload->pods);
+}
+#define CLEANUP_WORKLOAD __attribute__((cleanup(workload_done)))
+
+/* Reads the live object. The workload must not move afterwards. */
+static void workload_begin(struct workload *workload, struct plan_shared *shared,
+                           const struct apply_item *item, struct forecast *forecast, struct error **err)
 {
     struct apply *apply = shared->apply;
-    struct workload workload = {.apply = apply,
-                                .server = apply->wanted->server,
-                                .item = item,
-                                .manifest = item->manifest->object,
-                                .forecast = forecast,
-                                .lists = shared->lists,
-                                .err = err};
-    workload.input.context = &workload;
-    workload.live = get(&workload, item->resource, true);
-    if (workload.live && deployed_may_reset_replicas(workload.manifest, workload.live)) {
+    *workload = (struct workload){.apply = apply,
+                                  .server = apply->wanted->server,
+                                  .item = item,
+                                  .manifest = item->manifest->object,
+                                  .forecast = forecast,
+                                  .lists = shared->lists,
+                                  .input.context = workload,
+                                  .err = err};
+    workload->live = get(workload, item->resource, true);
+    if (workload->live && deployed_may_reset_replicas(workload->manifest, workload->live)) {
         CLEANUP_FREE char *warning = xasprintf("warning: %s no longer sets spec.replicas: the plan keeps the "
                                                "live value, but your deployment tool may reset it to 1",
                                                item->name);
         apply->wanted->say(apply->wanted->context, warning);
     }
+}
+
+int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
+                  struct error **err)
+{
+    CLEANUP_WORKLOAD struct workload workload;
+    workload_begin(&workload, shared, item, forecast, err);
     if (check_name(&workload))
         check_object(&workload);
     if (forecast->count == 0 && workload.result == 0)
         add_rows(&workload);
     if (workload.object && workload.result == 0 && item->resource == KUBE_NEOSET)
         other_tools_warn(&shared->tools, workload.object);
-    json_delete(workload.live);
-    json_delete(workload.object);
-    json_delete(workload.pods);
+    return workload.result;
+}
+
+int plan_deployment(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
+                    struct error **err)
+{
+    CLEANUP_WORKLOAD struct workload workload;
+    workload_begin(&workload, shared, item, forecast, err);
+    if (!workload.live)
+        return workload.result;
+    check_object(&workload);
+    workload.input.object = workload.object;
+    workload.input.live = workload.live;
+    if (forecast->count == 0 && workload.result == 0)
+        forecast_rollout(&workload.input, forecast);
     return workload.result;
 }
