@@ -1,0 +1,36 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# A field that is added to the CRD must also reach the NeoSet of tests/e2e/every-field, `convert`, and, if it is a pod
+# template or names an object, tools/kustomize-references.
+set -u
+cd "$(dirname "$0")/../../.." || exit 1
+# shellcheck source=../../lib/checks.sh
+. tests/lib/checks.sh
+build=${NEOSET_BUILD:-build/gcc}
+set=tests/e2e/every-field-app/set.yaml
+
+# Runs the filter on each field of spec, as {path, schema}.
+crd_fields() {
+    gojq --yaml-input -r 'def fields($path): {$path, schema: .},
+            ((.properties // .items.properties // {}) | to_entries[] | .key as $key | .value | fields("\($path)/\($key)"));
+        .spec.versions[0].schema.openAPIV3Schema.properties.spec | fields("spec") | '"$1" deploy/crd.yaml | sort -u
+}
+set_fields() { gojq --yaml-input -r 'paths | map(strings) | join("/")' "$set" | sort -u; }
+
+is "the fields that $set lacks: only the forbidden ones" "spec/template/spec/activeDeadlineSeconds spec/template/spec/ephemeralContainers" \
+    "$(comm -23 <(crd_fields .path) <(set_fields) | xargs)"
+
+# Any free text outside the pod templates may be the name of an object, except for these.
+not_names='/(matchExpressions|metadata)/|/(apiVersion|apiGroup|kind|volumeMode|accessModes|keepInitResults)$'
+is "the list of tools/kustomize-references" "" "$(diff <(tools/kustomize-references --fields | sort) <(
+    crd_fields 'select(.schema.properties.spec.properties.containers or
+        ((.path | test("/template/|'"$not_names"'") | not) and (.schema.items // .schema | .type == "string" and .enum == null))) | .path'
+))"
+is "references.yaml is current" "" "$(tools/kustomize-references | diff - deploy/kustomize/allow-delete/references.yaml)"
+
+spec_of() { gojq --yaml-input -c .spec "$@"; }
+is "a patch sets every field" "$(spec_of $set)" "$("$build/neosetctl" convert -p "{\"spec\": $(spec_of $set)}" \
+    <<<'{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {}}' | spec_of)"
+
+echo "$passed passed, $failed failed"
+[ "$failed" -eq 0 ]
