@@ -167,10 +167,10 @@ struct updates {
     const struct slot *checked; /* the last pod whose dry runs passed */
     const struct slot *sample;  /* a live pod of the current revision, or NULL */
     struct template_diff diff;  /* from the current revision; only needed without a sample */
+    struct budget *budget;      /* as it will be after the earlier batches, or NULL */
     char *budget_obstacle;      /* of the last pod that had one */
     int reserving_batch;        /* the last batch with a pod that reserves a disruption */
     int reservations;           /* in that batch */
-    int repairs;                /* pods that are not Ready, and whose update comes earlier */
     struct preview_batches batches;
 };
 
@@ -243,36 +243,35 @@ static const char *role_obstacle(const struct plan *plan, const struct slot *slo
     return plan_awaits_manual_switchover(plan, slot) ? AWAITS_SWITCHOVER : NULL;
 }
 
-/* The disruptions that the PodDisruptionBudget allows once the earlier batches are Ready. */
-static int64_t allowed_disruptions(const struct updates *updates)
+/* A pod that is not Ready needs no reservation, and its update gives the later pods more room. */
+static void count_repair(struct budget *budget)
 {
-    const cJSON *status = json_get(updates->rehearsal->input->budget->object, "status");
-    int64_t spare = json_int64_or(status, "currentHealthy", 0) - json_int64_or(status, "desiredHealthy", 0);
-    return MAX(json_int64_or(status, "disruptionsAllowed", 0),
-               updates->repairs > 0 ? spare + updates->repairs : 0);
+    cJSON *status = json_get(budget->object, "status");
+    int64_t healthy = json_int64_or(status, "currentHealthy", 0) + 1;
+    if (healthy > json_int64_or(status, "expectedPods", 0))
+        return;
+    json_set_item(status, "currentHealthy", json_new_int64(healthy));
+    json_set_item(status, "disruptionsAllowed",
+                  json_new_int64(MAX(healthy - json_int64_or(status, "desiredHealthy", 0), 0)));
 }
 
 static void note_budget(struct updates *updates, const struct slot *slot, struct forecast_row *row)
 {
-    const struct budget *budget = updates->rehearsal->input->budget;
+    struct budget *budget = updates->budget;
     if (!budget || !slot_is_live(slot) || budget_lists(budget, slot->pod->name, NULL))
         return;
-    bool is_selected = budget->object && budget_selects(budget, slot->pod), is_lasting = false;
     if (slot->pod->ready != IS_TRUE) {
-        updates->repairs += is_selected;
+        count_repair(budget);
         return;
     }
-    long long allowed = allowed_disruptions(updates);
-    if (is_selected && allowed > 0) {
-        updates->reservations = updates->reserving_batch == row->batch ? updates->reservations + 1 : 1;
-        updates->reserving_batch = row->batch;
-        if (updates->reservations > allowed)
-            forecast_note(row, "waits: the PodDisruptionBudget %s allows %lld at a time", budget->name,
-                          allowed);
-        return;
-    }
+    updates->reservations = updates->reserving_batch == row->batch ? updates->reservations + 1 : 1;
+    updates->reserving_batch = row->batch;
+    long long allowed = json_int64_or(json_get(budget->object, "status"), "disruptionsAllowed", 0);
+    bool is_lasting = false;
     CLEANUP_FREE char *obstacle = budget_obstacle(budget, slot->pod, &is_lasting);
-    if (obstacle && str_equal(obstacle, updates->budget_obstacle))
+    if (!obstacle && updates->reservations > allowed)
+        forecast_note(row, "waits: the PodDisruptionBudget %s allows %lld at a time", budget->name, allowed);
+    else if (obstacle && str_equal(obstacle, updates->budget_obstacle))
         forecast_note(row, "waits for the PodDisruptionBudget %s, as above", budget->name);
     else if (obstacle)
         forecast_note(row, "waits: %.*s", (int)strlen(obstacle) - 1, obstacle);
@@ -341,6 +340,9 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
     const struct plan *plan = &rehearsal->plan;
     struct updates updates = {
         .rehearsal = rehearsal, .forecast = forecast, .batches.partition = plan->next.current_partition};
+    const struct budget *budget = rehearsal->input->budget;
+    if (budget)
+        updates.budget = budget_make(budget->name, budget->object, budget->http, budget->error, 0);
     for (size_t i = 0; i < plan->slot_count && !updates.sample; i++)
         if (slot_is_live(&plan->slots[i]) && slot_has_revision(&plan->slots[i], plan->next.current_revision))
             updates.sample = &plan->slots[i];
@@ -353,6 +355,7 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
         if (!goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
     template_diff_done(&updates.diff);
+    budget_free(updates.budget);
     free(updates.budget_obstacle);
 }
 
