@@ -43,7 +43,7 @@ spec:
           <<: *pod
           restartPolicy: Never
           containers: [{<<: *container, name: hook, image: "tools:done"}]
-    afterUpdate: *hook
+    afterUpdate: {<<: *hook, afterReplacement: true}
     beforeScaleDown: *hook
   updateStrategy:
     type: RollingUpdate
