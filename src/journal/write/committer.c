@@ -162,7 +162,8 @@ static void run_probe(void *context)
 {
     struct probe_job *job = &((struct journal *)context)->probe_job;
     job->has_ballast = ballast_make(job->store->place->ballast_path);
-    job->is_free_inside = !job->has_ballast && space_is_free_inside(job->store, job->limit_bytes);
+    job->is_free_inside = !job->has_ballast &&
+                          space_is_free_inside(job->store, space_limit_bytes(job->store, job->limit_bytes));
 }
 
 static void on_reclaim(void *context)

@@ -100,6 +100,7 @@ static int survey(struct retention_job *job)
     if (result < 0 || job->cut_seq || !job->limit_bytes)
         return result;
     int64_t used = 0;
+    job->limit_bytes = space_limit_bytes(job->store, job->limit_bytes);
     result = store_used_bytes(job->store, &used, &job->err);
     int percent = job->goes_on ? UNTIL_PERCENT : BEGIN_PERCENT;
     job->goes_on = result == 0 && used > job->limit_bytes / 100 * percent;
@@ -273,6 +274,22 @@ static void watch_held(struct journal *journal)
                 journal->place.path, (long long)seq, (long long)seq, text);
 }
 
+static void warn_of_small_volume(struct journal *journal)
+{
+    struct retention *retention = &journal->retention;
+    const struct retention_job *job = &retention->job;
+    if (!job->goes_on || job->limit_bytes >= journal->options.retention_bytes ||
+        retention->has_warned_of_volume)
+        return;
+    retention->has_warned_of_volume = true;
+    health_warn(
+        journal,
+        "journal %s keeps at most %lld MiB, because its volume is too small for the limit of %lld MiB: its "
+        "oldest entries are removed; expand the volume to keep more",
+        journal->place.path, (long long)(job->limit_bytes >> 20),
+        (long long)(journal->options.retention_bytes >> 20));
+}
+
 static void on_survey(void *context)
 {
     struct journal *journal = context;
@@ -282,6 +299,7 @@ static void on_survey(void *context)
         return;
     }
     watch_held(journal);
+    warn_of_small_volume(journal);
     /* An old operation may have opened a step since the survey began. */
     if (retention->job.cut_seq && retention->job.cut_seq < carry_lowest_fixed(journal))
         announce_range(journal);

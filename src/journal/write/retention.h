@@ -28,7 +28,7 @@ struct retention_job {
     struct store *store;
     /* in */
     int64_t before_us;    /* entries older go; 0: no age limit */
-    int64_t limit_bytes;  /* 0: no size limit */
+    int64_t limit_bytes;  /* 0: no size limit; a survey lowers it to what the volume holds */
     bool goes_on;         /* size: it has begun and is not down yet; survey: it is still too much */
     int64_t lowest_open;  /* nothing at or above may go for its age */
     int64_t lowest_fixed; /* nor, at or above this one, for the size limit */
@@ -50,6 +50,7 @@ struct retention {
     int64_t through_seq;
     bool bodies_only;
     bool look_now;
+    bool has_warned_of_volume;
     bool has_rows_left; /* up to through_seq, because a slice failed */
     int64_t pruned_seq; /* entries up to this one are gone */
     int commits_since_slice;

@@ -50,6 +50,20 @@ int space_reclaim_wal(struct store *store, struct error **err)
     return result < 0 ? result : truncates;
 }
 
+int64_t space_limit_bytes(struct store *store, int64_t configured_bytes)
+{
+    /* The reserve, the free space that creating it needs, and the WAL. */
+    enum { MARGIN_BYTES = 4 * BALLAST_BYTES };
+    struct statvfs disk;
+    /* A dataset in a shared pool, as on ZFS, seems to shrink while the others grow. */
+    if (statvfs(store->place->folder, &disk) == 0)
+        store->volume_bytes = MAX(store->volume_bytes,
+                                  (int64_t)((disk.f_blocks - disk.f_bfree + disk.f_bavail) * disk.f_frsize));
+    if (store->volume_bytes == 0)
+        return configured_bytes;
+    return MIN(configured_bytes, MAX(store->volume_bytes - MARGIN_BYTES, store->volume_bytes / 2));
+}
+
 bool space_is_free_inside(struct store *store, int64_t limit_bytes)
 {
     int64_t file_bytes = size_of(store->place->path);

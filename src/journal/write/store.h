@@ -87,9 +87,10 @@ struct store {
     uint8_t tip_hash[SHA256_SIZE];
     struct place_files files; /* as they were after the first commit */
     bool has_files;
-    bool is_behind;    /* the newest checkpoint did not complete */
-    int wal_frames;    /* in the WAL after the newest commit */
-    int checkpoint_at; /* frames at which the next checkpoint is due */
+    bool is_behind;       /* the newest checkpoint did not complete */
+    int wal_frames;       /* in the WAL after the newest commit */
+    int checkpoint_at;    /* frames at which the next checkpoint is due */
+    int64_t volume_bytes; /* the largest size that its volume has had in this run */
 };
 
 struct store_options {

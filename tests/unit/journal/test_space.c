@@ -161,6 +161,47 @@ static void a_journal_that_filled_its_disk_prunes_itself_and_works_without_the_r
     assert_non_null(journal_open_operation_find(fixture->journal, "rollout", "NeoSet", "db", "mysql"));
 }
 
+static void keep_warning(void *context, const char *sentence)
+{
+    str_replace(context, sentence);
+}
+
+static void a_limit_above_the_volume_is_lowered_to_what_it_holds(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 4096 * (int64_t)MIB;
+    open_on_disk_of(fixture, "size=128m");
+    CLEANUP_FREE char *warning = NULL;
+    journal_on_warning(fixture->journal, keep_warning, &warning);
+    journal_fixture_begin(fixture, "rollout");
+    fill(fixture, 200);
+    env_sim_run_for(fixture->env, 240 * US_PER_S);
+    expect_to_work(fixture);
+    assert_non_null(strstr(warning, "keeps at most 64 MiB, because its volume is too small"));
+    journal_fixture_restart(fixture);
+    journal_require_reserve(fixture->journal);
+    env_sim_run_for(fixture->env, 10 * US_PER_S);
+    expect_to_work(fixture);
+    assert_non_null(journal_open_operation_find(fixture->journal, "rollout", "NeoSet", "db", "mysql"));
+}
+
+static void another_writer_that_fills_the_volume_costs_no_history(void **state)
+{
+    struct journal_fixture *fixture = *state;
+    fixture->options.retention_bytes = 4096 * (int64_t)MIB;
+    open_on_disk_of(fixture, "size=128m");
+    CLEANUP_FREE char *path = xasprintf("%s/other", fixture->folder);
+    CLEANUP_CLOSE int other = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(posix_fallocate(other, 0, 80 * (off_t)MIB), 0);
+    fill(fixture, 200);
+    env_sim_run_for(fixture->env, 240 * US_PER_S);
+    assert_int_equal(journal_health(fixture->journal), JOURNAL_FULL);
+    assert_int_equal(ftruncate(other, 0), 0);
+    env_sim_run_for(fixture->env, 120 * US_PER_S);
+    expect_to_work(fixture);
+    assert_string_equal(journal_fixture_sql(fixture->path, "SELECT pruned_seq FROM meta"), "0");
+}
+
 static void a_quota_is_a_full_disk(void **state)
 {
     struct journal_fixture *fixture = *state;
@@ -260,6 +301,8 @@ int main(void)
         TEST(it_is_reclaimed_when_it_holds_many_new_pages),
         TEST(it_is_reclaimed_when_it_also_used_up_the_reserve),
         TEST(a_journal_that_filled_its_disk_prunes_itself_and_works_without_the_reserve),
+        TEST(a_limit_above_the_volume_is_lowered_to_what_it_holds),
+        TEST(another_writer_that_fills_the_volume_costs_no_history),
         TEST(a_quota_is_a_full_disk),
         TEST(a_deleted_salt_leaves_the_files_within_a_minute),
         TEST(a_backup_needs_no_shared_mapping),
