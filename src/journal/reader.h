@@ -78,7 +78,8 @@ int journal_read_entry(struct journal_reader *reader, int64_t seq, journal_entry
                        struct error **err);
 
 /* Like journal_read_entries(), oldest first, where filter->about is an owner whose entries are in its own
- * operations or in none. Faster, because it skips other objects' operations. */
+ * operations or in none. Faster, because it skips other objects' operations. Without an owner, it may skip
+ * the entries of every operation. */
 int journal_read_owned(struct journal_reader *reader, const struct journal_entry_filter *filter,
                        journal_entry_each *each, void *context, struct error **err);
 

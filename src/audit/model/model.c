@@ -182,6 +182,19 @@ static bool has_part(const struct model_operation *operation, struct model_part 
     return false;
 }
 
+static void keep_own_failovers(struct model_operation *operation)
+{
+    struct model_notes *notes = &operation->notes;
+    size_t kept = 0;
+    for (size_t i = 0; i < notes->failover_count; i++) {
+        if (!has_part(operation, notes->failovers[i].operation))
+            continue;
+        notes->failovers[kept] = notes->failovers[i];
+        notes->failovers[kept++].operation = operation->parts[0];
+    }
+    notes->failover_count = kept;
+}
+
 /* An outage that spans two operations counts towards the first. */
 static void sum_outages(struct model_operation *operation)
 {
@@ -197,6 +210,7 @@ static void sum_outages(struct model_operation *operation)
         operation->outage_bound |= outage.bound;
     }
     notes->outage_count = kept;
+    keep_own_failovers(operation);
     /* Up to 0.3, only the end of an outage tied it to its repair. */
     bool awaits_outage =
         !operation->record.outcome && str_equal(operation->record.kind, "repair") && kept == 0;

@@ -105,7 +105,7 @@ struct model_notes {
  * The filter's object is a pod or its owner. Call model_notes_done() in any case. */
 int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                      struct error **err);
-/* The same for failovers alone, which is faster. */
+/* The same if only the failovers are wanted. */
 int model_read_failovers(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                          struct error **err);
 void model_notes_done(struct model_notes *notes);
@@ -168,8 +168,10 @@ static inline const struct model_outage *model_failover_of(const struct model_op
 {
     return event->is_unplanned && event->notes.failover_count > 0 ? event->notes.failovers : NULL;
 }
-/* Each failover that matches, as an event, oldest first. Times select as in model_each_operation(). each must
- * not keep the event. */
+/* The event for one of these notes' failovers, which has their strings. Call model_operation_done() on it. */
+struct model_operation model_failover_event(struct model_notes *notes, const struct model_outage *failover);
+/* Each failover outside a rollout that matches, as an event, oldest first; the others are in their rollout's
+ * notes. Times select as in model_each_operation(). each must not keep the event. */
 int model_each_failover(struct audit *audit, const struct audit_filter *filter, model_operation_each *each,
                         void *context, struct error **err);
 /* Each failover, and each outage and trouble outside any operation, in the shape of an operation without

@@ -163,14 +163,15 @@ static bool take_note(void *context, const struct journal_entry *entry)
 }
 
 static int read_notes(const struct audit *audit, struct journal_entry_filter *filter,
-                      struct model_notes *notes, struct error **err)
+                      bool may_skip_operations, struct model_notes *notes, struct error **err)
 {
     filter->kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE);
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         struct reading reading = {notes, &audit->journals[i]};
-        r = (record_is_owner(filter->about_kind) ? journal_read_owned : journal_read_entries)(
-            reading.journal->reader, filter, take_note, &reading, err);
+        r = (may_skip_operations || record_is_owner(filter->about_kind)
+                 ? journal_read_owned
+                 : journal_read_entries)(reading.journal->reader, filter, take_note, &reading, err);
     }
     return r;
 }
@@ -504,22 +505,25 @@ static int select_outages(struct audit *audit, const struct audit_filter *filter
     return r;
 }
 
-/* object: only the notes about objects of this kind, or NULL. */
-static int read_selected(struct audit *audit, const struct audit_filter *filter, const char *object,
+enum selection { ALL_NOTES, FAILOVERS, FAILOVERS_OUTSIDE_ROLLOUTS };
+
+static int read_selected(struct audit *audit, const struct audit_filter *filter, enum selection selection,
                          struct model_notes *ret, struct error **err)
 {
     *ret = (struct model_notes){0};
+    if (selection != ALL_NOTES && filter->object && !journal_object_matches(filter->object, "NeoSet"))
+        return 0;
     int r = 0;
     for (size_t i = 0; r == 0 && i < MAX(filter->object_count, 1); i++) {
         struct audit_filter one = audit_filter_at(filter, i);
         /* An outage can begin long before the range, or be noted long after it. */
-        struct journal_entry_filter entries = {.object = object,
+        struct journal_entry_filter entries = {.object = selection == ALL_NOTES ? NULL : "NeoSet",
                                                .namespace = one.namespace,
                                                .about = one.name,
                                                .about_kind = one.object,
                                                .since_us = one.since_us ? one.since_us - SEARCH_US : 0,
                                                .until_us = one.until_us ? one.until_us + SEARCH_US : 0};
-        r = read_notes(audit, &entries, ret, err);
+        r = read_notes(audit, &entries, selection == FAILOVERS_OUTSIDE_ROLLOUTS, ret, err);
     }
     if (r == 0)
         r = notes_finish(audit, ret, err);
@@ -533,18 +537,25 @@ static int read_selected(struct audit *audit, const struct audit_filter *filter,
 int model_read_failovers(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                          struct error **err)
 {
-    *ret = (struct model_notes){0};
-    if (filter->object && !journal_object_matches(filter->object, "NeoSet"))
-        return 0;
-    int r = read_selected(audit, filter, "NeoSet", ret, err);
-    ret->trouble_count = 0;
+    return read_selected(audit, filter, FAILOVERS, ret, err);
+}
+
+int notes_read_failovers_outside_rollouts(struct audit *audit, const struct audit_filter *filter,
+                                          struct model_notes *ret, struct error **err)
+{
+    int r = read_selected(audit, filter, FAILOVERS_OUTSIDE_ROLLOUTS, ret, err);
+    size_t kept = 0;
+    for (size_t i = 0; i < ret->failover_count; i++)
+        if (ret->failovers[i].operation.id == 0)
+            ret->failovers[kept++] = ret->failovers[i];
+    ret->failover_count = kept;
     return r;
 }
 
 int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                      struct error **err)
 {
-    int r = read_selected(audit, filter, NULL, ret, err);
+    int r = read_selected(audit, filter, ALL_NOTES, ret, err);
     link_troubles(ret);
     size_t kept = 0;
     for (size_t i = 0; i < ret->trouble_count; i++) {

@@ -70,7 +70,7 @@ static struct model_operation of_trouble(struct model_notes *notes, const struct
     return event;
 }
 
-static struct model_operation of_failover(struct model_notes *notes, const struct model_outage *failover)
+struct model_operation model_failover_event(struct model_notes *notes, const struct model_outage *failover)
 {
     struct model_operation event =
         make(notes, model_failover_kind(failover), failover->owner, failover->namespace, failover->pod,
@@ -179,7 +179,7 @@ struct model_operation *model_find_unplanned(struct model_notes *notes, size_t *
             events[i].reason = arena_copy_text(&notes->arena, reason);
     }
     for (size_t i = 0; i < notes->failover_count; i++)
-        APPEND(events, count, of_failover(notes, &notes->failovers[i]));
+        APPEND(events, count, model_failover_event(notes, &notes->failovers[i]));
     if (count > 1)
         qsort(events, count, sizeof *events, by_start);
     *ret_count = count;
@@ -239,10 +239,10 @@ int model_each_failover(struct audit *audit, const struct audit_filter *filter, 
     if (filter->kind && !model_is_failover_kind(filter->kind))
         return 0;
     struct model_notes notes;
-    int r = model_read_failovers(audit, filter, &notes, err);
+    int r = notes_read_failovers_outside_rollouts(audit, filter, &notes, err);
     bool more = r == 0;
     for (size_t i = 0; more && i < notes.failover_count; i++) {
-        struct model_operation event = of_failover(&notes, &notes.failovers[i]);
+        struct model_operation event = model_failover_event(&notes, &notes.failovers[i]);
         if ((filter->overlaps || record_overlaps(filter, event.record.begun_us, event.record.begun_us)) &&
             (!filter->kind || str_equal(filter->kind, event.record.kind)) && model_matches(filter, &event))
             more = each(context, &event);

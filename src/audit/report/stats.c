@@ -76,6 +76,7 @@ struct group {
 
 struct stats {
     struct audit *audit;
+    const char *kind; /* the only one to count, or NULL */
     bool by_week;
     struct group *groups;
     int64_t pruned_before_us;
@@ -136,7 +137,10 @@ static struct group *group_of(struct stats *stats, const struct journal_operatio
 static bool count_operation(void *context, struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
-    struct group *group = group_of(context, record);
+    struct stats *stats = context;
+    if (stats->kind && !str_equal(stats->kind, record->kind))
+        return true;
+    struct group *group = group_of(stats, record);
     group->counts[STAT_OPERATIONS]++;
     group->counts[STAT_TROUBLED] += model_is_troubled(operation);
     if (operation->is_edit)
@@ -152,6 +156,17 @@ static bool count_operation(void *context, struct model_operation *operation)
         group->bound |= operation->outage_bound;
     }
     return true;
+}
+
+static bool count_with_failovers(void *context, struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->notes.failover_count; i++) {
+        struct model_operation event =
+            model_failover_event(&operation->notes, &operation->notes.failovers[i]);
+        count_operation(context, &event);
+        model_operation_done(&event);
+    }
+    return count_operation(context, operation);
 }
 
 static void note_gap(void *context, const struct model_gap *gap)
@@ -213,12 +228,15 @@ static void print_groups(struct stats *stats)
 
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err)
 {
-    struct stats stats = {.audit = audit, .by_week = by_week};
+    struct stats stats = {.audit = audit, .kind = filter->kind, .by_week = by_week};
     int r = 0;
     for (size_t i = 0; r == 0 && i < audit->count; i++)
         r = journal_reader_hold(audit->journals[i].reader, err);
-    if (r == 0 && !model_is_failover_kind(filter->kind))
-        r = model_each_operation(audit, filter, false, count_operation, &stats, err);
+    struct audit_filter operations = *filter;
+    if (model_is_failover_kind(filter->kind))
+        operations.kind = "rollout";
+    if (r == 0)
+        r = model_each_operation(audit, &operations, false, count_with_failovers, &stats, err);
     if (r == 0)
         r = model_each_failover(audit, filter, count_operation, &stats, err);
     for (size_t i = 0; i < audit->count; i++)

@@ -485,12 +485,6 @@ static bool choose(void *context, struct model_operation *operation)
     return true;
 }
 
-/* A rollout's own picture has the others. */
-static bool choose_failover(void *context, struct model_operation *event)
-{
-    return event->notes.failovers[0].operation.id != 0 || choose(context, event);
-}
-
 static int newest_first(const void *a, const void *b)
 {
     const struct chosen *left = a, *right = b;
@@ -498,12 +492,12 @@ static int newest_first(const void *a, const void *b)
     return order ? order : COMPARE(right->part.id, left->part.id);
 }
 
-/* For the pictures of one NeoSet. */
+/* For the pictures of one NeoSet. A rollout's picture has its own. */
 static int add_failovers(struct audit *audit, const struct audit_filter *filter, struct choice *choice,
                          struct error **err)
 {
     size_t operations = choice->count;
-    int r = model_each_failover(audit, filter, choose_failover, choice, err);
+    int r = model_each_failover(audit, filter, choose, choice, err);
     if (choice->count > operations)
         qsort(choice->items, choice->count, sizeof *choice->items, newest_first);
     choice->count = MIN(choice->count, (size_t)filter->limit);

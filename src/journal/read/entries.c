@@ -145,6 +145,8 @@ int entry_cursor_begin(struct journal_reader *reader, const struct journal_entry
     };
     /* With an operation or a name there are few rows: their times are looked at one by one. */
     bool by_time = (filter->since_us || filter->until_us) && !filter->operation && !filter->name;
+    /* A later page begins where the previous one ended, so only its end needs a search. */
+    by_time = by_time && (filter->after_seq == 0 || filter->until_us);
     return by_time ? narrow_by_time(reader, ret, err) : 0;
 }
 

@@ -57,13 +57,13 @@ static int find_skipped(struct journal_reader *reader, const char *owner, struct
     query_add_number(&any, "SELECT skip(seq) FROM entry WHERE operation > ", skipped->low);
     if (skipped->high < reader->meta.head_seq)
         query_add_number(&any, " AND operation <= ", skipped->high);
-    query_add_text(&own,
-                   "SELECT seq FROM entry WHERE operation IN (SELECT id FROM operation WHERE name = ", owner);
+    query_add_text(&own, "SELECT seq FROM entry WHERE operation IN (SELECT id FROM operation WHERE name = ",
+                   owner ? owner : "");
     query_add_number(&own, " AND id > ", skipped->low);
     query_add_number(&own, " AND id <= ", skipped->high);
     query_add(&own, ")");
     int result = query_run(reader, &any, visit_nothing, NULL, err);
-    if (result == 0)
+    if (result == 0 && owner)
         result = query_run(reader, &own, visit_own, skipped, err);
     query_done(&any);
     query_done(&own);
@@ -92,7 +92,7 @@ int journal_read_owned(struct journal_reader *reader, const struct journal_entry
                        journal_entry_each *each, void *context, struct error **err)
 {
     enum { BITS_MAX = 64 * 1024 * 1024 };
-    PRE(filter->about && !filter->newest_first);
+    PRE(!filter->newest_first);
     struct entry_cursor cursor;
     int result = entry_cursor_begin(reader, filter, &cursor, err);
     if (result < 0 || cursor.high <= cursor.low)

@@ -292,7 +292,9 @@ static void a_rollout_shows_the_restart_of_its_primary(void **state)
     CLEANUP_FREE char *rollout = rows(audit_list, of_kind("rollout"), (const char *const[]){"id", NULL});
     CLEANUP_FREE char *wanted = xasprintf("no-primary mysql-2 mysql-2 Updating %s", rollout);
     EXPECT_ROWS(wanted, audit_export_failovers, whole_set, "kind", "from", "to", "reason", "operation");
-    EXPECT(timeline(), "primary: mysql-2 again");
+    EXPECT_ROWS("no-primary 1", stats, of_kind("no-primary"), "kind", "operations");
+    EXPECT_ROWS("edit 1; no-primary 1; rollout 1; scale 1", stats, whole_set, "kind", "operations");
+    EXPECT(timeline(), "primary: mysql-2 again", "!no-primary of");
     EXPECT(postmortem(), "mysql:8.0 → mysql:8.1", "s without a primary", "!outside any operation");
 }
 
