@@ -24,6 +24,8 @@ for _ in $(seq 13); do
 done
 check eviction_is_refused db-1
 check why_says db 'drains wait'
+check matches '"repair"' "$("$build/neoset-audit" show -o json --journal "$journal" "$("$build/neoset-audit" export waits -o jsonl --journal "$journal" |
+    gojq -r 'select(.for == "hook").operation')" | gojq .operation.kind)"
 When the replacement is deleted too
 first=$(hook_pods)
 delete pod db-1

@@ -2,7 +2,6 @@
 needs behaviours
 
 pods_show() { is "$2" "$(neosetctl status db -o json | gojq -r "[.pods[] | .$1 // \"-\"] | join(\",\")")"; } # FIELD VALUES
-postmortem() { "$build/neoset-audit" postmortem --for NeoSet/db --since 2026-01-01 --journal "$journal" -o markdown; }
 
 Given three pods, of which the highest is the primary, and a PDB that needs them all
 neoset db partition=2 podDisruptionBudget=quorum "$(primary AfterSwitchover)" "$(hook beforeUpdate crash)"
@@ -41,7 +40,7 @@ check why_says db 'db-2: to be updated after a switchover'
 promote db-0
 wait_until completed db
 And the postmortem has the failures on the replica, the long wait and the edit, but no value from a hook
-check matches 'Pod/db-1 . hook failed . the beforeUpdate hook for db-1 failed' "$(postmortem)"
-check matches 'long wait . waited .* until the PodDisruptionBudget quorum' "$(postmortem)"
-check matches 'spec.hooks.beforeUpdate.template' "$(postmortem)"
-check not matches 'hook:hang' "$(postmortem; get neoset db .status)"
+check matches 'Pod/db-1 . hook failed . the beforeUpdate hook for db-1 failed' "$(postmortem db)"
+check matches 'long wait . waited .* until the PodDisruptionBudget quorum' "$(postmortem db)"
+check matches 'spec.hooks.beforeUpdate.template' "$(postmortem db)"
+check not matches 'hook:hang' "$(postmortem db; get neoset db .status)"

@@ -8,6 +8,7 @@
 #include "journal/history.h"
 #include "journal/write/notes.h"
 #include "neoset/model/rules/kubelet_reason.h"
+#include "neoset/model/rules/lost_node.h"
 
 /* On a full disk, the reserved space is for finishing writes. */
 bool tracking_may_record(const struct controller *controller)
@@ -113,10 +114,26 @@ static const struct cached_pod *find_pod(const struct set_group *group, int ordi
     return NULL;
 }
 
+/* A trouble that the pod itself does not show. pod is NULL if it is missing. */
+static void record_cause(const struct controller *controller, const struct set_group *group,
+                         const struct outage *outage, const struct cached_pod *pod, const char *reason)
+{
+    CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
+    int64_t operation = tracking_operation_of_pod(controller, group, outage->ordinal, outage->reason, true);
+    record_trouble(controller, group,
+                   (struct trouble){.operation = operation,
+                                    .object = "Pod",
+                                    .name = name,
+                                    .uid = pod ? pod->uid : NULL,
+                                    .scope = pod && pod->state ? pod->state->step : NULL,
+                                    .reason = reason});
+}
+
 /* Only the controller creates a pod or sets its readiness gate True. */
 static bool waits_for_controller(const struct cached_pod *pod)
 {
-    return !pod || (!pod->deleting && pod->has_gate && pod->gate != IS_TRUE && cached_pod_probes_ready(pod));
+    return !pod || (!pod->deleting && !pod->node_lost && pod->has_gate && pod->gate != IS_TRUE &&
+                    cached_pod_probes_ready(pod));
 }
 
 void controller_record_takeover(struct controller *controller, const struct set_group *group)
@@ -128,19 +145,23 @@ void controller_record_takeover(struct controller *controller, const struct set_
         return;
     int64_t now_us = env_wall_us(controller->env);
     for (const struct outage *outage = tracked->outages.open; outage; outage = outage->hh.next) {
-        CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
         const struct cached_pod *pod = find_pod(group, outage->ordinal);
-        if (!waits_for_controller(pod) ||
-            (outage->bound != OUTAGE_AT_LEAST && now_us - outage->down_us < LONG_US))
-            continue;
-        record_trouble(controller, group,
-                       (struct trouble){.operation = tracking_operation_of_pod(
-                                            controller, group, outage->ordinal, outage->reason, true),
-                                        .object = "Pod",
-                                        .name = name,
-                                        .uid = pod ? pod->uid : NULL,
-                                        .scope = pod && pod->state ? pod->state->step : NULL,
-                                        .reason = HISTORY_REASON_NO_LEADER});
+        if (waits_for_controller(pod) &&
+            (outage->bound == OUTAGE_AT_LEAST || now_us - outage->down_us >= LONG_US))
+            record_cause(controller, group, outage, pod, HISTORY_REASON_NO_LEADER);
+    }
+}
+
+/* A node that is lost while its pod is not Ready leaves no mark on the pod. Only time tells. */
+static void record_silent_nodes(const struct controller *controller, const struct set_group *group,
+                                const struct tracked_set *tracked)
+{
+    int64_t now_us = env_wall_us(controller->env);
+    for (size_t i = 0; tracked->outages.open && i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        const struct outage *outage = outages_find(&tracked->outages, pod->ordinal);
+        if (outage && !pod->node_lost && node_lost_from_us(pod) <= now_us)
+            record_cause(controller, group, outage, pod, HISTORY_REASON_NODE_LOST);
     }
 }
 
@@ -187,6 +208,7 @@ void controller_record_troubles(struct controller *controller, const struct set_
     for (size_t i = 0; tracked->has_unrecorded_troubles && i < group->pod_count; i++)
         tracking_record_pod_trouble(controller, group, group->pods[i].cached);
     tracked->has_unrecorded_troubles = false;
+    record_silent_nodes(controller, group, tracked);
     record_stall(controller, group, tracked, decision->status);
     /* A prefetch pod's containers never start and a hook's result is in the status, so only a failed pull is
      * trouble. */

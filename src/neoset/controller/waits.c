@@ -68,11 +68,23 @@ static int64_t find_wait(const struct controller *controller, const struct set_g
                              group->namespace, name);
 }
 
-/* A wait belongs to the rollout, or to the scale operation that creates a new NeoSet's pods or runs a hook.
- */
-static const struct journal_open_operation *operation_of_waits(const struct journal *journal,
-                                                               const struct set_group *group)
+static bool is_for_replacement(const struct cached_set *set, const struct neoset_wait *wait)
 {
+    for (size_t i = 0; i < set->rollout.hooks.count; i++)
+        if (set->rollout.hooks.items[i].is_replacement &&
+            str_equal(set->rollout.hooks.items[i].pod, wait->name))
+            return true;
+    return false;
+}
+
+/* A wait belongs to the rollout, or to the scale operation that creates a new NeoSet's pods or runs a hook.
+ * That for the hook of a replaced pod belongs to the repair. */
+static const struct journal_open_operation *operation_of_wait(const struct journal *journal,
+                                                              const struct set_group *group,
+                                                              const struct neoset_wait *wait)
+{
+    if (is_for_replacement(group->set, wait))
+        return journal_open_operation_find(journal, "repair", "NeoSet", group->namespace, group->name);
     const struct journal_open_operation *rollout =
         journal_open_operation_find(journal, "rollout", "NeoSet", group->namespace, group->name);
     if (rollout || (group->set->rollout.current_was_available && group->set->rollout.hooks.count == 0))
@@ -95,7 +107,7 @@ static void sync_wait(struct controller *controller, struct set_group *group,
     struct journal *journal = controller->journal;
     const char *kind = kube_resource_info(wanted->resource)->kind;
     int64_t wait = find_wait(controller, group, wanted->action, wanted->resource, wanted->name);
-    const struct journal_open_operation *operation = operation_of_waits(journal, group);
+    const struct journal_open_operation *operation = operation_of_wait(journal, group, wanted);
     if (wait && operation && is_new_failure(journal, wanted, operation)) {
         journal_wait_end(journal, wait, "dropped");
         wait = 0;

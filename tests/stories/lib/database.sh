@@ -31,6 +31,8 @@ primary_is() { is "$1" "$(primaries "${1%-*}")"; }
 reports() { # NAME CONDITION REASON: the condition is True for that reason
     is "True $3" "$(get neoset "$1" ".status.conditions[]? | select(.type == \"$2\") | \"\(.status) \(.reason)\"")"
 }
+postmortem() { "$build/neoset-audit" postmortem --for "NeoSet/$1" --since 2026-01-01 --journal "$journal" -o markdown; }
+postmortem_says() { matches "$2" "$(postmortem "$1")"; }
 why_says() { matches "$2" "$(neosetctl why "$1" 2>&1)"; }
 hook_pods() { list pod 'map(.metadata.name | select(contains("-hook-"))) | join(" ")'; }
 hook_pods_are() { is "$1" "$(hook_pods | wc -w)"; } # how many

@@ -5,6 +5,7 @@
 
 #include "base/redact.h"
 #include "base/time_text.h"
+#include "journal/history.h"
 #include "neoset/model/rules/completion.h"
 #include "neoset/model/rules/kubelet_reason.h"
 
@@ -100,6 +101,8 @@ void object_read_pod_trouble(struct cached_pod *pod, const cJSON *object)
         set_trouble(pod, pod->reason, NULL, NULL);
     else if (str_equal(json_str(disruption, "status"), "True"))
         set_trouble(pod, json_str(disruption, "reason"), NULL, NULL);
+    else if (pod->node_lost)
+        set_trouble(pod, HISTORY_REASON_NODE_LOST, NULL, NULL);
     else if (str_equal(unscheduled, "Unschedulable"))
         set_trouble(pod, unscheduled, NULL, NULL);
     else
