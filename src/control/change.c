@@ -187,6 +187,8 @@ static bool shows_value(const char *pattern)
         "spec.template.spec.containers[].image",
         "spec.template.spec.initContainers[].image",
         "spec.volumeClaimTemplates[].spec.resources.requests.storage",
+        "spec.volumeClaimTemplates[].spec.storageClassName",
+        "spec.newVolumesMayBeSmaller",
         "spec.replicas",
         "spec.ordinals",
         "spec.updateStrategy",

@@ -197,7 +197,7 @@ spec:
                           x-kubernetes-list-map-keys: [name]
                           items: *container
                 volumeClaimTemplates:
-                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Only metadata (except the name) and the storage request may change.
+                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Only metadata (except the name), storageClassName and the storage request may change.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -211,7 +211,6 @@ spec:
                     - rule: >-
                         self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || t.spec == o.spec || (
                         (has(t.spec.accessModes) ? has(o.spec.accessModes) && t.spec.accessModes == o.spec.accessModes : !has(o.spec.accessModes)) &&
-                        (has(t.spec.storageClassName) ? has(o.spec.storageClassName) && t.spec.storageClassName == o.spec.storageClassName : !has(o.spec.storageClassName)) &&
                         (has(t.spec.volumeMode) ? t.spec.volumeMode : 'Filesystem') == (has(o.spec.volumeMode) ? o.spec.volumeMode : 'Filesystem') &&
                         (has(t.spec.volumeName) ? t.spec.volumeName : '') == (has(o.spec.volumeName) ? o.spec.volumeName : '') &&
                         (has(t.spec.selector) ? has(o.spec.selector) && t.spec.selector == o.spec.selector : !has(o.spec.selector)) &&
@@ -222,8 +221,6 @@ spec:
                       messageExpression: >-
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.accessModes) ? has(o.spec.accessModes) && t.spec.accessModes == o.spec.accessModes : !has(o.spec.accessModes))))
                         ? 'spec.accessModes of a claim template is immutable' :
-                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.storageClassName) ? has(o.spec.storageClassName) && t.spec.storageClassName == o.spec.storageClassName : !has(o.spec.storageClassName))))
-                        ? 'spec.storageClassName of a claim template is immutable' :
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeMode) ? t.spec.volumeMode : 'Filesystem') == (has(o.spec.volumeMode) ? o.spec.volumeMode : 'Filesystem')))
                         ? 'spec.volumeMode of a claim template is immutable' :
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeName) ? t.spec.volumeName : '') == (has(o.spec.volumeName) ? o.spec.volumeName : '')))
@@ -394,7 +391,7 @@ spec:
                                     pattern: '^\+?([0-9]+|[0-9]+\.[0-9]*|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]+)?$'
                           volumeName: {description: The PersistentVolume to bind to., type: string, maxLength: 253, nullable: true}
                           storageClassName:
-                            description: The StorageClass of the volume. Unset means the cluster's default.
+                            description: The StorageClass of the volume. Unset means the cluster's default. A change applies only to new PVCs.
                             type: string
                             maxLength: 253
                             nullable: true
@@ -489,6 +486,12 @@ spec:
                       type: string
                       enum: [Retain, Delete, ""]
                       default: Retain
+                newVolumesMayBeSmaller:
+                  description: >-
+                    Lets a claim template request less than its existing volumes have. Those keep their size, and new PVCs get the
+                    smaller one. neosetctl replace gives a pod new PVCs.
+                  type: boolean
+                  nullable: true
                 revisionHistoryLimit:
                   description: How many old revisions are kept, besides those in use. A negative value keeps all.
                   type: integer

@@ -339,6 +339,27 @@ static void a_shrink_is_refused_for_new_claims_too(void **state)
     assert_string_equal(volumes_message(fake), "PVC data-db-1 is not Bound.");
 }
 
+static void new_volumes_may_be_smaller(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(1);
+    declare(fake, "500Mi");
+    fake_edit(fake, "true", "newVolumesMayBeSmaller", NULL);
+    fake_scale(fake, 2);
+    fake_run(fake, 10);
+    assert_string_equal(request(fake, "data-db-0"), "1Gi");
+    assert_string_equal(request(fake, "data-db-1"), "500Mi");
+    set_status(fake, "data-db-1", "500Mi", NULL, NULL);
+    fake_settle(fake);
+    assert_true(fake_condition_is(fake, "Ready", "True"));
+    /* The accepted size stays when the field is unset. */
+    fake_edit(fake, "false", "newVolumesMayBeSmaller", NULL);
+    fake_settle(fake);
+    assert_true(fake_condition_is(fake, "Ready", "True"));
+    declare(fake, "400Mi");
+    assert_string_equal(volumes_reason(fake), "ShrinkRefused");
+}
+
 static void a_claim_expanded_directly_is_neither_lowered_nor_a_shrink(void **state)
 {
     (void)state;
@@ -411,6 +432,7 @@ int main(void)
         cmocka_unit_test(a_pause_does_not_hold_volumes),
         cmocka_unit_test(a_mistyped_size_can_be_lowered),
         cmocka_unit_test(a_shrink_is_refused_for_new_claims_too),
+        cmocka_unit_test(new_volumes_may_be_smaller),
         cmocka_unit_test(a_claim_expanded_directly_is_neither_lowered_nor_a_shrink),
         cmocka_unit_test(a_driver_that_retries_is_quoted_and_awaited),
         cmocka_unit_test(a_server_that_refuses_is_quoted),

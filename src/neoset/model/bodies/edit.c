@@ -47,6 +47,7 @@ cJSON *edit_settings(const cJSON *spec)
                                        "minReadySeconds",
                                        "podManagementPolicy",
                                        "revisionHistoryLimit",
+                                       "newVolumesMayBeSmaller",
                                        "persistentVolumeClaimRetentionPolicy"};
     cJSON *settings = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -57,7 +58,9 @@ cJSON *edit_settings(const cJSON *spec)
     cJSON_ArrayForEach (template, json_get(spec, "volumeClaimTemplates")) {
         cJSON *claim = json_new_object();
         copy_member(json_add_object(claim, "metadata"), json_get(template, "metadata"), "name");
-        copy_member(json_add_object(json_add_object(json_add_object(claim, "spec"), "resources"), "requests"),
+        cJSON *claim_spec = json_add_object(claim, "spec");
+        copy_member(claim_spec, json_get(template, "spec"), "storageClassName");
+        copy_member(json_add_object(json_add_object(claim_spec, "resources"), "requests"),
                     json_path(template, "spec", "resources", "requests", NULL), "storage");
         claims = claims ? claims : json_add_array(settings, "volumeClaimTemplates");
         json_append_item(claims, claim);
@@ -95,7 +98,12 @@ static char *take_scale(cJSON *part, cJSON *rest)
 
 static char *take_sizes(cJSON *part, cJSON *rest)
 {
-    move_member(part, rest, "volumeClaimTemplates");
+    copy_member(part, rest, "volumeClaimTemplates");
+    cJSON *template = NULL;
+    cJSON_ArrayForEach (template, json_get(part, "volumeClaimTemplates"))
+        json_remove(json_get(template, "spec"), "storageClassName");
+    cJSON_ArrayForEach (template, json_get(rest, "volumeClaimTemplates"))
+        json_remove(json_get(template, "spec"), "resources");
     return sizes_text(part);
 }
 

@@ -296,6 +296,8 @@ static void read_settings(struct neoset_spec *spec, char **problem, const cJSON 
                                                "spec.persistentVolumeClaimRetentionPolicy.whenDeleted");
     spec->delete_claims_scaled = read_second(problem, retention, "whenScaled", "Retain", "Delete",
                                              "spec.persistentVolumeClaimRetentionPolicy.whenScaled");
+    spec->new_volumes_may_be_smaller =
+        read_bool(problem, node, "newVolumesMayBeSmaller", "spec.newVolumesMayBeSmaller");
     read_strategy(spec, problem, node);
     (void)read_object(problem, node, "hooks", "spec.hooks");
 }

@@ -51,6 +51,7 @@ struct neoset_spec {
     bool primary_is_optional;
     bool delete_claims_with_set; /* persistentVolumeClaimRetentionPolicy.whenDeleted is Delete */
     bool delete_claims_scaled;   /* whenScaled is Delete */
+    bool new_volumes_may_be_smaller;
 };
 
 /* An invalid field gets its default. It is reported in *problem if it says which pods exist, and otherwise in

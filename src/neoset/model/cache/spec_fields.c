@@ -8,9 +8,9 @@
 static const struct {
     const char *path, *members;
 } objects[] = {
-    {"spec",
-     " hooks minReadySeconds ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy replicas"
-     " revisionHistoryLimit selector serviceName template updateStrategy volumeClaimTemplates "},
+    {"spec", " hooks minReadySeconds newVolumesMayBeSmaller ordinals persistentVolumeClaimRetentionPolicy"
+             " podManagementPolicy replicas revisionHistoryLimit selector serviceName template updateStrategy"
+             " volumeClaimTemplates "},
     {"spec.hooks", " afterUpdate beforeScaleDown beforeUpdate "},
     {"spec.hooks.afterUpdate", " afterReplacement template timeoutSeconds "},
     {"spec.hooks.beforeScaleDown", " template timeoutSeconds "},

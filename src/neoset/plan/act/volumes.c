@@ -3,7 +3,7 @@
  * Expands the PVCs that request less than their claim template, also those of ordinals that were scaled away.
  * src/volume/decide says which ones, and what prevents it. One PVC of each template goes first, so that an
  * impossible size affects one volume. An unmet request follows a lowered template. A template below the size
- * of an existing volume is refused. */
+ * of an existing volume is refused, unless newVolumesMayBeSmaller is set. */
 #include "neoset/plan/act/act.h"
 
 #include "volume/decide/decide.h"
@@ -142,7 +142,8 @@ static void accept_sizes(struct volumes *volumes)
         const char *before = json_str(stored, claims->template->name);
         const char *provided = claims->largest ? provided_size(claims->largest) : NULL;
         const char *least = compare_sizes(before, provided) < 0 ? before : provided;
-        if (least && claims->largest && compare_sizes(size, least) < 0) {
+        if (least && claims->largest && compare_sizes(size, least) < 0 &&
+            !plan->spec->new_volumes_may_be_smaller) {
             volumes->shrunk = claims;
             size = least;
         }
@@ -401,7 +402,7 @@ static void report_shrink(struct plan *plan, const struct claims *claims)
     set_condition(
         plan, "ShrinkRefused", MESSAGE_BLOCKED,
         xasprintf("claim template %s requests %s, but %s already has %s, and a volume cannot shrink. "
-                  "Request at least %s",
+                  "Request at least %s, or set spec.newVolumesMayBeSmaller and use `neosetctl replace`",
                   template->name, template->size, claims->largest->name, provided_size(claims->largest),
                   json_str(plan->accepted_sizes, template->name)));
     set_refused_claim(plan, claims->largest);
