@@ -28,9 +28,10 @@ refuses() { # REGEX COMMAND...
 built_version() { "$build/neosetctl" --version | awk 'NR == 1 { print $2 }'; }
 make_here() { make -s VERSION="$(built_version)" OUT="$state" "$@"; }
 
-# The directories belong to root, so the controller depends on fsGroup.
+# The directories belong to root, so the controller depends on fsGroup. Any node can mount them, unless $node is set.
 create_local_volumes() { # NAME...
-    local name
+    local name requirement="operator: Exists"
+    [ -z "${node:-}" ] || requirement="operator: In, values: [$node]"
     for name; do
         mkdir -m 0755 "$state/$name"
         k create -f - <<END
@@ -40,8 +41,9 @@ metadata: {name: $name}
 spec:
   capacity: {storage: 8Gi}
   accessModes: [ReadWriteOnce]
+  storageClassName: "${class:-}"
   local: {path: $state/$name}
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, $requirement}]}]}}
 END
     done
 }

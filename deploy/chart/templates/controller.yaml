@@ -16,9 +16,8 @@ spec:
   template:
     metadata:
       labels: {{ include "neoset.labelsWith" .Values.podLabels }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      {{- /* The cluster autoscaler would otherwise keep the node for the sake of the emptyDir. */}}
+      annotations: {{ mergeOverwrite (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true") (.Values.podAnnotations | default dict) | toJson }}
     spec:
       serviceAccountName: neoset-controller
       enableServiceLinks: false
