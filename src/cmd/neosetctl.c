@@ -18,6 +18,7 @@
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "cmd/neosetctl/release.h"
+#include "cmd/neosetctl/replace/replace.h"
 #include "cmd/neosetctl/resize/continue.h"
 #include "cmd/neosetctl/resize/resize.h"
 #include "cmd/neosetctl/server.h"
@@ -236,6 +237,8 @@ static int run_status(struct program *program, struct error **err)
     } else if (r == 0) {
         r = ctl_picture_read(&program->server, set_name(program), &picture, err);
         if (r == 0)
+            ctl_picture_read_claims(&program->server, &picture);
+        if (r == 0)
             r = ctl_report_status(&program->out, &program->look, &picture.set, &picture.pods, picture.at_us,
                                   some_journals(&audit), err);
         program->has_failed = r == 0 && set_view_has_failed(&picture.set);
@@ -393,6 +396,13 @@ static int run_undo(struct program *program, struct error **err)
     }
     ctl_undo_done(&undo);
     return r;
+}
+
+static int run_replace(struct program *program, struct error **err)
+{
+    int64_t limit_us = 0;
+    int r = read_limit(program, &limit_us, err);
+    return r < 0 ? r : ctl_replace(&program->server, program->options, limit_us, &program->out, err);
 }
 
 static bool ask(void *context, const char *question)
@@ -569,6 +579,8 @@ static int run_command(struct program *program, struct error **err)
         return ctl_restart(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "set image"))
         return ctl_set_image(&program->server, set_name(program), program->options, &program->out, err);
+    if (str_equal(command, "replace"))
+        return run_replace(program, err);
     if (str_equal(command, "continue"))
         return run_continue(program, err);
     if (str_equal(command, "adopt"))

@@ -30,6 +30,20 @@ cJSON *preconditions_orphan_delete(const char *uid, const char *version, bool dr
     return body;
 }
 
+cJSON *preconditions_eviction(const char *pod, const char *uid, const char *version)
+{
+    cJSON *body = json_new_object();
+    json_add_str(body, "apiVersion", "policy/v1");
+    json_add_str(body, "kind", "Eviction");
+    json_add_str(json_add_object(body, "metadata"), "name", pod);
+    cJSON *preconditions = json_add_object(json_add_object(body, "deleteOptions"), "preconditions");
+    if (uid)
+        json_add_str(preconditions, "uid", uid);
+    if (version)
+        json_add_str(preconditions, "resourceVersion", version);
+    return body;
+}
+
 static cJSON *delete_body(const struct step_request *request)
 {
     if (request->kind == STEP_ORPHAN_DELETE) {
@@ -51,9 +65,11 @@ static cJSON *patch_body(const struct step_request *request)
 
 char *preconditions_make_bytes(const struct step_request *request, const char *key)
 {
-    PRE(is_method(request->kind, "DELETE") || cJSON_IsObject(request->body));
+    PRE(is_method(request->kind, "DELETE") || request->kind == STEP_EVICT || cJSON_IsObject(request->body));
     CLEANUP_JSON cJSON *body = NULL;
-    if (is_method(request->kind, "DELETE"))
+    if (request->kind == STEP_EVICT)
+        body = preconditions_eviction(request->name, request->uid, request->version);
+    else if (is_method(request->kind, "DELETE"))
         body = delete_body(request);
     else if (!step_creates(request->kind))
         body = patch_body(request);
@@ -123,6 +139,8 @@ int preconditions_check(enum step_kind kind, const char *name, const char *bytes
         return check_create(body, name, err);
     if (is_method(kind, "PATCH"))
         return check_pair(json_get(body, "metadata"), "a patch", err);
+    if (kind == STEP_EVICT)
+        return check_pair(json_path(body, "deleteOptions", "preconditions", NULL), "an eviction", err);
     if (kind == STEP_ORPHAN_DELETE)
         return preconditions_check_orphan_delete(body, false, err);
     ENSURE(is_method(kind, "DELETE"));

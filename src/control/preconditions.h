@@ -22,3 +22,5 @@ int preconditions_check(enum step_kind kind, const char *name, const char *bytes
 cJSON *preconditions_orphan_delete(const char *uid, const char *version, bool dry_run);
 /* Returns -ERROR_INVALID unless body is exactly such a DeleteOptions. */
 int preconditions_check_orphan_delete(const cJSON *body, bool dry_run, struct error **err);
+/* The body for pods/eviction. Only a dry run may leave out the version. The caller frees it. */
+cJSON *preconditions_eviction(const char *pod, const char *uid, const char *version);

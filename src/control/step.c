@@ -26,7 +26,7 @@ bool step_is_secret(enum kube_resource resource)
 
 bool step_posts(enum step_kind kind)
 {
-    return strcmp(step_kind_info(kind)->method, "POST") == 0;
+    return strcmp(step_kind_info(kind)->method, "POST") == 0 && kind != STEP_EVICT;
 }
 
 bool step_creates(enum step_kind kind)

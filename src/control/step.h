@@ -89,6 +89,7 @@ step_resolve step_resolve_budget;
     X(RESIZE_POD, "resize-pod", "PATCH", KUBE_STRATEGIC, true, step_stamp_none, step_resolve_resize)         \
     X(RESERVE, "reserve", "PATCH", KUBE_MERGE, true, step_stamp_none, step_resolve_budget)                   \
     X(UNRESERVE, "unreserve", "PATCH", KUBE_MERGE, true, step_stamp_none, step_resolve_budget)               \
+    X(EVICT, "evict", "POST", KUBE_JSON, true, step_stamp_none, step_resolve_delete)                         \
     X(BLOCK, "block", "PATCH", KUBE_MERGE, true, step_stamp_annotation, step_resolve_patch)
 
 #define KUBE_JSON "application/json"
@@ -118,7 +119,8 @@ step_resolve step_resolve_budget;
     X("resume")                                                                                              \
     X("partition")                                                                                           \
     X("delete")                                                                                              \
-    X("edit")
+    X("edit")                                                                                                \
+    X("replace")
 #define OPERATION_OUTCOMES(X)                                                                                \
     X("completed")                                                                                           \
     X("failed")                                                                                              \

@@ -10,12 +10,10 @@
 export XDG_STATE_HOME=$state/xdg
 db=redis kind=neoset
 
-# A command that fails ends the script without a failed check.
-keep_logs_unless_reported() {
-    [ -n "${reported:-}" ] || failed=1
-    keep_logs_of_failure
-}
-finish() { reported=yes && report; }
+# A filter for install_example. The StatefulSet has the same pods, which hand over when they are stopped.
+# minReadySeconds stands in for afterUpdate.
+# shellcheck disable=SC2034 # for the scripts that source this
+as_statefulset='.apiVersion = "apps/v1" | .kind = "StatefulSet" | del(.spec.hooks, .spec.updateStrategy) | .spec.minReadySeconds = 5'
 
 start_databases() { # DATABASE...
     local name archives
@@ -37,20 +35,21 @@ start_databases() { # DATABASE...
     start_controller
 }
 
-# The directories belong to root, as a new cloud volume does.
-create_volumes() {
-    local ordinal
+# The directories belong to root, as a new cloud volume does, and every node can mount them.
+create_volumes() { # CLASS
+    local ordinal name
     for ordinal in 0 1 2; do
-        mkdir -m 0755 "$state/$ns-$ordinal"
+        name=$ns-$ordinal${1:+-$1}
+        mkdir -m 0755 "$state/$name"
         k create -f - <<END
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: $ns-$ordinal}
+metadata: {name: $name}
 spec:
   capacity: {storage: 1Gi}
   accessModes: [ReadWriteOnce]
-  claimRef: {namespace: $ns, name: data-$db-$ordinal}
-  local: {path: $state/$ns-$ordinal}
+  storageClassName: "$1"
+  local: {path: $state/$name}
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
 END
     done
@@ -62,7 +61,7 @@ install_example() { # NAMESPACE [JQ_FILTER for the NeoSet]
     ns=$1
     k create namespace "$ns"
     k label namespace "$ns" pod-security.kubernetes.io/enforce=restricted
-    create_volumes
+    create_volumes ''
     in_network bash -ec "$(sed -n 's/^#   //p' "$file") --namespace $ns"
     if [ $# = 1 ]; then
         k apply -f "$file"

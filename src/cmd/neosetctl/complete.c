@@ -94,6 +94,8 @@ static bool takes(const struct options *options, enum kube_resource resource)
     const char *command = option_command_name(options);
     if (str_equal(command, "settle"))
         return true;
+    if (str_equal(command, "replace"))
+        return resource == KUBE_POD;
     if (resource == KUBE_GITLABCORE)
         return str_equal(command, "status") || str_equal(command, "why");
     return resource == (adopts(options) ? KUBE_STATEFULSET : KUBE_NEOSET);
@@ -114,6 +116,8 @@ static void add_arguments(const struct options *options, const char *word, struc
             add_names(options, resource, prefix, completions);
     } else if (adopts(options)) {
         add_names(options, KUBE_STATEFULSET, "statefulset/", completions);
+    } else if (str_equal(command, "replace")) {
+        add_names(options, KUBE_POD, "", completions);
     } else if (!str_equal(command, "settle")) {
         add_names(options, KUBE_NEOSET, "", completions);
     }

@@ -14,6 +14,7 @@ enum {
     INDEX_RESUME,
     INDEX_RESTART,
     INDEX_SET_IMAGE,
+    INDEX_REPLACE,
     INDEX_ADOPT,
     INDEX_CONVERT,
     INDEX_CONTINUE,
@@ -116,6 +117,19 @@ static const struct option_command commands[] = {
                              "Update your manifest too, or the next deployment restores the old image.",
                          .arguments_min = 2,
                          .arguments_max = OPTION_ARGUMENTS_MAX - 2},
+    [INDEX_REPLACE] =
+        {.name = "replace",
+         .arguments = "POD",
+         .help = "delete one pod's data and give it new volumes",
+         .more =
+             "For a dead local disk, another StorageClass or a smaller size. Deletes the pod's PVCs, evicts "
+             "the pod, and waits until neoset-controller has recreated both and the pod is available. The "
+             "database must copy the data from its other pods. This cannot be undone, so the command shows "
+             "what it deletes and asks for the pod's name.\nIt refuses the primary, the only replica, a pod "
+             "on a node that is not Ready, and any pod while a rollout is in progress or another pod is "
+             "unavailable. If interrupted, rerun the command to resume.",
+         .arguments_min = 1,
+         .arguments_max = 1},
     [INDEX_ADOPT] =
         {.name = "adopt",
          .arguments = "statefulset/NAME",
@@ -281,7 +295,7 @@ static const struct option_spec specs[] = {
      .help = "show what would be done without writing anything",
      .true_word = "server",
      .false_word = "none",
-     .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE)},
+     .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE) | OF(REPLACE)},
     {.name = "undo", .help = "turn the NeoSet NAME into a StatefulSet", .commands = OF(ADOPT)},
     {.name = "patch",
      .letter = 'p',
@@ -318,7 +332,12 @@ static const struct option_spec specs[] = {
      .help = "image pull Secret in the Job's namespace",
      .commands = OF(RESIZE_JOB),
      .repeats = true},
-    {.name = "yes", .help = "do not ask for confirmation", .commands = OF(ADOPT)},
+    {.name = "yes", .help = "do not ask for confirmation", .commands = OF(ADOPT) | OF(REPLACE)},
+    {.name = "timeout",
+     .value = "TIME",
+     .help = "stop after this long; rerun the command to resume",
+     .fallback = "1h",
+     .commands = OF(REPLACE)},
     {.name = "timeout",
      .value = "TIME",
      .help = "stop after this long; rerun the command to resume",
@@ -401,6 +420,9 @@ static const struct option_example examples[] = {
     {"resume", "Resume a rollout", "neosetctl resume mysql -n prod"},
     {"restart", "Restart the pods and watch", "neosetctl restart mysql && neosetctl status mysql -w"},
     {"set image", "Roll out a new image", "neosetctl set image mysql mysql=mysql:8.4"},
+    {"replace", "Show what would be deleted, and check it", "neosetctl replace db-2 -n prod --dry-run"},
+    {"replace", "Give two replicas new volumes, one after the other",
+     "neosetctl replace db-2 --yes && neosetctl replace db-1 --yes"},
     {"adopt", "Preview the steps, then print the NeoSet manifest",
      "neosetctl adopt statefulset/db --dry-run && neosetctl adopt statefulset/db --dry-run -o yaml"},
     {"adopt", "Convert a StatefulSet, then restore it",
@@ -443,7 +465,7 @@ static const struct option_example examples[] = {
 #define THAT_MAY_BE_REFUSED                                                                                  \
     (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(RESTART) | OF(SET_IMAGE) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) |  \
      OF(RESIZE_JOB) | OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER) |     \
-     OF(CONVERT) | OF(PLAN))
+     OF(CONVERT) | OF(PLAN) | OF(REPLACE))
 
 static const struct option_exit exits[] = {
     {NEOSETCTL_EXIT_DONE, "success", 0},

@@ -122,7 +122,7 @@ static void take_answer(struct flight *flight, const struct kube_answer *answer)
     struct response_target target = flight_target(flight);
     target.uid = flight->uid;
     target.subresource = flight->subresource;
-    target.deleted = flight->kind == STEP_DELETE;
+    target.deleted = flight->kind == STEP_DELETE || flight->kind == STEP_EVICT;
     note_foreign(flight, answer, &target);
     switch (response_classify(flight->kind, &target, answer)) {
     case RESPONSE_APPLIED:

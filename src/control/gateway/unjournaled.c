@@ -26,6 +26,7 @@ struct unjournaled_call {
     kube_done *done;
     void *context;
     bool asks_leader;
+    bool evicts; /* the response is a Status */
     enum kube_resource resource;
     char *namespace;
     char *name;
@@ -153,8 +154,11 @@ static bool may_leave(void *context)
  * an acquired Lease or a successful dry run. */
 static void tell(const struct unjournaled_call *call, const struct kube_answer *answer)
 {
-    struct response_target target = {
-        .resource = call->resource, .namespace = call->namespace, .name = call->name, .uid = call->uid};
+    struct response_target target = {.resource = call->resource,
+                                     .namespace = call->namespace,
+                                     .name = call->name,
+                                     .uid = call->uid,
+                                     .deleted = call->evicts};
     if (!response_is_foreign(answer, &target)) {
         call->done(call->context, answer);
         return;
@@ -211,6 +215,7 @@ void unjournaled_write(struct unjournaled *unjournaled, const struct unjournaled
     call->namespace = xstrdup_or_null(request->namespace);
     call->name = xstrdup_or_null(name);
     call->uid = xstrdup_or_null(kube_object_uid(request->body));
+    call->evicts = str_equal(request->subresource, "eviction");
     call->asks_leader = request->kind == UNJOURNALED_STATUS || request->kind == UNJOURNALED_EVENT;
     DL_APPEND(unjournaled->calls, call);
     unjournaled->counts[request->kind]++;

@@ -50,11 +50,12 @@ struct set_view {
 
     /* Set by the caller if it knows them; see cmd/neosetctl/status/leader.h. */
     bool is_led;
-    const char *away, *away_next; /* why no controller leads, and what to run; or NULL */
-    const char *away_journal;     /* the journal ID of the last leader, or NULL */
-    const char *leader_conflict;  /* a warning that several controllers lead, or NULL */
-    int64_t seen_us;              /* when the last leader renewed its Lease, or 0 */
-    const char *recreates;        /* why pods are recreated instead of patched, or NULL */
+    const char *away, *away_next;  /* why no controller leads, and what to run; or NULL */
+    const char *away_journal;      /* the journal ID of the last leader, or NULL */
+    const char *leader_conflict;   /* a warning that several controllers lead, or NULL */
+    int64_t seen_us;               /* when the last leader renewed its Lease, or 0 */
+    const char *recreates;         /* why pods are recreated instead of patched, or NULL */
+    const cJSON *differing_claims; /* see replacement_differences(); or NULL */
 };
 void set_view_make(const cJSON *object, struct set_view *ret);
 /* The controller has seen the newest spec. */

@@ -49,6 +49,12 @@ keep_logs_of_failure() {
         say "e2e: logs and journal are kept in $state"
     fi
 }
+# A command that fails ends the script without a failed check.
+keep_logs_unless_reported() {
+    [ -n "${reported:-}" ] || failed=1
+    keep_logs_of_failure
+}
+finish() { reported=yes && report; }
 
 # --- the controller -----------------------------------------------------------------------------------------------
 # start_controller [PROGRAM]

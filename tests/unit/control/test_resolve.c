@@ -239,7 +239,7 @@ static void every_kind_has_a_name_of_its_own(void **state)
         assert_non_null(info->resolve);
         assert_non_null(info->stamp);
         /* What holds a pod template may carry passwords: digest only. */
-        bool holds_template = strcmp(info->method, "POST") == 0 || kind == STEP_RESTORE_TEMPLATE ||
+        bool holds_template = step_posts((enum step_kind)kind) || kind == STEP_RESTORE_TEMPLATE ||
                               kind == STEP_EXTEND_SECRET || strcmp(info->content_type, KUBE_APPLY) == 0;
         assert_int_equal(info->keep_body, !holds_template);
     }
@@ -396,6 +396,10 @@ static const struct {
      "{\"kind\":\"DeleteOptions\",\"preconditions\":{\"uid\":\"u\"},\"propagationPolicy\":\"Orphan\"}",
      false},
 #undef BOTH
+    {"an eviction", STEP_EVICT,
+     "{\"deleteOptions\":{\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}}}", true},
+    {"an eviction without a version", STEP_EVICT, "{\"deleteOptions\":{\"preconditions\":{\"uid\":\"u\"}}}",
+     false},
     {"a create with its name", STEP_CREATE_POD, "{\"metadata\":{\"name\":\"mysql-4\"}}", true},
     {"a create with another name", STEP_CREATE_POD, "{\"metadata\":{\"name\":\"mysql-5\"}}", false},
     {"a create with generateName", STEP_CREATE_POD, "{\"metadata\":{\"generateName\":\"mysql-\"}}", false},

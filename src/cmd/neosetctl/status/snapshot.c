@@ -2,6 +2,7 @@
 #include "cmd/neosetctl/status/snapshot.h"
 
 #include "kube/object.h"
+#include "neoset/client/replacement.h"
 #include "neoset/model/rules/change.h"
 #include "volume/backup.h"
 
@@ -10,6 +11,7 @@ void ctl_picture_done(struct ctl_picture *picture)
     pod_views_done(&picture->pods);
     ctl_leader_done(&picture->leader);
     free(picture->recreates);
+    json_delete(picture->differing_claims);
     json_delete(picture->object);
     json_delete(picture->pod_objects);
     *picture = (struct ctl_picture){0};
@@ -83,6 +85,16 @@ static void look_at_leader(struct ctl_server *server, struct ctl_picture *pictur
     picture->set.away_next = picture->leader.next;
     picture->set.away_journal = picture->leader.journal;
     picture->set.seen_us = picture->leader.seen_us;
+}
+
+void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    if (cJSON_GetArraySize(json_path(picture->object, "spec", "volumeClaimTemplates", NULL)) == 0 ||
+        ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &claims, NULL) < 0)
+        return;
+    picture->differing_claims = replacement_differences(&picture->set, picture->object, claims);
+    picture->set.differing_claims = picture->differing_claims;
 }
 
 int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_picture *ret, struct error **err)

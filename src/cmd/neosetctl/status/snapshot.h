@@ -14,12 +14,15 @@ struct ctl_picture {
     struct pod_views pods;
     struct ctl_leader leader;
     char *recreates;
+    cJSON *differing_claims;
     int64_t at_us; /* wall clock */
 };
 
 /* Errors: those of ctl_get_set() and ctl_list(). Call ctl_picture_done() even if this fails. */
 int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_picture *ret,
                      struct error **err);
+/* Sets set.differing_claims, if the user may list PVCs. */
+void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture);
 /* The first difference between the current and update revisions that recreates pods, such as
  * "spec.containers[mysql].env changes". revisions is an array. NULL if there is none or it is unknown. The
  * caller frees the result. */

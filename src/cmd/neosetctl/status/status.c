@@ -431,6 +431,24 @@ static void add_waited_for(struct buf *text, const struct sheet_look *look, cons
         ctl_add_command(text, "hook log", pod->hook_logs);
 }
 
+static void add_differing_claims(struct buf *text, const struct sheet_look *look, const struct set_view *set)
+{
+    int count = 0;
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, set->differing_claims) {
+        CLEANUP_FREE char *line = xasprintf("%s has %s; its template has %s", json_str(claim, "name"),
+                                            json_str(claim, "has"), json_str(claim, "template"));
+        if (count < TROUBLE_MAX || look->format == SHEET_WIDE)
+            ctl_add_field(text, look, count == 0 ? "PVCs" : "", line);
+        count++;
+    }
+    CLEANUP_FREE char *more = xasprintf("... and %d more: -o wide shows each PVC", count - TROUBLE_MAX);
+    if (count > TROUBLE_MAX && look->format != SHEET_WIDE)
+        ctl_add_field(text, look, "", more);
+    if (count > 0 && !set->volumes_grow)
+        ctl_add_field(text, look, "", "`neosetctl replace POD` deletes a pod's data and gives it new PVCs");
+}
+
 static void add_summary(struct buf *text, const struct sheet_look *look, const struct set_view *set,
                         const struct pod_views *pods, int64_t now_us)
 {
@@ -464,6 +482,7 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
         ctl_add_field(text, look, "primary", primaries);
     if (set->is_paused)
         ctl_add_field(text, look, "paused", "yes: no update is started");
+    add_differing_claims(text, look, set);
     add_waited_for(text, look, set, pods, now_us);
 }
 
@@ -494,6 +513,10 @@ static void status_document(struct out *out, const struct sheet_look *look, cons
     if (set->leader_conflict) {
         buf_add_text(&out->text, ",\n \"warning\": ");
         escape_json(&out->text, set->leader_conflict);
+    }
+    if (cJSON_GetArraySize(set->differing_claims) > 0) {
+        CLEANUP_FREE char *claims = json_print(set->differing_claims);
+        buf_addf(&out->text, ",\n \"differing_pvcs\": %s", claims);
     }
     buf_add_text(&out->text, "}\n");
 }

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What the files of `neosetctl replace` share. */
+#pragma once
+
+#include "cli/out.h"
+#include "cmd/neosetctl/session.h"
+#include "cmd/neosetctl/status/leader.h"
+#include "neoset/client/replacement.h"
+
+struct replace {
+    struct ctl_server *server;
+    struct ctl_session session;
+    struct out *out;
+    const char *pod;
+    char *set_name;
+    /* The UIDs of the NeoSet and of the PVCs to delete, as the operation's `from`. New PVCs have the same
+     * names, so only this keeps a rerun from deleting them too. */
+    char *old_uids;
+    bool is_resumed; /* old_uids is from the journal */
+    char *last_wait; /* printed only when it changes */
+    bool has_written;
+
+    /* The last read. */
+    cJSON *object, *pods, *claims, *node;
+    struct ctl_leader leader;
+    struct set_view set;
+    struct replacement seen;
+};
+
+/* read.c */
+int replace_read(struct replace *replace, struct error **err);
+void replace_forget(struct replace *replace);
+/* Sets old_uids: those of an unfinished replacement in the user's journal, or else the current ones. */
+int replace_find_old_uids(struct replace *replace, struct error **err);
+const cJSON *replace_templates(const struct replace *replace);
+/* The pod's PVC of this template if it is one of old_uids, else NULL. */
+const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template);
+/* An old PVC that is not terminating yet, or NULL. */
+const cJSON *replace_claim_to_delete(const struct replace *replace);
+/* The pod, if it is on a node and so keeps an old PVC from going; else NULL. */
+const cJSON *replace_pod_to_evict(const struct replace *replace);
+/* A cluster-scoped resource of the core API. */
+enum kube_resource replace_core_resource(const char *kind, const char *plural);
+
+/* preview.c */
+void replace_say(struct replace *replace, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Prints what would be deleted and created, and checks it with server-side dry runs. */
+int replace_preview(struct replace *replace, struct error **err);
+/* A server-side dry run. -ERROR_REFUSED if a PodDisruptionBudget forbids the eviction now. */
+int replace_try_eviction(struct replace *replace, const cJSON *pod, struct error **err);

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the cluster and the user's journal, and says how far the replacement is. */
+#include "cmd/neosetctl/replace/internal.h"
+
+#include "journal/reader.h"
+#include "kube/object.h"
+
+enum kube_resource replace_core_resource(const char *kind, const char *plural)
+{
+    struct kube_resource_info info = {.kind = kind, .group = "", .version = "v1", .plural = plural};
+    enum kube_resource resource = KUBE_POD;
+    ENSURE(kube_resource_intern(&info, &resource) == 0);
+    return resource;
+}
+
+void replace_forget(struct replace *replace)
+{
+    json_delete(STEAL(replace->object));
+    json_delete(STEAL(replace->pods));
+    json_delete(STEAL(replace->claims));
+    json_delete(STEAL(replace->node));
+    ctl_leader_done(&replace->leader);
+}
+
+static const char *node_of(const cJSON *pod)
+{
+    const char *node = json_path_str(pod, "spec", "nodeName", NULL);
+    return node && *node ? node : NULL;
+}
+
+int replace_read(struct replace *replace, struct error **err)
+{
+    struct ctl_server *server = replace->server;
+    replace_forget(replace);
+    ctl_leader_read(server, &replace->leader);
+    int r = ctl_get_set(server, replace->set_name, &replace->object, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &replace->claims, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_POD, server->namespace, NULL, "pods", &replace->pods, err);
+    if (r < 0)
+        return r;
+    const char *node = node_of(kube_object_find(replace->pods, replace->pod));
+    if (node) {
+        CLEANUP_FREE char *path = kube_path(replace_core_resource("Node", "nodes"), NULL, node, NULL);
+        (void)ctl_get(server, path, "the node", &replace->node, NULL);
+    }
+    set_view_make(replace->object, &replace->set);
+    replace->set.away = replace->leader.away;
+    replace->seen = (struct replacement){.set = &replace->set,
+                                         .object = replace->object,
+                                         .pods = replace->pods,
+                                         .claims = replace->claims,
+                                         .name = replace->pod,
+                                         .node = replace->node,
+                                         .now_us = env_wall_us(server->env)};
+    return 0;
+}
+
+/* --- the old PVCs --------------------------------------------------------------------------------------- */
+
+const cJSON *replace_templates(const struct replace *replace)
+{
+    return json_path(replace->object, "spec", "volumeClaimTemplates", NULL);
+}
+
+static const cJSON *find_claim(const struct replace *replace, const cJSON *template)
+{
+    CLEANUP_FREE char *name = replacement_claim_name(template, replace->pod);
+    return kube_object_find(replace->claims, name);
+}
+
+static bool lists_uid(const char *uids, const cJSON *object)
+{
+    CLEANUP_FREE char *word = xasprintf(" %s ", kube_object_uid(object) ? kube_object_uid(object) : "-");
+    CLEANUP_FREE char *words = xasprintf("%s ", uids);
+    return strstr(words, word) != NULL;
+}
+
+const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template)
+{
+    const cJSON *claim = find_claim(replace, template);
+    return claim && lists_uid(replace->old_uids, claim) ? claim : NULL;
+}
+
+const cJSON *replace_claim_to_delete(const struct replace *replace)
+{
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        const cJSON *claim = replace_old_claim(replace, template);
+        if (claim && !kube_object_is_deleting(claim))
+            return claim;
+    }
+    return NULL;
+}
+
+const cJSON *replace_pod_to_evict(const struct replace *replace)
+{
+    const cJSON *pod = kube_object_find(replace->pods, replace->pod), *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace))
+        if (replace_old_claim(replace, template) && node_of(pod) && !kube_object_is_deleting(pod))
+            return pod;
+    return NULL;
+}
+
+static bool take_operation(void *context, const struct journal_operation_record *operation)
+{
+    struct replace *replace = context;
+    /* The NeoSet's UID tells it from one of the same name, as in another cluster. */
+    if (str_equal(operation->go_to, replace->pod) && operation->come_from &&
+        lists_uid(operation->come_from, replace->object))
+        str_replace(&replace->old_uids, operation->come_from);
+    return true;
+}
+
+static int read_journal(struct replace *replace, struct error **err)
+{
+    CLEANUP_FREE char *path = ctl_session_find_journal();
+    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+    CLEANUP_ERROR struct error *own = NULL;
+    int r = path ? journal_reader_open(path, &reader, &own) : -ERROR_NOT_FOUND;
+    if (r == -ERROR_NOT_FOUND)
+        return 0;
+    struct journal_operation_filter filter = {.kind = "replace",
+                                              .object = kube_resource_info(KUBE_NEOSET)->kind,
+                                              .namespace = replace->server->namespace,
+                                              .outcome = "open"};
+    if (r == 0)
+        r = journal_read_operations(reader, &filter, take_operation, replace, &own);
+    return r < 0 ? ctl_session_journal_unusable(own, err) : 0;
+}
+
+/* Another run has deleted the new PVC, or it never got a volume and the template was corrected. */
+static bool needs_replacing_again(const cJSON *claim, const cJSON *template)
+{
+    return kube_object_is_deleting(claim) ||
+           (!json_path_str(claim, "spec", "volumeName", NULL) && replacement_claim_differs(claim, template));
+}
+
+int replace_find_old_uids(struct replace *replace, struct error **err)
+{
+    int r = read_journal(replace, err);
+    struct buf uids = BUF_INIT(SIZE_MAX);
+    buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
+    bool is_stale = false;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        const cJSON *claim = find_claim(replace, template);
+        if (kube_object_uid(claim))
+            buf_addf(&uids, " %s", kube_object_uid(claim));
+        is_stale = is_stale || (replace->old_uids && claim && !lists_uid(replace->old_uids, claim) &&
+                                needs_replacing_again(claim, template));
+    }
+    CLEANUP_FREE char *current = buf_take(&uids);
+    replace->is_resumed = replace->old_uids && !is_stale;
+    if (!replace->is_resumed)
+        str_replace(&replace->old_uids, current);
+    return r;
+}

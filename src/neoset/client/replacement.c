@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/client/replacement.h"
+
+#include "base/time_text.h"
+#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/selector.h"
+
+static const cJSON *templates_of(const cJSON *object)
+{
+    return json_path(object, "spec", "volumeClaimTemplates", NULL);
+}
+
+char *replacement_claim_name(const cJSON *template, const char *pod)
+{
+    return xasprintf("%s-%s", kube_object_name(template) ? kube_object_name(template) : "", pod);
+}
+
+static const cJSON *find_claim(const cJSON *claims, const cJSON *template, const char *pod)
+{
+    CLEANUP_FREE char *name = replacement_claim_name(template, pod);
+    return kube_object_find(claims, name);
+}
+
+/* --- differences ---------------------------------------------------------------------------------------- */
+
+/* The deprecated annotation overrides the field. */
+static const char *class_of(const cJSON *claim)
+{
+    const char *annotated = kube_object_annotation(claim, "volume.beta.kubernetes.io/storage-class");
+    return annotated ? annotated : json_path_str(claim, "spec", "storageClassName", NULL);
+}
+
+static const cJSON *request_of(const cJSON *claim)
+{
+    return json_path(claim, "spec", "resources", "requests", "storage", NULL);
+}
+
+char *replacement_describe_claim(const cJSON *claim)
+{
+    struct quantity size = {0};
+    CLEANUP_FREE char *text = NULL;
+    (void)quantity_read(request_of(claim), &size, &text, NULL);
+    const char *class = class_of(claim);
+    if (!class)
+        return xstrdup(text ? text : "no size");
+    return xasprintf("%s%s, %s", *class ? "class " : "no class", class, text ? text : "no size");
+}
+
+bool replacement_claim_differs(const cJSON *claim, const cJSON *template)
+{
+    struct quantity has = {0}, wanted = {0};
+    CLEANUP_FREE char *has_text = NULL, *wanted_text = NULL;
+    (void)quantity_read(request_of(claim), &has, &has_text, NULL);
+    (void)quantity_read(request_of(template), &wanted, &wanted_text, NULL);
+    return quantity_compare(&has, &wanted) != 0 ||
+           (class_of(template) && !str_equal(class_of(template), class_of(claim) ? class_of(claim) : ""));
+}
+
+/* The end of a PVC's name, if it is that of a desired pod and the start is the template's. */
+static const char *pod_of_claim(const struct set_view *set, const cJSON *claim, const cJSON *template)
+{
+    CLEANUP_FREE char *prefix = replacement_claim_name(template, "");
+    const char *name = kube_object_name(claim);
+    if (!name || !str_starts_with(name, prefix))
+        return NULL;
+    const char *pod = name + strlen(prefix);
+    size_t length = 0;
+    int ordinal = -1;
+    bool is_ours = neoset_split_pod_name(pod, &length, &ordinal) && length == strlen(set->name) &&
+                   str_starts_with(pod, set->name) && spec_has_ordinal(&set->spec, ordinal);
+    return is_ours ? pod : NULL;
+}
+
+cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims)
+{
+    cJSON *differences = json_new_array();
+    const cJSON *claim = NULL, *template = NULL;
+    cJSON_ArrayForEach (claim, claims) {
+        cJSON_ArrayForEach (template, templates_of(object)) {
+            const char *pod = pod_of_claim(set, claim, template);
+            if (!pod || !replacement_claim_differs(claim, template))
+                continue;
+            CLEANUP_FREE char *has = replacement_describe_claim(claim);
+            CLEANUP_FREE char *wanted = replacement_describe_claim(template);
+            cJSON *item = json_new_object();
+            json_add_str(item, "name", kube_object_name(claim));
+            json_add_str(item, "pod", pod);
+            json_add_str(item, "has", has);
+            json_add_str(item, "template", wanted);
+            json_append_item(differences, item);
+        }
+    }
+    return differences;
+}
+
+/* --- pods ----------------------------------------------------------------------------------------------- */
+
+static const cJSON *find_pod(const struct replacement *replacement, const char *name)
+{
+    const cJSON *pod = kube_object_find(replacement->pods, name);
+    return pod && kube_object_is_controlled_by(pod, replacement->set->uid) ? pod : NULL;
+}
+
+static const char *node_of(const cJSON *pod)
+{
+    const char *node = json_path_str(pod, "spec", "nodeName", NULL);
+    return node && *node ? node : NULL;
+}
+
+static int ordinal_of(const char *pod)
+{
+    size_t length = 0;
+    int ordinal = -1;
+    return neoset_split_pod_name(pod, &length, &ordinal) ? ordinal : -1;
+}
+
+static bool is_primary(const struct set_view *set, const cJSON *pod)
+{
+    return pod && set->spec.has_primary &&
+           selector_matches(set->primary_selector, json_path(pod, "metadata", "labels", NULL));
+}
+
+static bool mounts(const cJSON *pod, const char *claim)
+{
+    const cJSON *volume = NULL;
+    cJSON_ArrayForEach (volume, json_path(pod, "spec", "volumes", NULL))
+        if (str_equal(json_path_str(volume, "persistentVolumeClaim", "claimName", NULL), claim))
+            return true;
+    return false;
+}
+
+char *replacement_unavailable(const struct replacement *replacement, const char *pod)
+{
+    const struct set_view *set = replacement->set;
+    const cJSON *object = find_pod(replacement, pod);
+    if (!object || kube_object_is_deleting(object))
+        return xstrdup(object ? "is terminating" : "does not exist");
+    if (!kube_object_condition_is_true(object, "Ready"))
+        return xstrdup(node_of(object) ? "is not Ready" : "is not scheduled");
+    struct hook_runs runs = {0};
+    hook_runs_read(&runs, json_get(set->status, "hooks"));
+    const struct hook_run *run = hook_runs_find(&runs, ordinal_of(pod), HOOK_AFTER_UPDATE);
+    bool owes_hook = run && run->state != HOOK_SUCCEEDED;
+    hook_runs_done(&runs);
+    if (owes_hook)
+        return xstrdup("has not passed its afterUpdate hook");
+    const char *since = json_str(kube_object_condition(object, "Ready"), "lastTransitionTime");
+    int64_t since_us = 0;
+    if (set->spec.min_ready_seconds > 0 && since && time_parse_rfc3339(since, &since_us, NULL) == 0 &&
+        replacement->now_us < since_us + (set->spec.min_ready_seconds * US_PER_S))
+        return xstrdup("has not been Ready for minReadySeconds");
+    return NULL;
+}
+
+/* Without the Node, the pod shows it: the node controller sets Ready False and leaves the other conditions,
+ * and no kubelet ends a deletion. */
+static bool is_on_lost_node(const struct replacement *replacement, const cJSON *pod)
+{
+    if (!node_of(pod))
+        return false;
+    if (replacement->node)
+        return !kube_object_condition_is_true(replacement->node, "Ready");
+    if (kube_object_is_deleting(pod) && replacement->now_us > kube_object_deleting_us(pod) + 30 * US_PER_S)
+        return true;
+    const cJSON *gate = NULL;
+    cJSON_ArrayForEach (gate, json_path(pod, "spec", "readinessGates", NULL))
+        if (!kube_object_condition_is_true(pod, json_str(gate, "conditionType")))
+            return false;
+    return kube_object_condition_is_true(pod, "ContainersReady") &&
+           !kube_object_condition_is_true(pod, "Ready");
+}
+
+/* --- refusals ------------------------------------------------------------------------------------------- */
+
+static char *refuse_set(const struct replacement *replacement)
+{
+    const struct set_view *set = replacement->set;
+    if (set->is_deleting)
+        return xasprintf("NeoSet %s is being deleted, so nothing would recreate the pod", set->name);
+    if (cJSON_GetArraySize(templates_of(replacement->object)) == 0)
+        return xasprintf("NeoSet %s has no volumeClaimTemplates. To recreate the pod, delete it", set->name);
+    if (!spec_has_ordinal(&set->spec, ordinal_of(replacement->name)))
+        return xasprintf("it is not one of the %d replicas of NeoSet %s", set->spec.replicas, set->name);
+    if (set->desired < 2)
+        return xstrdup("it is the only replica, so it holds the only copy of the data. Scale up first");
+    if (set->is_adopting)
+        return xasprintf("the adoption of StatefulSet %s is unfinished: run `neosetctl continue -n %s`",
+                         set->name, set->namespace);
+    return NULL;
+}
+
+static char *refuse_controller(const struct replacement *replacement)
+{
+    const struct set_view *set = replacement->set;
+    if (set->away)
+        return xasprintf("no neoset-controller is active to recreate it: %s", set->away);
+    if (!set_view_is_observed(set))
+        return xstrdup("neoset-controller has not seen the NeoSet's newest spec. Check that it runs, and try "
+                       "again");
+    if (set->is_invalid || set->lacks_room)
+        return xasprintf("the NeoSet is stalled: %s", set->message);
+    if (str_equal(json_str(kube_object_condition(replacement->object, "VolumesConverged"), "reason"),
+                  "ShrinkRefused"))
+        return xstrdup("a claim template requests less than its volumes have, and a new PVC would get the "
+                       "old size. Set spec.newVolumesMayBeSmaller: true, or restore the size");
+    return NULL;
+}
+
+/* A pod whose volume is lost holds up a rollout for good. While that is paused, replacing a pod that runs
+ * nowhere takes nothing down. */
+static char *refuse_rollout(const struct replacement *replacement)
+{
+    const struct set_view *set = replacement->set;
+    if (!set->is_rolling && !set->template_waits)
+        return NULL;
+    const cJSON *pod = find_pod(replacement, replacement->name);
+    if (node_of(pod))
+        return xasprintf("a rollout is in progress. Finish or undo it first: neosetctl status %s -n %s",
+                         set->name, set->namespace);
+    return set->is_paused ? NULL
+                          : xasprintf("a rollout is in progress. If it waits for this pod, which has no "
+                                      "node, pause it first: neosetctl pause %s -n %s",
+                                      set->name, set->namespace);
+}
+
+static char *refuse_pod(const struct replacement *replacement)
+{
+    const cJSON *pod = kube_object_find(replacement->pods, replacement->name);
+    if (pod && !find_pod(replacement, replacement->name))
+        return xasprintf("it does not belong to NeoSet %s", replacement->set->name);
+    if (is_primary(replacement->set, pod))
+        return xstrdup("it is labelled as the primary, and may hold the only copy of the last writes. Switch "
+                       "over to another pod first");
+    if (is_on_lost_node(replacement, pod))
+        return xasprintf("its node %s is not Ready, so the pod may still run. Bring the node back or, once "
+                         "it is certainly off: kubectl taint node %s "
+                         "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
+                         node_of(pod), node_of(pod));
+    return NULL;
+}
+
+static char *refuse_other(const struct replacement *replacement, const char *pod)
+{
+    const struct set_view *set = replacement->set;
+    CLEANUP_FREE char *why = replacement_unavailable(replacement, pod);
+    if (why)
+        return xasprintf("%s %s, and every other pod must be available: neosetctl why %s -n %s", pod, why,
+                         set->name, set->namespace);
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, templates_of(replacement->object)) {
+        const cJSON *claim = find_claim(replacement->claims, template, pod);
+        if (kube_object_is_deleting(claim))
+            return xasprintf("the PVC %s is being deleted too. Finish that first: neosetctl replace %s -n %s",
+                             kube_object_name(claim), pod, set->namespace);
+    }
+    return NULL;
+}
+
+static char *refuse_others(const struct replacement *replacement)
+{
+    const struct set_view *set = replacement->set;
+    bool has_primary = false;
+    for (int index = 0; index < set->spec.replicas; index++) {
+        CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, set->spec.start + index);
+        if (str_equal(pod, replacement->name))
+            continue;
+        char *refusal = refuse_other(replacement, pod);
+        if (refusal)
+            return refusal;
+        has_primary = has_primary || is_primary(set, find_pod(replacement, pod));
+    }
+    if (set->spec.has_primary && !has_primary)
+        return xstrdup("no other pod is labelled as the primary, so this one may hold the newest data. Wait "
+                       "for a failover, or promote another pod");
+    return NULL;
+}
+
+/* A name is no proof that the PVC is this pod's, and a deletion cannot be undone. */
+static char *refuse_claim(const struct replacement *replacement, const cJSON *claim)
+{
+    const char *name = kube_object_name(claim);
+    const cJSON *pod = find_pod(replacement, replacement->name), *other = NULL, *owner = NULL;
+    if (pod && !mounts(pod, name))
+        return xasprintf("it does not mount the PVC %s, so its data is elsewhere", name);
+    cJSON_ArrayForEach (other, replacement->pods)
+        if (other != pod && mounts(other, name))
+            return xasprintf("the pod %s mounts the PVC %s too. Remove that pod first",
+                             kube_object_name(other), name);
+    cJSON_ArrayForEach (owner, json_path(claim, "metadata", "ownerReferences", NULL)) {
+        const char *kind = json_str(owner, "kind");
+        if (!str_equal(json_str(owner, "uid"), replacement->set->uid) &&
+            (json_bool_or(owner, "controller", false) || str_equal(kind, "NeoSet") ||
+             str_equal(kind, "StatefulSet")))
+            return xasprintf("the PVC %s belongs to %s %s", name, kind, json_str(owner, "name"));
+    }
+    const cJSON *labels = json_path(replacement->object, "spec", "selector", "matchLabels", NULL);
+    const cJSON *label = NULL;
+    cJSON_ArrayForEach (label, labels)
+        if (cJSON_IsString(label) &&
+            !str_equal(json_path_str(claim, "metadata", "labels", label->string, NULL), label->valuestring))
+            return xasprintf("the PVC %s lacks the NeoSet's labels, so it may be another workload's. If it "
+                             "is this pod's: kubectl label pvc %s -n %s --overwrite %s=%s",
+                             name, name, replacement->set->namespace, label->string, label->valuestring);
+    if (!pod && cJSON_GetArraySize(labels) == 0 && !kube_object_is_deleting(claim))
+        return xasprintf("neither a pod nor a label shows that the PVC %s is the NeoSet's", name);
+    return NULL;
+}
+
+static char *refuse_claims(const struct replacement *replacement)
+{
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, templates_of(replacement->object)) {
+        const char *volume = json_path_str(template, "spec", "volumeName", NULL);
+        if (volume && *volume)
+            return xasprintf("claim template %s names the PersistentVolume %s, so no new PVC could be bound",
+                             kube_object_name(template), volume);
+        const cJSON *claim = find_claim(replacement->claims, template, replacement->name);
+        char *refusal = claim ? refuse_claim(replacement, claim) : NULL;
+        if (refusal)
+            return refusal;
+    }
+    return NULL;
+}
+
+char *replacement_refusal(const struct replacement *replacement)
+{
+    static char *(*const checks[])(const struct replacement *) = {
+        refuse_set, refuse_controller, refuse_pod, refuse_rollout, refuse_others, refuse_claims};
+    char *refusal = NULL;
+    for (size_t i = 0; !refusal && i < ARRAY_SIZE(checks); i++)
+        refusal = checks[i](replacement);
+    return refusal;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The rules of `neosetctl replace`: when a pod's PVCs may be deleted, and which PVCs differ from their
+ * template. No I/O and no clock. Every `char *` is a sentence or phrase that the caller frees. */
+#pragma once
+
+#include "neoset/client/view.h"
+
+/* What was read from the API server. All of it is borrowed. */
+struct replacement {
+    const struct set_view *set;
+    const cJSON *object; /* the NeoSet */
+    const cJSON *pods;   /* every pod of the namespace */
+    const cJSON *claims; /* every PVC of the namespace */
+    const char *name;    /* of the pod, which may be missing */
+    const cJSON *node;   /* the pod's Node; NULL if it has none, or the user may not get it */
+    int64_t now_us;
+};
+
+/* "<template>-<pod>" */
+char *replacement_claim_name(const cJSON *template, const char *pod);
+/* Why neither a PVC may be deleted nor the pod evicted now, with the remedy. NULL if they may. */
+char *replacement_refusal(const struct replacement *replacement);
+/* Why a pod of the NeoSet is not available, such as "is not Ready". NULL if it is. */
+char *replacement_unavailable(const struct replacement *replacement, const char *pod);
+
+/* "class slow, 4Gi", for a PVC or a claim template. */
+char *replacement_describe_claim(const cJSON *claim);
+/* The PVC has another StorageClass or storage request. A template without a class accepts any. */
+bool replacement_claim_differs(const cJSON *claim, const cJSON *template);
+/* The PVCs of the desired pods that differ, as an array of {name, pod, has, template}. The caller frees it.
+ */
+cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims);

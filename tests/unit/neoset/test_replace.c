@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * When `neosetctl replace` may delete a pod's PVCs. tests/e2e/replace runs the command. */
+#include "base/time_text.h"
+#include "neoset/client/replacement.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+/* JSON with ' for ". */
+#define POD(n, role)                                                                                         \
+    "{'metadata':{'name':'db-" n "','labels':{'role':'" role "'},"                                           \
+    "'ownerReferences':[{'uid':'set','controller':true}]},"                                                  \
+    "'spec':{'nodeName':'node-" n "','volumes':[{'persistentVolumeClaim':{'claimName':'data-db-" n "'}}]},"  \
+    "'status':{'conditions':[{'type':'Ready','status':'True','lastTransitionTime':'1970-01-01T00:16:00Z'},"  \
+    "{'type':'ContainersReady','status':'True'}]}}"
+#define CLAIM_SPEC "'spec':{'storageClassName':'slow','resources':{'requests':{'storage':'4Gi'}}}"
+#define CLAIM(n) "{'metadata':{'name':'data-db-" n "','labels':{'app':'db'}}," CLAIM_SPEC "}"
+#define PODS POD("0", "primary") "," POD("1", "replica") "," POD("2", "replica")
+#define CLAIMS CLAIM("0") "," CLAIM("1") "," CLAIM("2")
+static const char healthy[] =
+    "{'set':{'metadata':{'name':'db','namespace':'shop','uid':'set','generation':2},"
+    "'spec':{'replicas':3,'selector':{'matchLabels':{'app':'db'}},"
+    "'updateStrategy':{'primary':{'selector':{'matchLabels':{'role':'primary'}}}},"
+    "'volumeClaimTemplates':[{'metadata':{'name':'data'}," CLAIM_SPEC "}]},"
+    "'status':{'observedGeneration':2,'phase':'Idle','currentRevisionName':'a','updateRevisionName':'a'}},"
+    "'pods':[" PODS "],'claims':[" CLAIMS "]}";
+
+static cJSON *parse(const char *text)
+{
+    CLEANUP_FREE char *copy = xstrdup(text);
+    for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;)
+        *quote = '"';
+    cJSON *tree = NULL;
+    assert_int_equal(json_parse(copy, strlen(copy), &tree, NULL), 0);
+    return tree;
+}
+
+/* Each member of edits sets a path, such as "pods.2.spec.nodeName". */
+static cJSON *world_with(const char *edits)
+{
+    cJSON *world = parse(healthy);
+    CLEANUP_FREE char *text = xasprintf("{%s}", edits);
+    CLEANUP_JSON cJSON *tree = parse(text);
+    const cJSON *edit = NULL;
+    cJSON_ArrayForEach (edit, tree) {
+        CLEANUP_FREE char *path = xstrdup(edit->string);
+        cJSON *parent = world;
+        char *key = path;
+        for (char *dot = NULL; (dot = strchr(key, '.')) != NULL; key = dot + 1) {
+            *dot = '\0';
+            parent = cJSON_IsArray(parent) ? cJSON_GetArrayItem(parent, *key - '0') : json_get(parent, key);
+            assert_non_null(parent);
+        }
+        json_set_item(parent, key, json_copy(edit));
+    }
+    return world;
+}
+
+#define NOT_READY(n) "'pods." n ".status.conditions.0.status':'False'"
+#define FAILING(n) NOT_READY(n) ",'pods." n ".status.conditions.1.status':'False'"
+#define UNSCHEDULED FAILING("2") ",'pods.2.spec.nodeName':''"
+#define MISSING "'pods':[" POD("0", "primary") "," POD("1", "replica") "]"
+#define ROLLING "'set.status.updateRevisionName':'b'"
+#define PAUSED "'set.spec.updateStrategy.pause':true"
+#define NO_LABELS "'set.spec.selector':{'matchExpressions':[]}"
+#define DELETED "metadata.deletionTimestamp':'1970-01-01T00:00:01Z'"
+#define HOOK(n, state)                                                                                       \
+    "'set.status.hooks':[{'ordinal':" n ",'hook':'afterUpdate','pod':'db-hook-bcdfghjklm','state':'" state   \
+    "'}]"
+#define NODE(status) "'node':{'status':{'conditions':[{'type':'Ready','status':'" status "'}]}}"
+#define CONDITION(type, reason) "'set.status.conditions':[{'type':'" type "','reason':'" reason "'}]"
+
+static void each_refusal_names_its_cause(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *edits;
+        const char *refusal; /* NULL: db-2 may be replaced */
+    } cases[] = {
+        {"", NULL},
+        {"'set." DELETED, "is being deleted"},
+        {"'set.spec.volumeClaimTemplates':[]", "no volumeClaimTemplates"},
+        {"'set.spec.replicas':2", "not one of the 2 replicas"},
+        {"'set.spec.replicas':1,'set.spec.ordinals':{'start':2}", "only replica"},
+        {"'set.metadata.annotations':{'apps.neo.io/adopts':'x'}", "adoption"},
+        {"'away':'it stopped'", "no neoset-controller is active"},
+        {"'set.metadata.generation':3", "newest spec"},
+        {CONDITION("Stalled", "InvalidSpec"), "stalled"},
+        {CONDITION("Stalled", "JournalFull"), "stalled"},
+        {CONDITION("VolumesConverged", "ShrinkRefused"), "newVolumesMayBeSmaller"},
+
+        {ROLLING, "rollout is in progress"},
+        {ROLLING "," PAUSED, "rollout is in progress"},
+        {"'set.status.phase':'RollingOut'", "rollout is in progress"},
+        {CONDITION("Progressing", "TemplatePending"), "rollout is in progress"},
+        {ROLLING "," UNSCHEDULED, "neosetctl pause db -n shop"},
+        {ROLLING "," UNSCHEDULED "," PAUSED, NULL},
+
+        {"'pods.2.metadata.ownerReferences':[]", "does not belong"},
+        {"'pods.2.metadata.labels.role':'primary'", "it is labelled as the primary"},
+        {"'pods.2.metadata.labels.role':'primary'," FAILING("2"), "it is labelled as the primary"},
+        {"'pods.2.metadata.labels.role':'primary','pods.2." DELETED, "it is labelled as the primary"},
+        {"'pods.0.metadata.labels.role':'replica'", "no other pod is labelled"},
+        {"'pods.0.metadata.labels.role':'replica'," MISSING ",'set.spec.updateStrategy':{}", NULL},
+        {FAILING("2"), NULL},
+        {UNSCHEDULED, NULL},
+        {MISSING, NULL},
+        {HOOK("2", "Failed"), NULL},
+
+        {NODE("Unknown"), "kubectl taint node node-2 node.kubernetes.io/out-of-service"},
+        {NODE("True") "," NOT_READY("2"), NULL},
+        {NOT_READY("2"), "node-2 is not Ready"},
+        {NOT_READY("2") ",'pods.2.spec.readinessGates':[{'conditionType':'other'}]", NULL},
+        {"'pods.2." DELETED, "node-2 is not Ready"},
+
+        {FAILING("0"), "db-0 is not Ready"},
+        {"'pods.1." DELETED, "db-1 is terminating"},
+        {"'set.spec.replicas':4", "db-3 does not exist"},
+        {HOOK("1", "Running"), "db-1 has not passed its afterUpdate hook"},
+        {"'set.spec.minReadySeconds':41", "db-0 has not been Ready for minReadySeconds"},
+        {"'set.spec.minReadySeconds':40", NULL},
+        {"'claims.1." DELETED, "neosetctl replace db-1 -n shop"},
+
+        {"'claims.2." DELETED, NULL},
+        {"'pods.2.spec.volumes':[]", "does not mount"},
+        {"'pods.1.spec.volumes.0.persistentVolumeClaim.claimName':'data-db-2'", "db-1 mounts the PVC"},
+        {"'claims.2.metadata.ownerReferences':[{'kind':'StatefulSet','name':'x','uid':'x'}]",
+         "StatefulSet x"},
+        {"'claims.2.metadata.ownerReferences':[{'kind':'A','name':'x','uid':'x','controller':true}]", "A x"},
+        {"'claims.2.metadata.ownerReferences':[{'kind':'NeoSet','name':'db','uid':'set'}]", NULL},
+        {"'claims.2.metadata.labels.app':'web'", "lacks the NeoSet's labels"},
+        {NO_LABELS, NULL},
+        {NO_LABELS "," MISSING, "neither a pod nor a label"},
+        {"'set.spec.volumeClaimTemplates.0.spec.volumeName':'pv'", "no new PVC could be bound"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *world = world_with(cases[i].edits);
+        struct set_view set;
+        set_view_make(json_get(world, "set"), &set);
+        set.away = json_str(world, "away");
+        struct replacement replacement = {.set = &set,
+                                          .object = json_get(world, "set"),
+                                          .pods = json_get(world, "pods"),
+                                          .claims = json_get(world, "claims"),
+                                          .node = json_get(world, "node"),
+                                          .name = "db-2",
+                                          .now_us = 1000 * US_PER_S};
+        CLEANUP_FREE char *refusal = replacement_refusal(&replacement);
+        if (cases[i].refusal ? !refusal || !strstr(refusal, cases[i].refusal) : refusal != NULL)
+            fail_msg("%s: %s", cases[i].edits, refusal ? refusal : "allowed");
+    }
+}
+
+static void assert_differences(const char *edits, const char *expected)
+{
+    CLEANUP_JSON cJSON *world = world_with(edits), *wanted = parse(expected);
+    struct set_view set;
+    set_view_make(json_get(world, "set"), &set);
+    CLEANUP_JSON cJSON *found =
+        replacement_differences(&set, json_get(world, "set"), json_get(world, "claims"));
+    CLEANUP_FREE char *found_text = json_print(found), *wanted_text = json_print(wanted);
+    assert_string_equal(found_text, wanted_text);
+}
+
+static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
+{
+    (void)state;
+    assert_differences("'claims.1.spec.resources.requests.storage':'4096Mi'", "[]");
+    assert_differences("'set.spec.volumeClaimTemplates.0.spec.storageClassName':null", "[]");
+    assert_differences("'claims.2.spec.storageClassName':'fast','set.spec.replicas':2", "[]");
+    assert_differences(
+        "'claims.1.spec.storageClassName':'fast'",
+        "[{'name':'data-db-1','pod':'db-1','has':'class fast, 4Gi','template':'class slow, 4Gi'}]");
+    assert_differences(
+        "'claims.0.spec.resources.requests.storage':'5Gi'",
+        "[{'name':'data-db-0','pod':'db-0','has':'class slow, 5Gi','template':'class slow, 4Gi'}]");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_refusal_names_its_cause),
+        cmocka_unit_test(only_a_class_or_size_of_a_desired_pod_differs),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
