@@ -154,6 +154,7 @@ spec:
               securityContext: *restricted
     beforeScaleDown: *switchover
     afterUpdate:
+      afterReplacement: true # a drain waits for it too
       template:
         spec:
           automountServiceAccountToken: false

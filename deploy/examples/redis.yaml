@@ -167,7 +167,7 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports: [{name: redis, containerPort: 6379}]
           readinessProbe: {exec: {command: [sh, /scripts/ready]}, periodSeconds: 2, timeoutSeconds: 5}
-          # Evictions run no NeoSet hook. The sleep lets a replica that is stopping too record its promotion.
+          # Evictions run no beforeUpdate. The sleep lets a replica that is stopping too record its promotion.
           lifecycle: {preStop: {exec: {command: [sh, -c, "timeout 10 sh -e /scripts/switchover localhost; sleep 2"]}}}
           securityContext: *restricted
           volumeMounts: [*scripts-mount, {name: data, mountPath: /data}]
@@ -200,6 +200,7 @@ spec:
           volumes: [*scripts]
     beforeScaleDown: *switchover
     afterUpdate:
+      afterReplacement: true # a drain waits for it too
       template:
         spec:
           automountServiceAccountToken: false

@@ -2,7 +2,7 @@
 #include "neoset/client/replacement.h"
 
 #include "base/time_text.h"
-#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/lost_node.h"
 #include "neoset/model/rules/selector.h"
 
 static const cJSON *templates_of(const cJSON *object)
@@ -152,22 +152,18 @@ char *replacement_unavailable(const struct replacement *replacement, const char 
     return NULL;
 }
 
-/* Without the Node, the pod shows it: the node controller sets Ready False and leaves the other conditions,
- * and no kubelet ends a deletion. */
 static bool is_on_lost_node(const struct replacement *replacement, const cJSON *pod)
 {
     if (!node_of(pod))
         return false;
     if (replacement->node)
         return !kube_object_condition_is_true(replacement->node, "Ready");
-    if (kube_object_is_deleting(pod) && replacement->now_us > kube_object_deleting_us(pod) + 30 * US_PER_S)
-        return true;
-    const cJSON *gate = NULL;
-    cJSON_ArrayForEach (gate, json_path(pod, "spec", "readinessGates", NULL))
-        if (!kube_object_condition_is_true(pod, json_str(gate, "conditionType")))
-            return false;
-    return kube_object_condition_is_true(pod, "ContainersReady") &&
-           !kube_object_condition_is_true(pod, "Ready");
+    struct intern *pool = intern_make();
+    struct cached_pod *cached = cached_pod_make(pool, pod);
+    bool is_lost = cached && node_lost_from_us(cached) <= replacement->now_us;
+    cached_pod_free(cached);
+    intern_free(pool);
+    return is_lost;
 }
 
 /* --- refusals ------------------------------------------------------------------------------------------- */
@@ -231,12 +227,12 @@ static char *refuse_pod(const struct replacement *replacement)
     if (is_primary(replacement->set, pod))
         return xstrdup("it is labelled as the primary, and may hold the only copy of the last writes. Switch "
                        "over to another pod first");
-    if (is_on_lost_node(replacement, pod))
-        return xasprintf("its node %s is not Ready, so the pod may still run. Bring the node back or, once "
-                         "it is certainly off: kubectl taint node %s "
-                         "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute",
-                         node_of(pod), node_of(pod));
-    return NULL;
+    if (!is_on_lost_node(replacement, pod))
+        return NULL;
+    CLEANUP_FREE char *command = node_lost_command(node_of(pod));
+    return xasprintf("its node %s is not Ready, so the pod may still run. Bring the node back or, once it is "
+                     "certainly off: %s",
+                     node_of(pod), command);
 }
 
 static char *refuse_other(const struct replacement *replacement, const char *pod)

@@ -13,9 +13,10 @@
 #define POD(n, role)                                                                                         \
     "{'metadata':{'name':'db-" n "','labels':{'role':'" role "'},"                                           \
     "'ownerReferences':[{'uid':'set','controller':true}]},"                                                  \
-    "'spec':{'nodeName':'node-" n "','volumes':[{'persistentVolumeClaim':{'claimName':'data-db-" n "'}}]},"  \
-    "'status':{'conditions':[{'type':'Ready','status':'True','lastTransitionTime':'1970-01-01T00:16:00Z'},"  \
-    "{'type':'ContainersReady','status':'True'}]}}"
+    "'spec':{'containers':[{'name':'db'}],"                                                                  \
+    "'nodeName':'node-" n "','volumes':[{'persistentVolumeClaim':{'claimName':'data-db-" n "'}}]},"          \
+    "'status':{'conditions':[{'type':'Ready','status':'True','lastTransitionTime':'1970-01-01T00:16:00Z'}]," \
+    "'containerStatuses':[{'name':'db','ready':true}]}}"
 #define CLAIM_SPEC "'spec':{'storageClassName':'slow','resources':{'requests':{'storage':'4Gi'}}}"
 #define CLAIM(n) "{'metadata':{'name':'data-db-" n "','labels':{'app':'db'}}," CLAIM_SPEC "}"
 #define PODS POD("0", "primary") "," POD("1", "replica") "," POD("2", "replica")
@@ -60,7 +61,7 @@ static cJSON *world_with(const char *edits)
 }
 
 #define NOT_READY(n) "'pods." n ".status.conditions.0.status':'False'"
-#define FAILING(n) NOT_READY(n) ",'pods." n ".status.conditions.1.status':'False'"
+#define FAILING(n) NOT_READY(n) ",'pods." n ".status.conditions.0.reason':'ContainersNotReady'"
 #define UNSCHEDULED FAILING("2") ",'pods.2.spec.nodeName':''"
 #define MISSING "'pods':[" POD("0", "primary") "," POD("1", "replica") "]"
 #define ROLLING "'set.status.updateRevisionName':'b'"
@@ -113,7 +114,7 @@ static void each_refusal_names_its_cause(void **state)
         {NODE("Unknown"), "kubectl taint node node-2 node.kubernetes.io/out-of-service"},
         {NODE("True") "," NOT_READY("2"), NULL},
         {NOT_READY("2"), "node-2 is not Ready"},
-        {NOT_READY("2") ",'pods.2.spec.readinessGates':[{'conditionType':'other'}]", NULL},
+        {NOT_READY("2") ",'pods.2.status.conditions.0.reason':'ReadinessGatesNotReady'", NULL},
         {"'pods.2." DELETED, "node-2 is not Ready"},
 
         {FAILING("0"), "db-0 is not Ready"},

@@ -36,6 +36,7 @@ static void copy_hooks(cJSON *settings, const cJSON *spec)
         CLEANUP_FREE char *hash = xasprintf("%08x", (uint32_t)text_hash64(text));
         json_add_str(copy, "template", cJSON_IsString(template) ? template->valuestring : hash);
         copy_member(copy, hook, "timeoutSeconds");
+        copy_member(copy, hook, "afterReplacement");
     }
 }
 
