@@ -10,6 +10,7 @@ spec:
   minReadySeconds: 1
   revisionHistoryLimit: 5
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete}
+  newVolumesMayBeSmaller: true
   selector:
     matchLabels: {app: db}
     matchExpressions: [{key: tier, operator: In, values: [data]}]
