@@ -131,6 +131,8 @@ void trouble_record(struct trouble_log *log, const struct trouble *trouble)
     json_add_str(detail, HISTORY_REASON, note.reason);
     if (trouble->container)
         json_add_str(detail, HISTORY_CONTAINER, trouble->container);
+    if (trouble->node)
+        json_add_str(detail, HISTORY_NODE, trouble->node);
     if (trouble->has_exit_code)
         json_add_int64(detail, HISTORY_EXIT_CODE, trouble->exit_code);
     if (trouble->scope)

@@ -20,6 +20,7 @@ struct trouble {
     const char *owner;     /* Kind/name */
     const char *reason;    /* stored as "Unknown" unless it is one word */
     const char *container; /* or NULL */
+    const char *node;      /* the node that is at fault, or NULL */
     bool has_exit_code;
     int exit_code;
 };

@@ -6,6 +6,7 @@ Given three pods, one on a node that falls silent
 neoset db behaviour=ok
 wait_until settled db 3
 old=$(get pod db-1 .metadata.uid)
+node=$(get pod db-1 .spec.nodeName)
 behave db-1 node-lost
 When it is deleted
 delete pod db-1
@@ -20,3 +21,5 @@ delete pod db-1 now
 Then it comes back
 wait_until not pod_is db-1 .metadata.uid "$old"
 wait_until ready_are db 3
+And the history names the node
+wait_until postmortem_says db "Node $node stopped responding"

@@ -83,6 +83,7 @@ struct model_trouble {
     const char *name;
     const char *reason;
     const char *container;
+    const char *node; /* only of a lost node */
     int exit_code;
     const char *message;         /* only of a stall: the reason and message of the condition */
     const char *owner;           /* Kind/name */

@@ -90,6 +90,7 @@ static void add_trouble(struct model_notes *notes, const struct audit_journal *j
                .owner = arena_copy_text(&notes->arena, json_str(detail, HISTORY_OWNER)),
                .seq = entry->seq,
                .container = arena_copy_text(&notes->arena, json_str(detail, HISTORY_CONTAINER)),
+               .node = arena_copy_text(&notes->arena, json_str(detail, HISTORY_NODE)),
                .exit_code = (int)json_int64_or(detail, HISTORY_EXIT_CODE, MODEL_UNKNOWN),
                .operation = {journal, entry->operation},
            });

@@ -150,15 +150,16 @@ static void say_long_waits(struct answer *answer, const struct incident *inciden
         say(answer, "And %s", phrase_count(count - WAITS_SHOWN, "more long wait").text);
 }
 
-static void say_nodes(struct answer *answer, const struct model_notes *notes)
+/* A repair begins after its pod's trouble was noted, so it has only the outage. */
+static const char *find_lost_node(const struct model_notes *notes)
 {
-    for (size_t i = 0; i < notes->outage_count; i++) {
-        const struct model_outage *outage = &notes->outages[i];
-        if (outage->node && str_equal(outage->reason, HISTORY_REASON_NODE_LOST)) {
-            say(answer, "Node %s stopped responding", outage->node);
-            return;
-        }
-    }
+    for (size_t i = 0; i < notes->trouble_count; i++)
+        if (notes->troubles[i].node)
+            return notes->troubles[i].node;
+    for (size_t i = 0; i < notes->outage_count; i++)
+        if (notes->outages[i].node && str_equal(notes->outages[i].reason, HISTORY_REASON_NODE_LOST))
+            return notes->outages[i].node;
+    return NULL;
 }
 
 static void answer_why(struct answer *answer, const struct incident *incident)
@@ -179,8 +180,9 @@ static void answer_why(struct answer *answer, const struct incident *incident)
         say(answer, "%s", focus && !focus->is_recorded ? "Pod trouble not recorded" : "No failure recorded");
     if (is_troubled && strstr(text_or(focus->reason, ""), HISTORY_REASON_NO_LEADER))
         say(answer, "A pod stayed out of service because the controller had no leader");
-    if (is_troubled)
-        say_nodes(answer, &focus->notes);
+    const char *lost_node = is_troubled ? find_lost_node(&focus->notes) : NULL;
+    if (lost_node)
+        say(answer, "Node %s stopped responding", lost_node);
     if (first)
         say(answer, "On %s/%s, first seen at %s", first->object, first->name,
             phrase_time(incident, first->at_us).text);

@@ -52,6 +52,12 @@ static void record_trouble(const struct controller *controller, const struct set
     trouble_record(manager_services(controller->manager)->troubles, &trouble);
 }
 
+/* A pod can be recreated on another node during one outage, so the outage's node need not be the lost one. */
+static const char *node_at_fault(const struct cached_pod *pod, const char *reason)
+{
+    return pod && str_equal(reason, HISTORY_REASON_NODE_LOST) ? pod->node : NULL;
+}
+
 void tracking_record_pod_trouble(const struct controller *controller, const struct set_group *group,
                                  const struct cached_pod *pod)
 {
@@ -65,6 +71,7 @@ void tracking_record_pod_trouble(const struct controller *controller, const stru
                               .scope = pod->state ? pod->state->step : NULL,
                               .reason = pod->trouble->cause,
                               .container = pod->trouble->container,
+                              .node = node_at_fault(pod, pod->trouble->cause),
                               .has_exit_code = pod->trouble->has_exit_code,
                               .exit_code = pod->trouble->exit_code};
     record_trouble(controller, group, trouble);
@@ -126,7 +133,8 @@ static void record_cause(const struct controller *controller, const struct set_g
                                     .name = name,
                                     .uid = pod ? pod->uid : NULL,
                                     .scope = pod && pod->state ? pod->state->step : NULL,
-                                    .reason = reason});
+                                    .reason = reason,
+                                    .node = node_at_fault(pod, reason)});
 }
 
 /* Only the controller creates a pod or sets its readiness gate True. */
