@@ -1,0 +1,71 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The manual against the programs: the controller's flags, the complete manifest of neoset.md with its commands on kubesim,
+# and the columns of the tables that the pages show.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+build=${NEOSET_BUILD:-build/gcc}
+docs=deploy/docs
+# shellcheck source=../../lib/kubesim.sh
+. tests/lib/kubesim.sh
+need kubectl
+start_kubesim --crd deploy/crd.yaml --kubelet ok --volumes
+PATH=$(realpath "$build"):$(dirname "$(realpath -s "$kubectl")"):$PATH
+export XDG_STATE_HOME=$scratch NEOSET_JOURNAL=$scratch/journal.db
+passed=0 failed=0
+
+is() { # WHAT EXPECTED ACTUAL
+    if [ -n "$2" ] && [ "$2" = "$3" ]; then
+        passed=$((passed + 1))
+    else
+        failed=$((failed + 1))
+        printf 'FAIL %s: wanted\n%s\ngot\n%s\n' "$1" "$2" "$3"
+    fi
+}
+
+# --- the flags ---
+
+# One line for each flag, with its whole description.
+options=$(neoset-controller --help | sed -n '/^Options:/,/^$/p' | tr '\n' ' ' |
+    sed -E 's/  +(-[a-zA-Z], )?(--[a-z-]+( [A-Z:,/]+)?  )/\n\2/g' | sed 1d | tr -s ' ')
+# shellcheck disable=SC2016 # Markdown
+documented=$(sed -nE 's/^\| `(--[a-z-]+)` \| ([^|]*)\|.*/\1 \2/p' $docs/controller.md | tr -d '`' | sed 's/ *$//')
+is "controller.md has each flag, and no other" "$(cut -d' ' -f1 <<<"$options" | sort)" "$(cut -d' ' -f1 <<<"$documented" | sort)"
+# A default that begins with a variable is explained in words.
+while read -r flag default; do
+    is "the default of $flag" "$flag $default" "$(grep -e "^$flag " <<<"$documented")"
+done < <(sed -nE 's/^(--[a-z-]+) .*\(default ([^$][^)]*)\).*/\1 \2/p' <<<"$options")
+
+# --- the manifest ---
+
+block() { # LANGUAGE
+    awk -v fence='```'"$1" '/^## / { here = $0 == "## A complete manifest" }
+        /^```/ { inside = $0 == fence; next } here && inside' $docs/neoset.md
+}
+pods() { kubectl get pods -l app=db -o jsonpath="{range .items[*]}$1 {end}"; }
+
+neoset-controller --no-lease --listen none 2>"$scratch/controller.log" &
+controller=$!
+trap 'kill $controller; wait $controller; stop_kubesim' EXIT
+kubectl apply -f tools/kubesim/storage-class.yaml >/dev/null
+block yaml >"$scratch/db.yaml"
+while read -r command; do
+    output=$(env -C "$scratch" timeout 300 sh -c "$command" 2>&1 </dev/null) && output=succeeds
+    is "$command" succeeds "$output"
+done < <(block sh)
+is "each pod was updated and rolled back in place" "redis:7.4/2 redis:7.4/2 redis:7.4/2 " \
+    "$(pods '{.spec.containers[0].image}/{.status.containerStatuses[0].restartCount}')"
+
+# --- the tables ---
+
+# A page may lack a column that a later version has added, because those go last.
+for page in neoset audit outages; do
+    while IFS= read -r command && read -r header; do
+        header=$(tr -s ' ' <<<"$header")
+        actual=$(sh -c "$command" 2>/dev/null </dev/null | sed -n 1p | tr -s ' ')
+        is "the columns of '$command' in $page.md" "$header" "${actual:0:${#header}}"
+    done < <(awk '/^[A-Z]+  +[A-Z]/ && previous ~ /^\$ / { print substr(previous, 3); print } { previous = $0 }' $docs/$page.md)
+done
+
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]
