@@ -152,7 +152,8 @@ static const char *operation_of(const struct plan *plan)
     bool starts_rollout =
         stored->current_was_available && !str_equal(stored->update_revision, plan->next.update_revision);
     for (size_t i = 0; i < stored->hooks.count; i++)
-        ends_rollout |= hook_run_is_for_update(&stored->hooks.items[i]);
+        ends_rollout |= hook_run_is_for_update(&stored->hooks.items[i]) &&
+                        spec_has_ordinal(plan->spec, stored->hooks.items[i].ordinal);
     if (plan->active || ends_rollout || starts_rollout)
         return "rollout";
     return has_replacement(&stored->hooks) || has_replacement(&plan->next.hooks) ? "repair" : "scale";

@@ -52,6 +52,8 @@ void plan_repeat_refusal(struct plan *plan);
 /* hooks.c */
 /* Enters the hook as due, which stops an attempt that runs. */
 void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind);
+/* Stops an attempt that runs, and makes the hook due again for the same cause. */
+void plan_reset_hook(const struct plan *plan, struct hook_run *run);
 /* Starts the next attempt, unless one runs, has succeeded or has failed too recently. */
 void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Notes the results of attempts. */

@@ -24,7 +24,7 @@ static void enter(const struct plan *plan, struct hook_run *run, enum hook_state
     run->since_us = plan->snapshot->wall_us - plan->snapshot->wall_us % US_PER_S;
 }
 
-static void begin_again(const struct plan *plan, struct hook_run *run)
+void plan_reset_hook(const struct plan *plan, struct hook_run *run)
 {
     enter(plan, run, HOOK_DUE);
     run->attempt = 0;
@@ -37,7 +37,7 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind)
     bool is_new = !hook_runs_find(&plan->next.hooks, ordinal, kind);
     struct hook_run *run = hook_runs_need(&plan->next.hooks, ordinal, kind);
     if (is_new || run->state != HOOK_DUE)
-        begin_again(plan, run);
+        plan_reset_hook(plan, run);
     run->is_replacement = false;
     if (kind != HOOK_BEFORE_SCALE_DOWN)
         str_replace(&run->revision, plan->next.update_revision);
@@ -118,7 +118,7 @@ static void check_running(struct plan *plan, struct hook_run *run)
         struct neoset_open_step open;
         bool is_open = plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open);
         if (!is_open && !hook->template_text)
-            begin_again(plan, run);
+            plan_reset_hook(plan, run);
         /* The pod will be made from the edited hook, and must not be stopped as outdated. */
         else if (!is_open && !str_equal(run->digest, hook->digest))
             str_replace(&run->digest, hook->digest);
@@ -142,7 +142,7 @@ static void check_running(struct plan *plan, struct hook_run *run)
              xasprintf("it did not finish within %lld s%s%s", (long long)hook->timeout_seconds,
                        obstacle ? ", because its pod " : "", obstacle ? obstacle : ""));
     } else if (!has_started && !str_equal(run->digest, hook->digest)) {
-        begin_again(plan, run);
+        plan_reset_hook(plan, run);
     }
 }
 
@@ -170,6 +170,6 @@ void plan_follow_hooks(struct plan *plan)
         else if (run->state == HOOK_SUCCEEDED)
             check_switchover(plan, run);
         else if (run->state == HOOK_FAILED && !str_equal(run->digest, plan->set->hooks[run->kind].digest))
-            begin_again(plan, run); /* a corrected hook does not wait for the back-off */
+            plan_reset_hook(plan, run); /* a corrected hook does not wait for the back-off */
     }
 }

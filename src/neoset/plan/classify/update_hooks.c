@@ -85,13 +85,25 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
     }
 }
 
+/* No update hook runs for a pod that is scaled away. Its afterUpdate stays due until the pod is deleted,
+ * because replicas may rise again. */
+static void follow_scaled_away(struct plan *plan, int ordinal, enum hook_kind kind)
+{
+    struct hook_run *run = hook_runs_find(&plan->next.hooks, ordinal, kind);
+    const struct slot *slot = plan_find_slot(plan, ordinal);
+    if (!run || kind != HOOK_AFTER_UPDATE || run->state == HOOK_SUCCEEDED || !slot || !slot_is_live(slot))
+        hook_runs_remove(&plan->next.hooks, ordinal, kind);
+    else if (run->state != HOOK_DUE)
+        plan_reset_hook(plan, run);
+}
+
 void plan_update_hooks(struct plan *plan)
 {
     bool has_after = plan_has_hook(plan, HOOK_AFTER_UPDATE);
     for (size_t i = 0; i < plan->stored.hooks.count; i++) {
         const struct hook_run *run = &plan->stored.hooks.items[i];
         if (run->kind != HOOK_BEFORE_SCALE_DOWN && !spec_has_ordinal(plan->spec, run->ordinal))
-            hook_runs_remove(&plan->next.hooks, run->ordinal, run->kind);
+            follow_scaled_away(plan, run->ordinal, run->kind);
     }
     for (int i = 0; (has_after || plan->next.hooks.count > 0) && i < plan->spec->replicas; i++) {
         bool has_expired = follow_before(plan, plan->order[i]);

@@ -76,7 +76,7 @@ bool plan_hooks_hold_rollout(const struct plan *plan)
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
-    return run && run->state != HOOK_SUCCEEDED &&
+    return run && slot->is_desired && run->state != HOOK_SUCCEEDED &&
            (run->state != HOOK_DUE || run->is_replacement ||
             slot_has_revision(slot, plan->next.update_revision));
 }
