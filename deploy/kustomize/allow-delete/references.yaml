@@ -4,6 +4,9 @@
 #
 # Kustomize fills in prefixed and hashed names, and vars, at the very end of a build, when the kind is already NeoSet.
 # These are the fields in which it does so for a StatefulSet, and their like in hooks and updateStrategy.
+#
+# Kustomize matches a converted set by its new group and its original kind. So `kind: NeoSet` reaches only sets that were
+# written as NeoSets. It suffices where Kustomize's own rules for StatefulSets name no group; the other fields go by group.
 nameReference:
   - kind: ConfigMap
     version: v1
@@ -14,44 +17,44 @@ nameReference:
       - {kind: NeoSet, path: spec/template/spec/containers/envFrom/configMapRef/name}
       - {kind: NeoSet, path: spec/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
       - {kind: NeoSet, path: spec/template/spec/initContainers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/volumes/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/volumes/projected/sources/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/containers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/containers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/initContainers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/volumes/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/volumes/projected/sources/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/containers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/containers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/initContainers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/volumes/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/volumes/projected/sources/configMap/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/containers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/configMapRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/volumes/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/volumes/projected/sources/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/containers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/containers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/initContainers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/volumes/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/volumes/projected/sources/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/containers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/containers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/initContainers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/volumes/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/volumes/projected/sources/configMap/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/configMapRef/name}
   - kind: PersistentVolumeClaim
     version: v1
     fieldSpecs:
       - {kind: NeoSet, path: spec/template/spec/volumes/persistentVolumeClaim/claimName}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/volumes/persistentVolumeClaim/claimName}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/volumes/persistentVolumeClaim/claimName}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/volumes/persistentVolumeClaim/claimName}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/volumes/persistentVolumeClaim/claimName}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/volumes/persistentVolumeClaim/claimName}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/volumes/persistentVolumeClaim/claimName}
   - kind: PodDisruptionBudget
     group: policy
     version: v1
     fieldSpecs:
-      - {kind: NeoSet, path: spec/updateStrategy/podDisruptionBudget}
+      - {group: apps.neo.io, path: spec/updateStrategy/podDisruptionBudget}
   - kind: PriorityClass
     group: scheduling.k8s.io
     version: v1
     fieldSpecs:
       - {kind: NeoSet, path: spec/template/spec/priorityClassName}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/priorityClassName}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/priorityClassName}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/priorityClassName}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/priorityClassName}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/priorityClassName}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/priorityClassName}
   - kind: Secret
     version: v1
     fieldSpecs:
@@ -62,39 +65,38 @@ nameReference:
       - {kind: NeoSet, path: spec/template/spec/containers/envFrom/secretRef/name}
       - {kind: NeoSet, path: spec/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
       - {kind: NeoSet, path: spec/template/spec/initContainers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/volumes/secret/secretName}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/volumes/projected/sources/secret/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/imagePullSecrets/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/containers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/containers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/initContainers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/volumes/secret/secretName}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/volumes/projected/sources/secret/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/imagePullSecrets/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/containers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/containers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/initContainers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/volumes/secret/secretName}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/volumes/projected/sources/secret/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/imagePullSecrets/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/containers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/secretRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/volumes/secret/secretName}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/volumes/projected/sources/secret/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/imagePullSecrets/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/containers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/containers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/initContainers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/volumes/secret/secretName}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/volumes/projected/sources/secret/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/imagePullSecrets/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/containers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/containers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/initContainers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/volumes/secret/secretName}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/volumes/projected/sources/secret/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/imagePullSecrets/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/secretRef/name}
   - kind: Service
     version: v1
     fieldSpecs:
-      # By group: Kustomize matches a converted set by its new group and its original kind.
       - {group: apps.neo.io, path: spec/serviceName}
   - kind: ServiceAccount
     version: v1
     fieldSpecs:
       - {kind: NeoSet, path: spec/template/spec/serviceAccountName}
-      - {kind: NeoSet, path: spec/hooks/beforeUpdate/template/spec/serviceAccountName}
-      - {kind: NeoSet, path: spec/hooks/afterUpdate/template/spec/serviceAccountName}
-      - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/serviceAccountName}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/template/spec/serviceAccountName}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/template/spec/serviceAccountName}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/serviceAccountName}
   - kind: StorageClass
     group: storage.k8s.io
     version: v1

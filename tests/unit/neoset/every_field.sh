@@ -6,6 +6,8 @@ set -u
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=../../lib/checks.sh
 . tests/lib/checks.sh
+# shellcheck source=../../lib/kubectl.sh
+. tests/lib/kubectl.sh
 build=${NEOSET_BUILD:-build/gcc}
 set=tests/e2e/every-field-app/set.yaml
 
@@ -32,5 +34,26 @@ spec_of() { gojq --yaml-input -c .spec "$@"; }
 is "a patch sets every field" "$(spec_of $set)" "$("$build/neosetctl" convert -p "{\"spec\": $(spec_of $set)}" \
     <<<'{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {}}' | spec_of)"
 
-echo "$passed passed, $failed failed"
+# The values of the set that name an object of others.yaml, after a prefix and the Component.
+names_after_kustomize() { # apiVersion kind
+    gojq --yaml-input --arg apiVersion "$1" --arg kind "$2" '. + {$apiVersion, $kind}' $set >"$work/base/set.json"
+    "$kubectl" kustomize "$work/top" | gojq --yaml-input -r 'select(.kind == "NeoSet") | .spec | .. | objects |
+        (.serviceName, .serviceAccountName, .podDisruptionBudget, .secretName, (.configMap, .configMapRef, .secretRef, .imagePullSecrets[]?).name) | strings' |
+        sort -u | xargs
+}
+kubectl=$(find_kubectl) skipped=", 2 skipped"
+if [ -n "$kubectl" ]; then
+    work=$(mktemp -d) skipped=
+    trap 'rm -rf "$work"' EXIT
+    mkdir "$work/base" "$work/top"
+    cp -R deploy/kustomize "$work/neoset"
+    cp tests/e2e/every-field-app/others.yaml "$work/base"
+    echo '{namePrefix: prod-, resources: [set.json, others.yaml]}' >"$work/base/kustomization.yaml"
+    echo '{resources: [../base], components: [../neoset]}' >"$work/top/kustomization.yaml"
+    names="prod-config prod-db prod-password prod-shared"
+    is "the names in a converted StatefulSet" "$names" "$(names_after_kustomize apps/v1 StatefulSet)"
+    is "the names in a NeoSet" "$names" "$(names_after_kustomize apps.neo.io/v1alpha1 NeoSet)"
+fi
+
+echo "$passed passed, $failed failed$skipped"
 [ "$failed" -eq 0 ]
