@@ -64,6 +64,8 @@ is "a PVC goes with its pod" "delete: scale to 4; deletes PVC data-db-4" \
 is "a setting alone" "patch: spec.minReadySeconds changes; no pod changes" "$(first '.spec.minReadySeconds = 5')"
 
 write() { curl -fsS --noproxy '*' -o /dev/null -X "$1" -H "Content-Type: application/$2" -d "$4" "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$3"; }
+write PATCH merge-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db '{"spec": {"newVolumesMayBeSmaller": true}}'
+is "another manager's newVolumesMayBeSmaller stays" "[[]]" "$(plan . -o json)"
 primary='v2 | strategy = {maxUnavailable: 3, primary: {selector: {matchLabels: {role: "primary"}}}}'
 hook='{template: {spec: {containers: [{name: "hook", image: "hook:done"}]}}}'
 is "no primary" "held: no Ready pod is the primary; then restart: image db:1 -> db:2" "$(first "$primary")"

@@ -87,6 +87,7 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     keep(spec, old, "replicas");
     keep_foreign(spec, old, deployed, "updateStrategy");
     keep_foreign(spec, old, deployed, "hooks");
+    keep_foreign(spec, old, deployed, "newVolumesMayBeSmaller");
     keep_foreign(spec, old, deployed, "paused");
     keep_template_metadata(spec, live, deployed, "labels");
     keep_template_metadata(spec, live, deployed, "annotations");
