@@ -194,6 +194,28 @@ static void a_backup_from_before_a_rollout_is_not_restored(void **state)
     wait_until(stage, "the NeoSet is gone", neoset_is_gone);
     expect_run(stage, BACK, 2, NULL, "db-0 does not run the template of the manifest backup");
     assert_null(stage_get(stage, SETS "/db"));
+    expect_run(stage, ADOPT, 2, NULL, "db-0 does not run the template of the manifest backup");
+    assert_true(neoset_is_gone(stage));
+}
+
+static bool has_a_fourth_pod(const struct stage *stage)
+{
+    return status_is(stage, NEOSETS "/db", "updatedAvailableReplicas", REPLICAS + 1);
+}
+
+static void a_backup_from_before_a_scale_up_is_not_restored(void **state)
+{
+    struct stage *stage = *state;
+    wait_for_old_pods();
+    expect_run(stage, ADOPT, 0, NULL, NULL);
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':4}}");
+    wait_until(stage, "scaled up", has_a_fourth_pod);
+    stage_write(stage, "DELETE", NEOSETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Orphan'}");
+    wait_until(stage, "the NeoSet is gone", neoset_is_gone);
+    expect_run(stage, BACK, 2, NULL, "db-3 is not among the replicas of the manifest backup");
+    assert_null(stage_get(stage, SETS "/db"));
+    expect_run(stage, ADOPT, 2, NULL, "db-3 is not among the replicas of the manifest backup");
+    assert_true(neoset_is_gone(stage));
 }
 
 static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
@@ -208,6 +230,13 @@ static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
     stage_run(stage, program, BACK);
     assert_int_equal(stage->run.exit_code, -1);
     stage->run.environment[3] = NULL;
+    /* The garbage collector might delete so young a dependent together with the NeoSet. */
+    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
+    CLEANUP_FREE char *path =
+        xasprintf(REVISIONS "/db-kept-%.8s", json_path_str(neoset, "metadata", "uid", NULL));
+    CLEANUP_JSON cJSON *backup = stage_get(stage, path);
+    assert_non_null(backup);
+    assert_null(json_path(backup, "metadata", "ownerReferences", NULL));
     stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'revisionHistoryLimit':4}}");
     expect_run(stage, BACK, 0, "outdated manifest backup", NULL);
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
@@ -723,6 +752,7 @@ int main(void)
         stage_test(after_a_rollout_it_goes_back_with_the_new_template),
         stage_test(it_waits_for_what_the_controller_still_owes),
         stage_test(a_backup_from_before_a_rollout_is_not_restored),
+        stage_test(a_backup_from_before_a_scale_up_is_not_restored),
         stage_test(a_neoset_that_changes_after_a_kill_is_saved_again),
         stage_test(a_template_that_is_deployed_during_the_undo_is_rolled_out),
         stage_test(what_changed_since_goes_back_with_it),

@@ -358,7 +358,9 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
                kube_object_annotation(sight.neo, NEOSET_ADOPTS_ANNOTATION)) {
         r = arriving(adoption, &sight, ret, err);
     } else if (!sight.neo && sight.kept) {
-        r = create_neoset(adoption, backup_manifest(sight.kept), err);
+        r = handover_check_backup(&sight, backup_manifest(sight.kept), err);
+        if (r == 0)
+            r = create_neoset(adoption, backup_manifest(sight.kept), err);
     } else if (!sight.kept && !(sight.neo && adoption->has_written)) {
         r = nothing_there(adoption, &sight, err);
     } else if (kube_object_is_deleting(sight.neo)) {

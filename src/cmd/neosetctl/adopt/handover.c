@@ -6,34 +6,52 @@
  * label that its status names, and only then does it get its own strategy. */
 #include "cmd/neosetctl/adopt/internal.h"
 
+/* The pod's ordinal, or -1 if its name is not that of a pod of the set. */
+static int ordinal_in(const cJSON *set, const cJSON *pod)
+{
+    const char *name = kube_object_name(pod), *prefix = kube_object_name(set);
+    size_t length = 0;
+    int ordinal = 0;
+    bool is_member = name && neoset_split_pod_name(name, &length, &ordinal) && length == strlen(prefix) &&
+                     str_starts_with(name, prefix);
+    return is_member ? ordinal : -1;
+}
+
 /* The pod is the set's by its name, and its revision holds a template other than the backup's. */
 static bool runs_other_template(const struct sight *sight, const cJSON *pod)
 {
     const cJSON *manifest = backup_manifest(sight->kept);
-    const char *name = kube_object_name(pod), *set = kube_object_name(manifest);
     const char *label = kube_object_label(pod, NEOSET_REVISION_LABEL);
     const cJSON *revision = sight_revision(sight, label);
-    size_t length = 0;
-    int ordinal = 0;
-    return name && neoset_split_pod_name(name, &length, &ordinal) && length == strlen(set) &&
-           str_starts_with(name, set) && revision &&
+    return ordinal_in(manifest, pod) >= 0 && revision &&
            !str_equal(label, json_path_str(manifest, "status", "updateRevision", NULL)) &&
            !migration_means(revision, manifest);
 }
 
 /* --- while neither set exists --------------------------------------------------------------------------- */
 
-/* Another client may have deleted the NeoSet long after the backup was made. */
-static int check_backup(const struct sight *sight, struct error **err)
+/* The set would delete the pod, and under `whenScaled: Delete` its PVCs. */
+static bool is_surplus(const cJSON *set, const cJSON *pod)
+{
+    const cJSON *spec = json_get(set, "spec");
+    int64_t ordinal = ordinal_in(set, pod), start = json_int64_or(json_get(spec, "ordinals"), "start", 0);
+    return ordinal >= 0 && !kube_object_is_deleting(pod) &&
+           (ordinal < start || ordinal - start >= json_int64_or(spec, "replicas", 1));
+}
+
+int handover_check_backup(const struct sight *sight, const cJSON *set, struct error **err)
 {
     const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods)
-        if (runs_other_template(sight, pod))
-            return error_set(
-                err, ERROR_REFUSED,
-                "the NeoSet is gone, and %s does not run the template of the manifest backup %s: "
-                "apply the NeoSet's manifest, then run this command again",
-                kube_object_name(pod), kube_object_name(sight->kept));
+    cJSON_ArrayForEach (pod, sight->pods) {
+        const char *problem = runs_other_template(sight, pod) ? "does not run the template"
+                              : is_surplus(set, pod)          ? "is not among the replicas"
+                                                              : NULL;
+        if (problem)
+            return error_set(err, ERROR_REFUSED,
+                             "the NeoSet is gone, and %s %s of the manifest backup %s: apply the NeoSet's "
+                             "manifest, then run this command again",
+                             kube_object_name(pod), problem, kube_object_name(sight->kept));
+    }
     return 0;
 }
 
@@ -70,10 +88,11 @@ static cJSON *on_delete_strategy(void)
 int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
+    CLEANUP_JSON cJSON *set = backup_recreation(sight->kept);
     bool any = false;
     int r = adoption_release(adoption, sight, "NeoSet", NULL, &any, err);
     if (r == 0 && !any)
-        r = check_backup(sight, err);
+        r = handover_check_backup(sight, set, err);
     if (r == 0 && !any)
         r = drop_left_overs(adoption, sight, &any, err);
     if (r < 0 || any)
@@ -81,7 +100,7 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
     struct step_request *request =
         adoption_step(adoption, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, name, NULL, "create-statefulset",
                       xasprintf("StatefulSet %s created, with the strategy OnDelete for now", name));
-    request->body = backup_recreation(sight->kept);
+    request->body = STEAL(set);
     json_set_item(json_get(request->body, "spec"), "updateStrategy", on_delete_strategy());
     json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), MIGRATION_RETURNING,
                  "true");

@@ -93,6 +93,9 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
 int adoption_plan_back(struct adoption *adoption, struct error **err);
 int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct error **err);
 
+/* While neither set exists: refuses to create `set` from the backup if that would change or delete a pod.
+ * Another client may have deleted the NeoSet long after the backup was made. */
+int handover_check_backup(const struct sight *sight, const cJSON *set, struct error **err);
 /* One pass of an undo while neither set exists, and one while the new StatefulSet and a backup do. */
 int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err);
 int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,

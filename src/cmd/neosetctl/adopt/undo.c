@@ -168,7 +168,8 @@ static int drop_neoset(struct adoption *adoption, const struct sight *sight, str
     return adoption_send(adoption, request, &again, err);
 }
 
-/* The backup has the NeoSet's uid. Its status names the label of the pods that run its template. */
+/* The backup has the NeoSet's uid. Its status names the label of the pods that run its template. It has no
+ * owner: the garbage collector deletes, instead of orphaning, a dependent that it has not seen yet. */
 static int back_up(struct adoption *adoption, const struct sight *sight, const cJSON *created,
                    bool *ret_again, struct error **err)
 {
@@ -183,7 +184,7 @@ static int back_up(struct adoption *adoption, const struct sight *sight, const c
     struct step_request *request = adoption_step(
         adoption, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, "keep",
         xasprintf("manifest of StatefulSet %s saved as ControllerRevision %s", adoption->wanted->name, name));
-    request->body = migration_kept(statefulset, sight->neo);
+    request->body = migration_kept(statefulset, NULL);
     json_add_str(json_path(request->body, "metadata", "annotations", NULL), BACKUP_NEOSET_VERSION,
                  kube_object_version(sight->neo));
     return adoption_send(adoption, request, ret_again, err);
