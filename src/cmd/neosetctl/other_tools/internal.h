@@ -1,18 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * table.c has the warnings, objects.c finds the objects that they depend on, and helm.c searches a chart's
- * output. */
+ * table.c has the warnings, objects.c finds the objects that they depend on, helm.c searches a chart's
+ * output, and argocd.c reads Argo CD's Applications. */
 #pragma once
 
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "kube/object.h"
 
+#define ARGOCD_COMPARE_OPTIONS "argocd.argoproj.io/compare-options"
+
+/* The cluster's objects of a kind, or NULL if they cannot be listed. The caller frees the array. */
+cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
+                             const char *namespace);
 /* An array of the objects of a kind in the namespace, which tools owns. NULL if the user may not list them.
  * A NULL namespace, also in a manifest, matches any. */
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
                                  const char *namespace);
-/* Whether the cluster has the status ConfigMap of the cluster autoscaler. */
-bool other_tools_has_cluster_autoscaler(struct other_tools *tools);
+/* A live ConfigMap, which tools owns, or NULL. */
+const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name);
+
+/* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
+ */
+const cJSON *other_tools_application_that_misses_changes(struct other_tools *tools, const cJSON *set);
 
 /* The chart's templates that Helm 4 would damage, as "a.yaml, b.yaml", or "". They come from the manifests
  * and from the deployed release of the set. tools owns the text. */

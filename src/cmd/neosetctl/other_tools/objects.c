@@ -7,9 +7,8 @@ void other_tools_done(struct other_tools *tools)
     json_delete(STEAL(tools->cache));
 }
 
-/* NULL if it is not known. */
-static cJSON *list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
-                        const char *namespace)
+cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
+                             const char *namespace)
 {
     enum kube_resource resource = KUBE_POD;
     cJSON *items = NULL;
@@ -32,7 +31,7 @@ static bool is_of_kind(const cJSON *object, const struct kube_resource_info *kin
 static cJSON *collect(const struct other_tools *tools, const struct kube_resource_info *kind,
                       const char *namespace)
 {
-    CLEANUP_JSON cJSON *live = list_live(tools, kind, namespace);
+    CLEANUP_JSON cJSON *live = other_tools_list_live(tools, kind, namespace);
     if (!live)
         return cJSON_CreateNull();
     cJSON *items = json_new_array();
@@ -59,13 +58,14 @@ const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_re
     return cJSON_IsArray(items) ? items : NULL;
 }
 
-bool other_tools_has_cluster_autoscaler(struct other_tools *tools)
+const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name)
 {
-    static const char name[] = "cluster-autoscaler-status";
-    if (tools->server && !json_get(tools->cache, name)) {
-        CLEANUP_FREE char *path = kube_path(KUBE_CONFIGMAP, "kube-system", name, NULL);
-        CLEANUP_JSON cJSON *status = NULL;
-        json_add_bool(tools->cache, name, ctl_get(tools->server, path, name, &status, NULL) == 0);
+    CLEANUP_FREE char *path = kube_path(KUBE_CONFIGMAP, namespace, name, NULL);
+    if (tools->server && !json_get(tools->cache, path)) {
+        cJSON *object = NULL;
+        (void)ctl_get(tools->server, path, name, &object, NULL);
+        json_add_item(tools->cache, path, object ? object : cJSON_CreateNull());
     }
-    return json_bool_or(tools->cache, name, false);
+    const cJSON *object = json_get(tools->cache, path);
+    return cJSON_IsObject(object) ? object : NULL;
 }

@@ -164,7 +164,8 @@ static char *check_spreading(struct other_tools *tools, const cJSON *set)
 
 static char *check_cluster_autoscaler(struct other_tools *tools, const cJSON *set)
 {
-    if (kube_object_annotation(template_of(set), SAFE_TO_EVICT) || !other_tools_has_cluster_autoscaler(tools))
+    if (kube_object_annotation(template_of(set), SAFE_TO_EVICT) ||
+        !other_tools_config_map(tools, "kube-system", "cluster-autoscaler-status"))
         return NULL;
     return xasprintf("by default, the cluster autoscaler never removes a node that has a pod of NeoSet %s",
                      kube_object_name(set));
@@ -188,6 +189,17 @@ static char *check_on_delete(struct other_tools *tools, const cJSON *set)
                      kube_object_name(set), unused);
 }
 
+static char *check_server_side_diff(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *application = other_tools_application_that_misses_changes(tools, set);
+    return application
+               ? xasprintf("Application %s/%s uses server-side diff, so Argo CD reports Synced without "
+                           "deploying a new image of NeoSet %s",
+                           kube_object_namespace(application), kube_object_name(application),
+                           kube_object_name(set))
+               : NULL;
+}
+
 /* --- the table ------------------------------------------------------------------------------------------ */
 
 #define FOLDED_REMEDY                                                                                        \
@@ -206,6 +218,8 @@ static const struct {
     {check_cluster_autoscaler,
      "Annotate the pod template with " SAFE_TO_EVICT ": \"true\", or \"false\" to keep the nodes"},
     {check_on_delete, "Set spec.updateStrategy.type to RollingUpdate or InPlace"},
+    {check_server_side_diff,
+     "Add IncludeMutationWebhook=true to the Application's annotation " ARGOCD_COMPARE_OPTIONS},
 };
 
 void other_tools_warn(struct other_tools *tools, const cJSON *set)
