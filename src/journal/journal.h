@@ -38,7 +38,7 @@ struct journal_open_step {
     int64_t seq; /* its intent */
     int64_t operation;
     int64_t run;       /* run that wrote the intent */
-    const char *nonce; /* nonce of that run: the step's key is <nonce>-<seq> */
+    const char *nonce; /* nonce of that run, for journal_step_key() */
     const char *action;
     const char *object;
     const char *namespace;
@@ -129,9 +129,9 @@ void journal_on_health(struct journal *journal, env_callback *changed, void *con
 typedef void journal_warning(void *context, const char *sentence);
 void journal_on_warning(struct journal *journal, journal_warning *warning, void *context);
 
-/* What is open, including what was appended and is not durable yet. Retention may give a wait, or an
- * operation without open steps, a new id between two turns of the loop: find them by their object each time.
- */
+/* What is open, including what was appended and is not durable yet. Retention may give any of it a new id
+ * between two turns of the loop: find operations and waits by their object each time, and follow steps with
+ * journal_on_step_carried(). */
 const struct journal_open_step *journal_open_step_find(const struct journal *journal, int64_t step);
 /* The open step on an object that is not a `block`, or NULL. */
 const struct journal_open_step *journal_open_step_on(const struct journal *journal, const char *object,

@@ -124,7 +124,7 @@ static void long_life(struct journal_fixture *fixture)
     journal_fixture_crash(fixture);
 }
 
-/* An operation and its wait stay open, while a size limit removes each day that ends. */
+/* An operation, its wait and its step stay open, while a size limit removes each day that ends. */
 static void resting_life(struct journal_fixture *fixture)
 {
     fixture->options.retention_bytes = 1;
@@ -133,6 +133,7 @@ static void resting_life(struct journal_fixture *fixture)
     int64_t operation = journal_fixture_begin(fixture, "adopt");
     journal_wait_begin(fixture->journal, operation, JOURNAL_WAIT_FAILED, "NeoSet", "db", "mysql", 0,
                        "resting");
+    journal_fixture_intent_with_body(fixture, operation, "resting-0", "resting", true);
     acknowledged.has_resting = true;
     for (int day = 0; day < 3 && !vfs_power_is_off(); day++) {
         roll(fixture, 1);
@@ -173,6 +174,10 @@ static char *check_after(struct journal_fixture *fixture)
     if (acknowledged.has_resting && acknowledged.count > 0 &&
         !(resting && str_equal(journal_operation_failure(fixture->journal, resting->seq), "resting")))
         return xstrdup("the open operation or its wait is lost");
+    const struct journal_open_step *step = journal_open_step_on(fixture->journal, "Pod", "db", "resting-0");
+    if (acknowledged.has_resting && acknowledged.count > 0 &&
+        !(step && journal_step_has_body(fixture->journal, step->seq, "resting", strlen("resting"))))
+        return xstrdup("the open step or its body is lost");
     char *problem = journal_fixture_verify(fixture);
     if (problem)
         return problem;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/query/steps.h"
 #include "audit/query/records.h"
+#include "journal/step_key.h"
 
 #include <uthash.h>
 
@@ -59,7 +60,7 @@ static char *key_of(const struct assembly *assembly, const struct journal_entry 
 {
     struct run_nonce *item = NULL;
     HASH_FIND(hh, assembly->nonces, &intent->run, sizeof intent->run, item);
-    return xasprintf("%s-%lld", item ? item->nonce : "?", (long long)intent->seq);
+    return journal_step_key(item ? item->nonce : NULL, intent->seq, intent->detail);
 }
 
 /* --- a page --------------------------------------------------------------------------------------------- */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/report/operation_part.h"
 
+#include "journal/step_key.h"
+
 static bool keep_operation(void *context, const struct journal_operation_record *operation)
 {
     struct story *story = context;
@@ -80,7 +82,7 @@ static void add_step(struct story *story, const struct journal_entry *intent)
 {
     const struct journal_run_record *run = story_run(story, intent->run);
     struct journal_step_record *step = xcalloc(1, sizeof *step);
-    char *key = xasprintf("%s-%lld", run && run->nonce ? run->nonce : "?", (long long)intent->seq);
+    char *key = journal_step_key(run ? run->nonce : NULL, intent->seq, intent->detail);
     *step = (struct journal_step_record){
         .intent = *intent, .key = key, .attempts = 1, .last_at_us = intent->at_us};
     APPEND(story->parts, story->part_count,

@@ -53,6 +53,14 @@ struct flight *gateway_find_flight(const struct gateway *gateway, enum kube_reso
     return flight;
 }
 
+struct flight *gateway_find_step(const struct gateway *gateway, int64_t step)
+{
+    struct flight *flight = gateway->flights;
+    while (flight && flight->step != step)
+        flight = flight->next;
+    return flight;
+}
+
 struct workload *gateway_find_workload(const struct gateway *gateway, enum kube_resource resource,
                                        const char *namespace, const char *name)
 {

@@ -2,6 +2,8 @@
 #include "base/redact.h"
 #include "control/gateway/internal.h"
 #include "control/preconditions.h"
+#include "journal/step_key.h"
+#include "journal/write/carry.h"
 #include "kube/object.h"
 
 #include <ctype.h>
@@ -115,6 +117,7 @@ struct gateway *gateway_make(const struct gateway_options *options)
     struct gateway *gateway = xcalloc(1, sizeof(*gateway));
     gateway->options = *options;
     gateway->made_boot_us = env_boot_us(options->env);
+    journal_on_step_carried(options->journal, gateway_follow_carried, gateway);
     return gateway;
 }
 
@@ -122,6 +125,7 @@ void gateway_free(struct gateway *gateway)
 {
     if (!gateway)
         return;
+    journal_on_step_carried(gateway->options.journal, NULL, NULL);
     env_timer_cancel(gateway->options.env, &gateway->hold_timer);
     env_timer_cancel(gateway->options.env, &gateway->stop_timer);
     env_timer_cancel(gateway->options.env, &gateway->recover_timer);
@@ -218,7 +222,7 @@ void flight_append_intent(struct flight *flight, const struct step_request *requ
     struct journal *journal = flight->gateway->options.journal;
     const struct step_kind_info *info = step_kind_info(flight->kind);
     int64_t seq = journal_next_seq(journal);
-    flight->key = xasprintf("%s-%lld", journal_nonce(journal), (long long)seq);
+    flight->key = journal_step_key(journal_nonce(journal), seq, NULL);
     flight->body = preconditions_make_bytes(request, flight->key);
     /* A write to a Secret stores neither its body nor a digest; uid and resourceVersion identify the content
      * (README.md, "Secrets"). */

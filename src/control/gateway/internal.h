@@ -55,7 +55,7 @@ struct flight {
 
     int64_t step;      /* seq of the intent */
     int64_t operation; /* seq of the begin */
-    char *key;         /* <nonce>-<seq> */
+    char *key;         /* journal_step_key() */
     enum step_kind kind;
     enum kube_resource resource;
     char *namespace;
@@ -210,6 +210,8 @@ char *gateway_object_key(enum kube_resource resource, const char *namespace, con
 /* The object's open step other than a block, or NULL. */
 struct flight *gateway_find_flight(const struct gateway *gateway, enum kube_resource resource,
                                    const char *namespace, const char *name);
+/* The flight of this open step, or NULL. */
+struct flight *gateway_find_step(const struct gateway *gateway, int64_t step);
 struct workload *gateway_find_workload(const struct gateway *gateway, enum kube_resource resource,
                                        const char *namespace, const char *name);
 /* Adds the flight to the list of its operation's object. */
@@ -223,6 +225,8 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
 /* Ends the operation if its end was deferred and its last step has closed. */
 void gateway_end_pending(struct gateway *gateway, const struct workload *workload, int64_t operation);
 void gateway_drop_pending_end(struct gateway *gateway, struct pending_end *end);
+/* A journal_step_carried, whose context is the gateway. */
+void gateway_follow_carried(void *context, int64_t old_step, int64_t step, int64_t operation);
 
 /* flight.c */
 /* The only writer of flight->state. Aborts unless `next` is a successor of the current state. */

@@ -72,6 +72,19 @@ void gateway_drop_pending_end(struct gateway *gateway, struct pending_end *end)
     free(end);
 }
 
+void gateway_follow_carried(void *context, int64_t old_step, int64_t step, int64_t operation)
+{
+    const struct gateway *gateway = context;
+    struct flight *flight = gateway_find_step(gateway, old_step);
+    if (!flight)
+        return;
+    struct pending_end *end = find_pending_end(gateway, flight->operation);
+    if (end)
+        end->operation = operation;
+    flight->step = step;
+    flight->operation = operation;
+}
+
 static void end_operation(struct gateway *gateway, const struct workload *workload, int64_t operation,
                           const char *outcome, const char *reason)
 {

@@ -4,13 +4,15 @@
  * resolved with a GET. */
 #include "control/gateway/internal.h"
 
+#include "journal/step_key.h"
+
 #include <utlist.h>
 
 /* A copy of an open step, because closing a step changes the journal's list. */
 struct open_copy {
     int64_t seq;
     int64_t operation;
-    char *nonce;
+    char *key;
     char *action;
     char *object;
     char *namespace;
@@ -29,13 +31,14 @@ struct open_list {
 static void collect(void *context, const struct journal_open_step *step)
 {
     struct open_list *list = context;
-    if (step->run == journal_run(list->gateway->options.journal))
+    /* Its run does not tell: retention may have carried the step of an earlier run into this one. */
+    if (gateway_find_step(list->gateway, step->seq))
         return;
     APPEND(list->items, list->count,
            (struct open_copy){
                .seq = step->seq,
                .operation = step->operation,
-               .nonce = xstrdup(step->nonce),
+               .key = journal_step_key(step->nonce, step->seq, step->detail),
                .action = xstrdup(step->action),
                .object = xstrdup(step->object),
                .namespace = step->namespace && *step->namespace ? xstrdup(step->namespace) : NULL,
@@ -49,8 +52,8 @@ static void collect(void *context, const struct journal_open_step *step)
 
 static void open_copy_done(struct open_copy *copy)
 {
-    char *const texts[] = {copy->nonce, copy->action, copy->object,  copy->namespace,
-                           copy->name,  copy->uid,    copy->version, copy->detail};
+    char *const texts[] = {copy->key,  copy->action, copy->object,  copy->namespace,
+                           copy->name, copy->uid,    copy->version, copy->detail};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
 }
@@ -86,6 +89,7 @@ static void take_detail(struct flight *flight, const char *text)
     flight->applied_before = xstrdup_or_null(json_str(detail, "applied_before"));
     flight->sent_wall_us = json_int64_or(detail, "sent_us", 0);
     flight->lowers_availability = json_bool_or(detail, "lowers_availability", false);
+    flight->unknowns += (int)json_int64_or(detail, JOURNAL_DETAIL_CARRIED_ATTEMPTS, 0);
 }
 
 static struct flight *flight_of_copy(struct gateway *gateway, const struct open_copy *copy,
@@ -94,7 +98,7 @@ static struct flight *flight_of_copy(struct gateway *gateway, const struct open_
     struct flight *flight = flight_make(gateway, kind, resource, copy->namespace, copy->name);
     flight->step = copy->seq;
     flight->operation = copy->operation;
-    flight->key = xasprintf("%s-%lld", copy->nonce, (long long)copy->seq);
+    flight->key = xstrdup(copy->key);
     flight->uid = xstrdup_or_null(copy->uid);
     flight->version = xstrdup_or_null(copy->version);
     flight->unknowns = copy->unknowns;
@@ -122,14 +126,10 @@ static void link_blocks(struct gateway *gateway, struct flight *block, const cha
     if (!detail_text || json_parse(detail_text, strlen(detail_text), &detail, NULL) < 0 ||
         !json_int64(detail, "blocks", &seq))
         return;
-    struct flight *flight = NULL;
-    DL_FOREACH (gateway->flights, flight) {
-        if (flight->step == seq) {
-            flight->block = block;
-            block->blocks = flight;
-            return;
-        }
-    }
+    /* If retention has carried that step since, flight_give_up() links the two again. */
+    block->blocks = gateway_find_step(gateway, seq);
+    if (block->blocks)
+        block->blocks->block = block;
 }
 
 /* The journal is an older or forked copy, so its open steps say nothing about the cluster's state. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "journal/read/internal.h"
 
+#include "journal/step_key.h"
+
 #include <uthash.h>
 
 /* --- nonces ----------------------------------------------------------------------------------- */
@@ -136,7 +138,7 @@ static int complete(struct journal_reader *reader, struct arena *arena, struct j
         result = read_has_body(reader, &visit, err);
     if (result < 0)
         return result;
-    CLEANUP_FREE char *key = xasprintf("%s-%lld", nonce ? nonce : "?", (long long)step->intent.seq);
+    CLEANUP_FREE char *key = journal_step_key(nonce, step->intent.seq, step->intent.detail);
     step->key = arena_copy_text(arena, key);
     step->attempts = step->has_outcome && step->outcome.attempt ? step->outcome.attempt : visit.unknowns + 1;
     step->last_at_us = step->intent.at_us;

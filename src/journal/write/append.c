@@ -161,8 +161,9 @@ static void open_operation(struct journal *journal, struct batch_row *row)
                                           });
 }
 
-static void open_step(struct journal *journal, const struct batch_row *row)
+struct batch_row *journal_append_step_row(struct journal *journal, const struct journal_entry *intent)
 {
+    struct batch_row *row = journal_append_row(journal, intent);
     const struct journal_entry *entry = &row->entry;
     open_set_add_step(journal->open, &(struct journal_open_step){
                                          .seq = entry->seq,
@@ -178,6 +179,7 @@ static void open_step(struct journal *journal, const struct batch_row *row)
                                          .detail = entry->detail,
                                          .last_at_us = entry->at_us,
                                      });
+    return row;
 }
 
 /* An answer's row: what it leaves out is known from its step. */
@@ -214,9 +216,7 @@ static struct batch_row *append_intent(struct journal *journal, const struct jou
 {
     PRE(entry->action && entry->object && entry->name);
     PRE(open_set_operation(journal->open, entry->operation));
-    struct batch_row *row = journal_append_row(journal, entry);
-    open_step(journal, row);
-    return row;
+    return journal_append_step_row(journal, entry);
 }
 
 static struct batch_row *append_end(struct journal *journal, const struct journal_entry *entry)

@@ -24,7 +24,7 @@ struct batch_row {
     struct journal_entry entry; /* strings are the batch's; hash is filled in by the store */
     struct batch_effect effect;
     uint8_t hash[SHA256_SIZE];
-    bool has_salt; /* an intent: the digest is made by the store */
+    bool has_salt; /* an intent with a digest, which the store makes if there is a body */
     bool keep_body;
     uint8_t salt[CHAIN_SALT_SIZE];
     uint8_t digest[SHA256_SIZE];

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Moves open operations and waits out of a range that retention is about to remove: each is ended and begun
- * again under a new id, with ordinary entries that every release reads. A step cannot move, because its id is
- * part of its key in the cluster. */
+ * Moves open operations, waits and steps in doubt out of a range that retention is about to remove: each is
+ * ended and begun again under a new id, with ordinary entries that every release reads. A step keeps its key,
+ * which may already be in the cluster (journal/step_key.h). */
 #pragma once
 
 #include <stdint.h>
 
 struct journal;
-struct journal_open_step;
 
-/* The open step that keeps the oldest entry, which is its own or its operation's. NULL: no step is open. */
-const struct journal_open_step *carry_oldest_step(const struct journal *journal);
-/* That entry, or INT64_MAX. */
+/* The open step old_step is now `step`, of `operation`. Must not append to the journal. */
+typedef void journal_step_carried(void *context, int64_t old_step, int64_t step, int64_t operation);
+/* For whoever keeps the ids of open steps. carried NULL: its owner goes away. */
+void journal_on_step_carried(struct journal *journal, journal_step_carried *carried, void *context);
+
+/* The oldest entry that cannot move yet, or INT64_MAX: the intent of a step that is about to be answered, or
+ * the start of its operation. */
 int64_t carry_lowest_fixed(const struct journal *journal);
 /* Afterwards nothing up to through_seq is open. through_seq is below carry_lowest_fixed(). Does not commit.
  */

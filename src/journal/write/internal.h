@@ -149,6 +149,8 @@ struct batch_row *journal_append_row(struct journal *journal, const struct journ
 struct batch_row *journal_append_row_at(struct journal *journal, const struct journal_entry *entry,
                                         int64_t mono_us);
 int64_t journal_mono_us(const struct journal *journal);
+/* Opens the step too. Its operation may have ended. */
+struct batch_row *journal_append_step_row(struct journal *journal, const struct journal_entry *intent);
 /* A `checkpoint` entry when one is due. */
 void journal_append_checkpoint(struct journal *journal);
 /* An entry's detail as an object, which is empty if the text is NULL or no object. The caller's. */
@@ -159,6 +161,20 @@ cJSON *detail_parse(const char *text);
 #define JOURNAL_DETAIL_CARRIED_US "carried_us"
 /* wait.c: ends the open wait and begins it again for this operation, with the time that it has spent. */
 void wait_carry(struct journal *journal, int64_t seq, int64_t operation);
+
+/* body.c: what the file has of an open step, beyond struct journal_open_step. Strings may be NULL. */
+struct stored_intent {
+    char *reason;
+    char *audit_id;
+    char *body;
+    size_t body_length;
+    bool has_salt; /* and a digest */
+    uint8_t salt[CHAIN_SALT_SIZE];
+    uint8_t digest[SHA256_SIZE];
+};
+/* false: the disk did not give it. Call stored_intent_done() in either case. */
+bool stored_intent_read(struct journal *journal, int64_t seq, struct stored_intent *ret);
+void stored_intent_done(struct stored_intent *intent);
 
 /* committer.c */
 /* Gives the worker what is next to do, if it is free. */

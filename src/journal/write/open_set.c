@@ -321,6 +321,11 @@ int open_set_wait_count(const struct open_set *set)
     return (int)HASH_CNT(by_seq, set->waits.by_seq);
 }
 
+int64_t open_set_lowest_step(const struct open_set *set)
+{
+    return set->steps.by_seq ? set->steps.by_seq->seq : INT64_MAX;
+}
+
 int64_t open_set_lowest(const struct open_set *set)
 {
     int64_t lowest = INT64_MAX;

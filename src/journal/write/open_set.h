@@ -62,5 +62,7 @@ void open_set_each_wait(const struct open_set *set, void (*each)(void *, const s
 int open_set_step_count(const struct open_set *set);
 int open_set_operation_count(const struct open_set *set);
 int open_set_wait_count(const struct open_set *set);
+/* Lowest seq of an open step, or INT64_MAX. */
+int64_t open_set_lowest_step(const struct open_set *set);
 /* Lowest seq of anything open, or INT64_MAX: nothing below it is needed. */
 int64_t open_set_lowest(const struct open_set *set);

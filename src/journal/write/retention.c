@@ -107,12 +107,10 @@ static int survey(struct retention_job *job)
     if (result < 0 || !job->goes_on)
         return result;
     result =
-        query(job, STORE_SURVEY_OLDEST_BODIES, job->lowest_fixed, BODIES_AT_ONCE, &job->bodies_through, NULL);
+        query(job, STORE_SURVEY_OLDEST_BODIES, job->lowest_step, BODIES_AT_ONCE, &job->bodies_through, NULL);
     if (result < 0 || job->bodies_through)
         return result;
-    result = query(job, STORE_SURVEY_BY_SIZE, job->lowest_fixed, 0, &job->cut_seq, job->cut_hash);
-    job->is_held_past_size = result == 0 && !job->cut_seq && used > job->limit_bytes;
-    return result;
+    return query(job, STORE_SURVEY_BY_SIZE, job->lowest_fixed, 0, &job->cut_seq, job->cut_hash);
 }
 
 static void run_survey(void *context)
@@ -251,12 +249,8 @@ static void watch_held(struct journal *journal)
 {
     struct retention *retention = &journal->retention;
     int64_t now_us = env_boot_us(journal->env);
-    const struct journal_open_step *step =
-        retention->job.is_held_past_size ? carry_oldest_step(journal) : NULL;
     int64_t seq =
         retention->job.is_held_past_age && !retention->job.cut_seq ? open_set_lowest(journal->open) : 0;
-    if (step)
-        seq = step->seq;
     if (seq != retention->held_seq) {
         retention->held_seq = seq;
         retention->warn_boot_us = now_us + HELD_LONG_US;
@@ -268,7 +262,7 @@ static void watch_held(struct journal *journal)
         return;
     retention->warn_boot_us = now_us + HELD_AGAIN_US;
     health_warn(journal,
-                "journal %s keeps all entries from %lld on, past its retention limits, because entry %lld "
+                "journal %s keeps all entries from %lld on, past its age limit, because entry %lld "
                 "(%s) is open: to close it, run a controller of the same or a newer version for that "
                 "namespace; for a step in doubt, see neosetctl settle",
                 journal->place.path, (long long)seq, (long long)seq, text);
@@ -325,6 +319,7 @@ static void give_survey(struct journal *journal)
         .limit_bytes = journal->options.retention_bytes,
         .lowest_open = MIN(open_set_lowest(journal->open), journal->durable_seq + 1),
         .lowest_fixed = MIN(carry_lowest_fixed(journal), journal->durable_seq + 1),
+        .lowest_step = MIN(open_set_lowest_step(journal->open), journal->durable_seq + 1),
         .goes_on = retention->job.goes_on && retention->look_now,
     };
     retention->look_now = false;

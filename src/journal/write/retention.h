@@ -7,9 +7,9 @@
 
 #include "base/error.h"
 #include "base/sha256.h"
+#include "journal/write/carry.h"
 
 struct env_timer;
-struct journal;
 struct store;
 
 /* The note that retention writes before it drops bodies: detail {"through":SEQ}. */
@@ -32,6 +32,7 @@ struct retention_job {
     bool goes_on;         /* size: it has begun and is not down yet; survey: it is still too much */
     int64_t lowest_open;  /* nothing at or above may go for its age */
     int64_t lowest_fixed; /* nor, at or above this one, for the size limit */
+    int64_t lowest_step;  /* the oldest open step; its body and the later ones stay */
     int64_t through_seq;  /* slice: rows up to this one */
     bool bodies_only;
     /* out */
@@ -39,7 +40,6 @@ struct retention_job {
     uint8_t cut_hash[SHA256_SIZE];
     int64_t bodies_through; /* survey: bodies up to this step may go; 0: none */
     bool is_held_past_age;  /* survey: more would go if nothing were open */
-    bool is_held_past_size; /* survey: no range can go, and the journal is over its limit */
     int64_t rows;           /* slice: deleted */
     int result;
     struct error *err;
@@ -58,6 +58,8 @@ struct retention {
     int64_t warn_boot_us;    /* of it, then */
     struct env_timer *timer; /* the next look */
     struct retention_job job;
+    journal_step_carried *on_step_carried;
+    void *on_step_carried_context;
 };
 
 /* Hands a piece of work to the worker when there is any: true. busy: commits are waiting too. */

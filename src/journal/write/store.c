@@ -168,7 +168,7 @@ static int insert_body(struct store *store, const struct batch_row *row)
 static int insert_row(struct store *store, struct batch_row *row, const uint8_t before[static SHA256_SIZE])
 {
     struct journal_entry *entry = &row->entry;
-    if (row->has_salt) {
+    if (row->body) {
         chain_digest(store->chain, row->salt, row->body, row->body_length, row->digest);
         entry->digest = row->digest;
     }

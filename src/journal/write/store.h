@@ -12,6 +12,9 @@
 
 #include <sqlite3.h>
 
+/* The detail of the outcome with which retention closes a step that it begins again (carry.h). */
+#define JOURNAL_CARRIED_DETAIL "{\"carried\":true}"
+
 #define STORE_STATEMENTS(X)                                                                                  \
     X(BEGIN, "BEGIN IMMEDIATE")                                                                              \
     X(COMMIT, "COMMIT")                                                                                      \
@@ -43,7 +46,8 @@
                      " WHERE since_us IS NOT NULL")                                                          \
     X(LOOK_OUTCOME,                                                                                          \
       "SELECT kind = 'applied' FROM entry WHERE step = ?1 AND (kind = 'applied' OR kind = 'rejected'"        \
-      " OR kind = 'overtaken' OR kind = 'not_sent' OR kind = 'absent')")                                     \
+      " OR kind = 'overtaken' OR kind = 'not_sent' OR kind = 'absent') AND detail IS NOT "                   \
+      "'" JOURNAL_CARRIED_DETAIL "'")                                                                        \
     X(LOOK_INTENT, "SELECT operation, run FROM entry WHERE seq = ?1 AND kind = 'intent'")                    \
     X(LOOK_NONCE,                                                                                            \
       "SELECT detail FROM entry WHERE (seq = ?1 AND kind = 'start') OR (seq = (SELECT pruned_seq + 1"        \

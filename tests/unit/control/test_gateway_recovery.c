@@ -89,6 +89,82 @@ static void a_restart_in_the_middle_of_a_block_finishes_it(void **state)
     assert_false(gateway_is_open(scene->gateway, KUBE_POD, "db", "mysql-4"));
 }
 
+/* --- retention ------------------------------------------------------------------------------------------ */
+
+/* From the next start on, each range of the journal is removed a day after it began. */
+static void limit_size(struct scene *scene)
+{
+    scene->journal.options.retention_bytes = 1;
+    scene_restart(scene);
+}
+
+/* Meanwhile the API server is unreachable, so a step stays in doubt. */
+static void prune_all_so_far(struct scene *scene)
+{
+    int64_t last = journal_fixture_note(&scene->journal, "before");
+    scene->refuse = true;
+    env_sim_run_for(scene->env, US_PER_S * 3600 * 24);
+    journal_fixture_note(&scene->journal, "after");
+    journal_fixture_settle(&scene->journal);
+    env_sim_run_for(scene->env, 120 * US_PER_S);
+    scene->refuse = false;
+    assert_true(strtoll(scene_sql(scene, "SELECT min(seq) FROM entry"), NULL, 10) > last);
+}
+
+/* The request is sent, and nothing is learnt of it. */
+static void lose_response(struct scene *scene, struct env_sim_call *call)
+{
+    scene->refuse = true;
+    scene_cut(scene, call);
+}
+
+static void a_step_that_retention_carried_gets_its_outcome_and_ends_its_operation(void **state)
+{
+    struct scene *scene = *state;
+    limit_size(scene);
+    lose_response(scene, scene_send(scene, scene_patch("mysql-4", "b")));
+    gateway_end_operation(scene->gateway, "rollout", KUBE_NEOSET, "db", "mysql", "cancelled", NULL);
+    prune_all_so_far(scene);
+    assert_int_equal(scene_submit(scene, scene_delete("mysql-3")), -ERROR_CONFLICT);
+    scene_show(scene, pod_text("u1", "11", scene->key));
+    assert_told(scene, scene->told_count - 1, JOURNAL_APPLIED);
+    assert_history(scene, "end begin overtaken intent unknown pruned applied end");
+    assert_string_equal(scene_sql(scene, "SELECT outcome FROM operation"), "cancelled");
+    assert_null(journal_fixture_verify(&scene->journal));
+}
+
+static void a_carried_create_is_sent_again_with_its_key_and_the_next_attempt(void **state)
+{
+    struct scene *scene = *state;
+    limit_size(scene);
+    scene_cut(scene, scene_send(scene, scene_create("mysql-4", "a")));
+    scene_show_none(scene);
+    assert_int_equal(scene_submit(scene, scene_create("mysql-4", "a")), 0);
+    lose_response(scene, scene_expect(scene, "POST", NULL));
+    prune_all_so_far(scene);
+    scene_restart(scene);
+    scene_show_none(scene);
+    assert_int_equal(scene_submit(scene, scene_create("mysql-4", "a")), 0);
+    struct env_sim_call *call = scene_expect(scene, "POST", NULL);
+    assert_sent_again(scene, call);
+    CLEANUP_FREE char *audit_id = xasprintf("neo-%s-4", scene->key); /* a restart skips a number */
+    assert_string_equal(env_sim_http_header(call, "Audit-ID"), audit_id);
+}
+
+static void a_standby_recovers_a_step_that_was_carried_while_it_waited(void **state)
+{
+    struct scene *scene = *state;
+    limit_size(scene);
+    (void)scene_send(scene, scene_patch("mysql-4", "b"));
+    scene_crash(scene);
+    scene_start(scene);
+    prune_all_so_far(scene);
+    gateway_recover(scene->gateway, false, scene_recovered, scene);
+    scene_show(scene, pod_text("u1", "11", scene->key));
+    assert_history(scene, "end begin overtaken intent unknown pruned applied");
+    assert_null(journal_fixture_verify(&scene->journal));
+}
+
 /* --- late ------------------------------------------------------------------------------------------- */
 
 static void a_closed_step_that_turns_up_is_journaled_as_late_once(void **state)
@@ -198,6 +274,9 @@ int main(void)
         scene_test(a_create_that_cannot_be_made_again_ends_at_the_horizon),
         scene_test(a_journal_that_went_back_is_not_believed),
         scene_test(a_restart_in_the_middle_of_a_block_finishes_it),
+        scene_test(a_step_that_retention_carried_gets_its_outcome_and_ends_its_operation),
+        scene_test(a_carried_create_is_sent_again_with_its_key_and_the_next_attempt),
+        scene_test(a_standby_recovers_a_step_that_was_carried_while_it_waited),
     };
     return cmocka_run_group_tests_name("gateway recovery", tests, NULL, NULL);
 }

@@ -169,20 +169,74 @@ static void fill(struct journal_fixture *fixture, int rows)
     journal_fixture_settle(fixture);
 }
 
-static void what_keeps_a_journal_above_its_size_limit_is_named(void **state)
+static bool take_step(void *context, const struct journal_step_record *step)
+{
+    buf_addf(context, "%s %s %s;", step->key, step->intent.name, step->in_flight ? "in flight" : "in doubt");
+    return true;
+}
+
+static void expect_readers_see(const struct journal_fixture *fixture, int64_t step, const char *wanted)
+{
+    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+    CLEANUP_BUF struct buf seen = BUF_INIT(1024);
+    assert_int_equal(journal_reader_open(fixture->path, &reader, NULL), 0);
+    assert_int_equal(
+        journal_read_steps(reader, &(struct journal_step_filter){.step = step}, take_step, &seen, NULL), 0);
+    assert_string_equal(buf_text(&seen), wanted);
+}
+
+static int64_t step_on(const struct journal_fixture *fixture, const char *pod)
+{
+    const struct journal_open_step *step = journal_open_step_on(fixture->journal, "Pod", "db", pod);
+    assert_non_null(step);
+    return step->seq;
+}
+
+static void expect_bodies(struct journal_fixture *fixture)
+{
+    size_t length = 0;
+    CLEANUP_FREE char *body = journal_step_body(fixture->journal, step_on(fixture, "mysql-0"), &length);
+    assert_string_equal(body, "patch");
+    assert_null(journal_step_body(fixture->journal, step_on(fixture, "mysql-1"), &length));
+    assert_true(journal_step_has_body(fixture->journal, step_on(fixture, "mysql-1"), "create", 6));
+    assert_false(journal_step_has_body(fixture->journal, step_on(fixture, "mysql-1"), "other", 5));
+}
+
+static void steps_in_doubt_move_too_with_their_keys_and_bodies(void **state)
 {
     struct journal_fixture *fixture = *state;
-    struct listener listener = {0};
     fixture->options.retention_bytes = 8 << 20;
     journal_fixture_open(fixture);
-    journal_on_warning(fixture->journal, take_warning, &listener);
-    int64_t step = journal_fixture_intent(fixture, journal_fixture_begin(fixture, "adopt"), "mysql-0");
-    fill(fixture, 12000);
-    env_sim_run_for(fixture->env, DAY_US / 2);
-    assert_in_range(listener.count, 1, 2);
-    CLEANUP_FREE char *named = xasprintf("entry %lld (step ", (long long)step);
-    assert_non_null(strstr(listener.text, named));
-    assert_int_equal(number(fixture, "SELECT pruned_seq FROM meta"), 0);
+    /* One step whose operation has ended, and one that is outside the range of its operation's start. */
+    int64_t ended = journal_fixture_begin(fixture, "adopt");
+    int64_t first = journal_fixture_intent_with_body(fixture, ended, "mysql-0", "patch", true);
+    journal_fixture_end(fixture, ended, "cancelled");
+    int64_t operation = journal_fixture_begin(fixture, "rollout");
+    fill(fixture, 10500);
+    int64_t second = journal_fixture_intent_with_body(fixture, operation, "mysql-1", "create", false);
+    const char *nonce = journal_nonce(fixture->journal);
+    CLEANUP_FREE char *first_seen = xasprintf("%s-%lld mysql-0 in doubt;", nonce, (long long)first);
+    CLEANUP_FREE char *second_seen = xasprintf("%s-%lld mysql-1 in doubt;", nonce, (long long)second);
+    journal_fixture_settle(fixture);
+    for (int round = 1; round <= 2; round++) {
+        while (fixture->journal->retention.phase != RETENTION_ANNOUNCES ||
+               fixture->journal->retention.bodies_only)
+            assert_true(env_sim_step(fixture->env));
+        expect_bodies(fixture); /* also before the copies are durable */
+        env_sim_run_for(fixture->env, 120 * US_PER_S);
+        assert_true(number(fixture, "SELECT min(seq) FROM entry") >= 10000LL * round);
+        journal_fixture_restart(fixture);
+        expect_bodies(fixture);
+        expect_readers_see(fixture, step_on(fixture, "mysql-0"), first_seen);
+        expect_readers_see(fixture, step_on(fixture, "mysql-1"), second_seen);
+        must_verify(fixture);
+        if (round == 1)
+            fill(fixture, 10000);
+    }
+    journal_fixture_outcome(fixture, JOURNAL_APPLIED, step_on(fixture, "mysql-0"));
+    journal_fixture_outcome(fixture, JOURNAL_ABSENT, step_on(fixture, "mysql-1"));
+    journal_fixture_settle(fixture);
+    must_verify(fixture);
 }
 
 struct resting {
@@ -427,7 +481,7 @@ int main(void)
         TEST(entries_older_than_kept_go_and_the_gap_is_explained),
         TEST(nothing_goes_below_what_is_open),
         TEST(what_keeps_old_entries_for_long_is_named),
-        TEST(what_keeps_a_journal_above_its_size_limit_is_named),
+        TEST(steps_in_doubt_move_too_with_their_keys_and_bodies),
         TEST(open_operations_and_waits_move_out_of_the_way_of_the_size_limit),
         TEST(more_open_waits_than_the_limit_holds_move_once_a_minute),
         TEST(an_operation_that_opens_a_step_during_the_survey_stays),
