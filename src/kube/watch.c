@@ -39,9 +39,15 @@ void watch_leave(struct kube_watch *watch)
         watch_free(watch);
 }
 
+/* An API server answers 429 while it fills its watch cache, as after its start or for a new CRD. */
+static bool is_routine_refusal(const struct kube_watch *watch)
+{
+    return watch->stale_status == 429 && watch->failures < WATCH_REFUSALS_MAX;
+}
+
 void watch_set_state(struct kube_watch *watch, enum kube_watch_state state, const char *reason)
 {
-    if (state == KUBE_WATCH_STALE)
+    if (state == KUBE_WATCH_STALE && !is_routine_refusal(watch))
         kube_client_counters(watch->client)->watch_errors++;
     if (watch->stopped || (watch->reported && watch->state == state && str_equal(watch->reason, reason)))
         return;

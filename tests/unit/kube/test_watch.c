@@ -3,6 +3,8 @@
  * The reflector against a server that misbehaves: lists, refusals, and being stopped. */
 #include "watch_owner.h"
 
+#include "kube/counters.h"
+
 /* --- lists --- */
 
 static void a_list_comes_in_chunks_and_is_watched_from_its_first_version(void **state)
@@ -235,6 +237,19 @@ static void retry_after_is_honoured(void **state)
     assert_true(env_boot_us(owner->model->env) - before_us >= 50 * US_PER_S);
 }
 
+static void a_429_counts_as_a_watch_error_only_when_it_persists(void **state)
+{
+    struct owner *owner = *state;
+    start(owner);
+    relisted(owner);
+    for (int refusals = 1; refusals <= 5; refusals++) {
+        model_answer(owner->model, model_next(owner->model), 429,
+                     "{\"kind\":\"Status\",\"code\":429,\"message\":\"storage is (re)initializing\"}");
+        assert_false(kube_watch_is_fresh(owner->watch));
+        assert_int_equal(kube_client_counters(owner->client)->watch_errors, MAX(refusals - 3, 0));
+    }
+}
+
 static void a_server_that_is_down_is_asked_less_and_less(void **state)
 {
     struct owner *owner = *state;
@@ -434,6 +449,7 @@ int main(void)
         TEST(a_page_that_never_ends_is_given_up),
         TEST(metadata_alone_is_asked_for_where_it_is_enough),
         TEST(retry_after_is_honoured),
+        TEST(a_429_counts_as_a_watch_error_only_when_it_persists),
         TEST(a_server_that_is_down_is_asked_less_and_less),
         TEST(a_stream_that_has_lived_ends_the_back_off),
         TEST(a_missing_definition_is_waited_for),
