@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# A journal written by a released version still verifies, and its CSV exports keep their values.
+# Journals written by released versions still verify, and their CSV exports keep their values.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 audit=${NEOSET_BUILD:-build/gcc}/neoset-audit
@@ -52,6 +52,35 @@ check "a backup to stdout verifies" streams
 check "a backup to a closed pipe fails" fails_on_closed_pipe
 check "a backup to a full disk fails" fails_on_full_disk
 check "reading leaves the file unchanged" cmp "$sample/journal.db" "$NEOSET_JOURNAL"
+
+# The wording of a reason may change, and the age of an open step does.
+table_of() { # CSV COLUMNS: the header's first COLUMNS names and their values
+    sqlite3 -json :memory: ".import --csv $1 t" 'SELECT * FROM t' |
+        jq -c --argjson n "$2" '.[] | to_entries[:$n] | map(select(.key | IN("reason", "age_s") | not))'
+}
+
+keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
+    local columns released
+    columns=$(head -1 "$1" | tr , '\n' | wc -l)
+    released=$(table_of "$1" "$columns")
+    "$audit" export "$(basename "$1" .csv)" "${@:2}" >"$scratch/now.csv" 2>/dev/null &&
+        [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
+}
+
+for version in 0.2 0.3; do
+    cp -r "tests/golden/journal-$version" "$scratch/$version"
+    both=()
+    for file in "$scratch/$version"/*.db; do
+        check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"
+        both+=(--journal "$file")
+    done
+    for table in operations outages; do
+        check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]}"
+    done
+    for table in steps waits; do
+        check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]:0:2}"
+    done
+done
 
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]
