@@ -31,8 +31,9 @@ struct replace {
 /* read.c */
 int replace_read(struct replace *replace, struct error **err);
 void replace_forget(struct replace *replace);
-/* Sets old_uids: those of an unfinished replacement in the user's journal, or else the current ones. */
-int replace_find_old_uids(struct replace *replace, struct error **err);
+/* Sets old_uids: if may_resume, those of an unfinished replacement in the user's journal, or else the
+ * current ones. */
+int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err);
 const cJSON *replace_templates(const struct replace *replace);
 /* The pod's PVC of this template if it is one of old_uids, else NULL. */
 const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template);

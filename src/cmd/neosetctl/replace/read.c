@@ -138,9 +138,9 @@ static bool needs_replacing_again(const cJSON *claim, const cJSON *template)
            (!json_path_str(claim, "spec", "volumeName", NULL) && replacement_claim_differs(claim, template));
 }
 
-int replace_find_old_uids(struct replace *replace, struct error **err)
+int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
 {
-    int r = read_journal(replace, err);
+    int r = may_resume ? read_journal(replace, err) : 0;
     struct buf uids = BUF_INIT(SIZE_MAX);
     buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
     bool is_stale = false;

@@ -205,6 +205,10 @@ static int carry_out(struct replace *replace, struct ctl_limit limit, struct err
     struct kube_ref set = {KUBE_NEOSET, replace->server->namespace, replace->set_name};
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_session_open(&replace->session, replace->server, &set, limit, &own);
+    /* The steps would otherwise join an unfinished operation, which lists other PVCs. */
+    if (r == 0 && !replace->is_resumed)
+        gateway_end_operation(replace->session.gateway, OPERATION, set.resource, set.namespace, set.name,
+                              "superseded", "replaced");
     if (r == 0)
         r = drive(replace, &own);
     bool is_refusal = r == -ERROR_REFUSED || r == -ERROR_FORBIDDEN || r == -ERROR_INVALID;
@@ -226,15 +230,16 @@ static int carry_out(struct replace *replace, struct ctl_limit limit, struct err
     return r;
 }
 
-static int prepare(struct replace *replace, struct ctl_limit limit, struct error **err)
+static int prepare(struct replace *replace, bool may_resume, struct ctl_limit limit, struct error **err)
 {
     int r = replace_read(replace, err);
     if (r == 0)
-        r = replace_find_old_uids(replace, err);
+        r = replace_find_old_uids(replace, may_resume, err);
     if (r < 0)
         return r;
     if (!has_writes_left(replace) && (replace->is_resumed || has_terminating_claim(replace))) {
-        replace_say(replace, "Resuming the replacement of %s. Nothing is left to delete.", replace->pod);
+        replace_say(replace, "Resuming the replacement of %s. Nothing is left to delete.%s", replace->pod,
+                    has_terminating_claim(replace) ? "" : " To delete its new PVCs too, use --again.");
         return 0;
     }
     r = check(replace, err);
@@ -258,7 +263,7 @@ int ctl_replace(struct ctl_server *server, const struct options *options, int64_
     bool is_dry = option_flag(options, "dry-run");
     int r = parse_pod(&replace, option_argument(options, 0), err);
     if (r == 0)
-        r = prepare(&replace, limit, err);
+        r = prepare(&replace, !option_flag(options, "again"), limit, err);
     if (r == 0 && is_dry)
         replace_say(&replace, "nothing was written (--dry-run)");
     if (r == 0 && !is_dry && has_writes_left(&replace) && !option_flag(options, "yes"))
