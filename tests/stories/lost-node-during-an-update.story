@@ -5,6 +5,7 @@ needs behaviours
 Given a canary that has left service
 neoset db timeout=120 grace=5
 wait_until settled db
+pause_for 3 # a restarted controller cannot see that a pod was Ready for under a second
 uids=$(uids db)
 node=$(get pod db-2 .spec.nodeName)
 set_image db app:v2

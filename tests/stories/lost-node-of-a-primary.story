@@ -5,6 +5,7 @@ needs behaviours
 Given a primary whose node falls silent
 neoset db timeout=10 "$(primary)"
 wait_until settled db
+pause_for 3 # a restarted controller cannot see that a pod was Ready for under a second
 promote db-0
 node=$(get pod db-0 .spec.nodeName)
 behave db-0 node-lost
@@ -12,6 +13,7 @@ wait_until pod_ready db-0 False
 Then the node is named at once, and the NeoSet is not Stalled yet
 wait_until message_says db "db-0 is on node $node, .*powered off.*kubectl taint node $node node.kubernetes.io/out-of-service"
 check condition_is db Stalled False
+pause_for 6 # until the notes are on disk
 When a release arrives
 from_now
 set_image db app:v2

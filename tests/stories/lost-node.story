@@ -5,6 +5,7 @@ needs behaviours
 Given three pods, one on a node that falls silent
 neoset db behaviour=ok
 wait_until settled db 3
+pause_for 3 # a restarted controller cannot see that a pod was Ready for under a second
 old=$(get pod db-1 .metadata.uid)
 node=$(get pod db-1 .spec.nodeName)
 behave db-1 node-lost
@@ -16,6 +17,7 @@ stays 5 pod_is db-1 .metadata.uid "$old"
 wait_until message_says db db-1
 And after a minute in which nothing happens it says how
 wait_until 75 message_says db "db-1 is on node .*kubectl taint node .*out-of-service"
+pause_for 6 # until the notes are on disk
 When a person has it removed
 delete pod db-1 now
 Then it comes back
