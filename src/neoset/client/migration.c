@@ -12,6 +12,13 @@
 #define RETENTION "persistentVolumeClaimRetentionPolicy"
 enum { TEXT_MAX = 1 << 20, NAME_BYTES_MAX = 52, COLLISIONS_MAX = 20, REFUSALS_MAX = 200 };
 
+static const char *const statefulset_fields[] = {"replicas",        "selector",
+                                                 "template",        "volumeClaimTemplates",
+                                                 "serviceName",     "podManagementPolicy",
+                                                 "updateStrategy",  "revisionHistoryLimit",
+                                                 "minReadySeconds", RETENTION,
+                                                 "ordinals",        NULL};
+
 /* --- lists ---------------------------------------------------------------------------------------------- */
 
 static void add(struct migration_list *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -137,18 +144,12 @@ static void refuse_template(const cJSON *template, struct migration_list *ret)
 
 void migration_refuse(const cJSON *statefulset, struct migration_list *ret)
 {
-    static const char *const members[] = {"replicas",        "selector",
-                                          "template",        "volumeClaimTemplates",
-                                          "serviceName",     "podManagementPolicy",
-                                          "updateStrategy",  "revisionHistoryLimit",
-                                          "minReadySeconds", RETENTION,
-                                          "ordinals",        NULL};
     static const char *const retention[] = {"whenDeleted", "whenScaled", NULL};
     static const char *const ordinals[] = {"start", NULL};
     const cJSON *spec = json_get(statefulset, "spec");
     *ret = (struct migration_list){0};
     refuse_metadata(statefulset, ret);
-    refuse_unknown(spec, "spec", members, ret);
+    refuse_unknown(spec, "spec", statefulset_fields, ret);
     if (json_int64_or(spec, "replicas", 1) > NEOSET_REPLICAS_MAX)
         add(ret, "spec.replicas: a NeoSet has at most %d replicas", NEOSET_REPLICAS_MAX);
     refuse_template(json_get(spec, "template"), ret);
@@ -505,10 +506,12 @@ static void return_last_applied(const cJSON *neoset, cJSON *statefulset)
     CLEANUP_JSON cJSON *applied = last_applied_as(neoset, statefulset);
     if (!applied)
         return;
-    cJSON *spec = json_get(applied, "spec");
-    json_remove(spec, "hooks");
+    cJSON *spec = json_new_object();
+    for (size_t i = 0; statefulset_fields[i]; i++)
+        copy_member(json_get(applied, "spec"), spec, statefulset_fields[i]);
     if (json_get(spec, "updateStrategy"))
         json_set_item(spec, "updateStrategy", statefulset_strategy(applied, NULL));
+    json_set_item(applied, "spec", spec);
     set_last_applied(statefulset, applied);
 }
 

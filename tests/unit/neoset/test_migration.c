@@ -337,7 +337,8 @@ static void the_last_applied_configuration_becomes_that_of_a_statefulset(void **
     (void)state;
     CLEANUP_JSON cJSON *neoset = parse("{'metadata':{'name':'db','annotations':{}},'spec':{'template':{}}}");
     json_set_str(json_path(neoset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED,
-                 "{\"kind\":\"NeoSet\",\"spec\":{\"hooks\":{},\"updateStrategy\":{\"partition\":1}}}");
+                 "{\"kind\":\"NeoSet\",\"spec\":{\"hooks\":{},\"newVolumesMayBeSmaller\":true,"
+                 "\"updateStrategy\":{\"partition\":1}}}");
     CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
     expect_patch(
         parse(kube_object_annotation(made, MIGRATION_LAST_APPLIED)),
