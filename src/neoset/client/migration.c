@@ -539,6 +539,8 @@ cJSON *migration_statefulset(const cJSON *neoset, const cJSON *adopted)
     return_metadata(neoset, adopted, json_get(statefulset, "metadata"));
     return_last_applied(neoset, statefulset);
     cJSON *spec = shared_spec(neoset);
+    /* They are immutable, so even their status and creationTimestamp must be those of the user's manifest. */
+    copy_member(json_get(neoset, "spec"), spec, "volumeClaimTemplates");
     remove_gate(json_get(spec, "template"));
     json_add_item(spec, "updateStrategy", statefulset_strategy(neoset, adopted));
     json_add_item(statefulset, "spec", spec);
