@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/json_make.h"
 #include "base/time_text.h"
+#include "base/yaml.h"
 #include "kube/pem.h"
 
 static void add_cluster(const struct kube_config *config, cJSON *spec)
@@ -85,8 +86,11 @@ int kube_plugin_parse(const struct kube_exec_plugin *plugin, const char *output,
                       struct kube_plugin_answer *ret, struct error **err)
 {
     CLEANUP_JSON cJSON *tree = NULL;
-    if (json_parse(output, length, &tree, NULL) < 0 || !str_equal(json_str(tree, "kind"), "ExecCredential"))
-        return error_set(err, ERROR_INVALID, "it printed no ExecCredential in JSON");
+    /* kubectl also reads YAML. A parser's error is dropped, because it can quote the credential. */
+    if (json_parse(output, length, &tree, NULL) < 0)
+        (void)yaml_parse_one(output, length, "output", &tree, NULL);
+    if (!str_equal(json_str(tree, "kind"), "ExecCredential"))
+        return error_set(err, ERROR_INVALID, "it printed no ExecCredential in JSON or YAML");
     if (!str_equal(json_str(tree, "apiVersion"), plugin->api_version))
         return error_set(err, ERROR_INVALID, "it returned an apiVersion other than %s", plugin->api_version);
     struct kube_plugin_answer answer = {.expires_us = INT64_MAX};

@@ -331,6 +331,22 @@ static void a_plugin_may_give_a_client_certificate(void **state)
     kube_client_free(client);
 }
 
+static void a_plugin_may_print_yaml(void **state)
+{
+    struct model *model = *state;
+    struct plugin plugin = {
+        .result = {.output = "apiVersion: client.authentication.k8s.io/v1\nkind: ExecCredential\n"
+                             "status:\n  token: one\n  expirationTimestamp: 2099-01-01T00:00:00Z\n"}};
+    env_sim_on_child(model->env, run_plugin, &plugin);
+    struct kube_client *client = kube_client_make(model->env, config_with_plugin());
+    struct seen seen = {0};
+    get(client, &seen);
+    struct env_sim_call *call = model_next(model);
+    assert_string_equal(token_of(call), "Bearer one");
+    model_answer(model, call, 200, "{}");
+    kube_client_free(client);
+}
+
 static void what_is_wrong_with_a_plugin_is_said_without_its_secrets(void **state)
 {
     struct model *model = *state;
@@ -342,6 +358,7 @@ static void what_is_wrong_with_a_plugin_is_said_without_its_secrets(void **state
         {{.exit_code = -1, .problem = "there is no such program"}, "there is no such program"},
         {{.duration_us = 31 * US_PER_S, .output = ""}, "the credential plug-in 'plug' failed"},
         {{.output = "hunter2"}, "no ExecCredential"},
+        {{.output = "token: *hunter2"}, "no ExecCredential"},
         {{.output = "{\"kind\":\"Secret\",\"x\":\"hunter2\"}"}, "no ExecCredential"},
         {{.output = "{\"kind\":\"ExecCredential\",\"apiVersion\":\"client.authentication.k8s.io/v1beta1\"}"},
          "an apiVersion other than"},
@@ -472,6 +489,7 @@ int main(void)
         TEST(a_plugins_answer_is_kept_until_it_expires),
         TEST(a_refusal_runs_the_plugin_again_but_not_at_every_request),
         TEST(a_plugin_may_give_a_client_certificate),
+        TEST(a_plugin_may_print_yaml),
         TEST(what_is_wrong_with_a_plugin_is_said_without_its_secrets),
         TEST(a_failing_plugin_is_not_run_at_every_request_and_may_recover),
         TEST(a_call_waits_for_a_plugin_no_longer_than_its_own_time),
