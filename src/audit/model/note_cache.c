@@ -150,14 +150,13 @@ int note_cache_find(struct audit *audit, const struct model_outage *outage, int6
     return r;
 }
 
-bool note_cache_has_handover(const struct note_cache *cache, const struct model_outage *outage,
-                             bool or_later_run)
+int64_t note_cache_first_standby(const struct note_cache *cache, const struct model_outage *outage)
 {
+    int64_t first = INT64_MAX;
     for (size_t i = 0; i < cache->handover_count; i++) {
         const struct handover *handover = &cache->handovers[i];
-        if (handover->run.journal == outage->observer.journal &&
-            (or_later_run || handover->run.id == outage->observer.id) && handover->at_us > outage->up_us)
-            return true;
+        if (handover->run.journal == outage->observer.journal && handover->at_us > outage->up_us)
+            first = MIN(first, handover->run.id);
     }
-    return false;
+    return first;
 }

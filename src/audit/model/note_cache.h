@@ -10,8 +10,7 @@
  * until the next call. */
 int note_cache_find(struct audit *audit, const struct model_outage *outage, int64_t since_us,
                     int64_t until_us, struct model_notes *notes, struct error **err);
-/* Whether the outage's last observer became a standby afterwards, within the hours that were searched.
- * or_later_run: a later run of its journal counts too. */
-bool note_cache_has_handover(const struct note_cache *cache, const struct model_outage *outage,
-                             bool or_later_run);
+/* The first run in the observer's journal that became a standby after outage->up_us, or INT64_MAX. Only the
+ * hours that note_cache_find() has read are known. */
+int64_t note_cache_first_standby(const struct note_cache *cache, const struct model_outage *outage);
 void note_cache_free(struct note_cache *cache);

@@ -13,6 +13,8 @@
 #define SLACK_US (2 * US_PER_S)
 /* Allowed for a failover, and for the delay of a note. */
 #define NEARBY_US (600 * US_PER_S)
+/* A run that leads for this long has compared the open outages with the pods, and has noted their ends. */
+#define CATCH_UP_US (10 * US_PER_S)
 /* Notes have no index by pod, so the search for the other end of an outage stops here. */
 #define SEARCH_US (US_PER_S * 3600 * 24 * 7)
 
@@ -306,17 +308,25 @@ static void merge_outages(const struct audit *audit, struct model_notes *notes)
 
 struct extension {
     struct model_outage *outage;
-    int64_t now_us; /* 0 if the living run is a standby */
+    int64_t standby_run; /* from this run on, another journal can have the end */
+    int64_t now_us;
+    int64_t next_epoch, next_last_us; /* of the following run, if that had time to catch up */
 };
 
 /* A controller writes nothing while a pod stays down, so an outage lasts as long as its observer lives. */
 static bool extend_to_run_end(void *context, const struct journal_run_record *run)
 {
-    const struct extension *extension = context;
+    struct extension *extension = context;
     struct model_outage *outage = extension->outage;
-    /* A restarted controller takes the open outages over from its journal. */
+    if (run->run >= extension->standby_run)
+        return run->run > outage->observer.id;
+    /* A restarted controller takes the open outages over from its journal. A new epoch shows that it led. */
     if (run->end == JOURNAL_RUN_LIVES)
         outage->up_us = MAX(outage->up_us, extension->now_us);
+    if (extension->next_epoch > run->epoch)
+        outage->up_us = MAX(outage->up_us, extension->next_last_us);
+    extension->next_epoch = run->last_us - run->begun_us >= CATCH_UP_US ? run->epoch : 0;
+    extension->next_last_us = run->last_us;
     if (run->run == outage->observer.id)
         outage->up_us = MAX(outage->up_us, run->last_us);
     return run->run > outage->observer.id;
@@ -376,9 +386,10 @@ static int complete(struct audit *audit, struct arena *arena, struct model_outag
         return r;
     /* A later outage proves that the end was missed. Otherwise the run would have noted an end, unless it
      * became a standby. */
-    struct extension extension = {outage,
-                                  note_cache_has_handover(audit->notes, outage, true) ? 0 : audit->now_us};
-    if (next_us == INT64_MAX && !note_cache_has_handover(audit->notes, outage, false))
+    struct extension extension = {.outage = outage,
+                                  .standby_run = note_cache_first_standby(audit->notes, outage),
+                                  .now_us = audit->now_us};
+    if (next_us == INT64_MAX)
         r = journal_read_runs(outage->observer.journal->reader, 0, extend_to_run_end, &extension, err);
     outage->up_us = MIN(outage->up_us, from_us + SEARCH_US);
     outage->bound |= BOUND_AT_LEAST;
@@ -397,10 +408,16 @@ static void separate_failovers(struct model_notes *notes)
 {
     size_t kept = 0;
     for (size_t i = 0; i < notes->outage_count; i++) {
-        if (notes->outages[i].is_failover)
-            APPEND(notes->failovers, notes->failover_count, notes->outages[i]);
-        else
-            notes->outages[kept++] = notes->outages[i];
+        struct model_outage outage = notes->outages[i];
+        if (!outage.is_failover) {
+            notes->outages[kept++] = outage;
+            continue;
+        }
+        /* A silent node's pods stay Ready for its grace period, in which the database may already fail over.
+         */
+        if (str_equal(outage.reason, HISTORY_REASON_NODE_LOST))
+            outage.bound |= BOUND_AT_LEAST;
+        APPEND(notes->failovers, notes->failover_count, outage);
     }
     notes->outage_count = kept;
 }

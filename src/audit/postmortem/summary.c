@@ -228,11 +228,15 @@ static void say_failovers(struct answer *answer, const struct model_notes *notes
 {
     unsigned bound = BOUND_EXACT;
     int64_t total_us = 0;
+    bool has_lost_node = false;
     for (size_t i = 0; i < notes->failover_count; i++) {
+        has_lost_node |= str_equal(notes->failovers[i].reason, HISTORY_REASON_NODE_LOST);
         total_us += notes->failovers[i].up_us - notes->failovers[i].down_us;
         bound |= notes->failovers[i].bound;
     }
     say(answer, "%s without a primary", phrase_duration(total_us, (enum model_bound)bound).text);
+    if (has_lost_node)
+        say(answer, "This omits the time that Kubernetes took to notice the lost node, usually 40 to 50 s");
     if (notes->failovers[notes->failover_count - 1].is_open)
         say(answer, "No new primary recorded");
 }

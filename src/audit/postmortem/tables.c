@@ -71,7 +71,10 @@ void postmortem_downtime(struct document *document, const struct incident *incid
         enum model_bound bound = downtime->bound | (incident->lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
         object_cell(document, incident, NULL, downtime->namespace, downtime->owner);
         if (has_failovers) {
-            harm_cell(document, downtime->no_primary_us, downtime->primary_bound);
+            if (downtime->no_primary_us == 0 && (downtime->primary_bound & BOUND_AT_LEAST))
+                document_cell(document, "unknown");
+            else
+                harm_cell(document, downtime->no_primary_us, downtime->primary_bound);
             document_cell(document, "%zu", downtime->failover_count);
         }
         harm_cell(document, downtime->none_ready_us, bound);

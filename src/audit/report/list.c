@@ -122,6 +122,8 @@ static int export_downtime(struct audit *audit, const struct audit_filter *filte
             err, ERROR_USAGE,
             "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
             what);
+    if (is_failovers && filter->object && !journal_object_matches(filter->object, "NeoSet"))
+        return error_set(err, ERROR_USAGE, "failovers belong to a NeoSet: use --for neoset/NAME");
     struct model_notes notes;
     int r = (is_failovers ? model_read_failovers : model_read_notes)(audit, filter, &notes, err);
     if (r == 0)

@@ -405,6 +405,83 @@ static void an_open_outage_lasts_only_while_a_leader_watched(void **state)
     EXPECT(audit_export_outages, "duration_s bound end", "900 at_least open;");
 }
 
+static void restart(int who, int second)
+{
+    at(second);
+    journal_fixture_crash(&world.controllers[who]);
+    journal_fixture_open(&world.controllers[who]);
+}
+
+/* Reads A's journal after a run that lasted until then. */
+static void read_until(int second)
+{
+    at(second);
+    end(A, begin(A, "pause", "{}"), "completed");
+    journal_fixture_settle(&world.controllers[A]);
+    journal_fixture_crash(&world.controllers[A]);
+    read_journals("A");
+    journal_fixture_open(&world.controllers[A]);
+}
+
+static void an_open_outage_outlasts_restarts_of_its_leader(void **state)
+{
+    (void)state;
+    down(A, 0, 0, "");
+    restart(A, 20);
+    lead(A);
+    read_until(500);
+    EXPECT(audit_export_outages, "duration_s bound end", "500 at_least open;");
+    lead(A);
+    read_until(501); /* too short to have listed the pods */
+    EXPECT(audit_export_outages, "duration_s", "500;");
+    read_until(900); /* never led */
+    EXPECT(audit_export_outages, "duration_s", "500;");
+    lead(A);
+    at(901);
+    append(A, (struct journal_entry){.kind = JOURNAL_NOTE, .action = "standby"});
+    read_until(1500);
+    EXPECT(audit_export_outages, "duration_s", "500;");
+}
+
+static void change_primary(int since, int until, const char *reason)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%lld,\"up_us\":%lld,"
+                                          "\"from\":\"db-0\",\"to\":\"db-1\",\"reason\":\"%s\"}",
+                                          time_us(since), time_us(until), reason);
+    struct journal_entry entry = {.kind = JOURNAL_NOTE,
+                                  .action = "primary-down",
+                                  .object = "NeoSet",
+                                  .namespace = "db",
+                                  .name = "db",
+                                  .detail = detail};
+    at(since);
+    append(A, entry);
+    at(until);
+    entry.action = "primary-up";
+    append(A, entry);
+}
+
+/* The database elects db-1 before Kubernetes marks db-0 not Ready. */
+static void a_failover_from_a_lost_node_is_a_lower_bound(void **state)
+{
+    (void)state;
+    change_primary(10, 10, "Demoted");
+    change_primary(50, 50, "NodeLost");
+    read_journals("A");
+    EXPECT(audit_export_failovers, "reason duration_s bound", "Demoted 0 exact;NodeLost 0 at_least;");
+}
+
+static void failovers_of_a_pod_are_refused_not_empty(void **state)
+{
+    (void)state;
+    change_primary(10, 12, "Demoted");
+    read_journals("A");
+    world.filter = (struct audit_filter){.object = "Pod", .name = "db-0"};
+    assert_int_equal(audit_export_failovers(audit, &world.filter, NULL), -ERROR_USAGE);
+    world.filter = (struct audit_filter){.object = "NeoSet", .name = "db"};
+    EXPECT(audit_export_failovers, "from to duration_s", "db-0 db-1 2;");
+}
+
 /* More notes than a page holds, in the owner's operation, in none, and in one that began before the range. */
 static void an_owners_notes_are_found_among_other_operations(void **state)
 {
@@ -520,6 +597,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_outage_that_spans_an_undo_counts_once, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unobserved_time_makes_a_bound, setup, teardown),
         cmocka_unit_test_setup_teardown(an_open_outage_lasts_only_while_a_leader_watched, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_open_outage_outlasts_restarts_of_its_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_failover_from_a_lost_node_is_a_lower_bound, setup, teardown),
+        cmocka_unit_test_setup_teardown(failovers_of_a_pod_are_refused_not_empty, setup, teardown),
         cmocka_unit_test_setup_teardown(an_owners_notes_are_found_among_other_operations, setup, teardown),
         cmocka_unit_test_setup_teardown(a_completed_rollout_keeps_its_failures, setup, teardown),
         cmocka_unit_test_setup_teardown(stats_give_percentiles_by_week, setup, teardown),

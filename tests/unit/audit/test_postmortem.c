@@ -599,6 +599,28 @@ static void several_objects_are_listed_once_each(void **state)
     EXPECT(text, "NeoSet/cache", "flux", "!NeoSet/other");
 }
 
+static void a_failover_of_unknown_length_is_not_called_harmless(void **state)
+{
+    struct history *history = *state;
+    pass(history, 1);
+    CLEANUP_FREE char *detail =
+        xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%" PRId64 ",\"up_us\":%" PRId64
+                  ",\"from\":\"db-0\",\"to\":\"db-1\",\"reason\":\"NodeLost\"}",
+                  now(history), now(history));
+    struct journal_entry entry = {.kind = JOURNAL_NOTE,
+                                  .action = HISTORY_NOTE_PRIMARY_DOWN,
+                                  .object = "NeoSet",
+                                  .namespace = "prod",
+                                  .name = "db",
+                                  .detail = detail};
+    journal_append(history->fixture.journal, &entry);
+    entry.action = HISTORY_NOTE_PRIMARY_UP;
+    journal_append(history->fixture.journal, &entry);
+    pass(history, 1);
+    EXPECT(markdown(history, whole_set), "at least 0ms without a primary", "to notice the lost node",
+           "| unknown | 1 |");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -632,6 +654,7 @@ int main(void)
         TEST(a_killed_resize_is_one_troubled_operation),
         TEST(ready_replicas_are_known_after_a_scale),
         TEST(several_objects_are_listed_once_each),
+        TEST(a_failover_of_unknown_length_is_not_called_harmless),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
