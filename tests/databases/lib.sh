@@ -36,9 +36,9 @@ start_databases() { # DATABASE...
 }
 
 # The directories belong to root, as a new cloud volume does, and every node can mount them.
-create_volumes() { # CLASS
+create_volumes() { # CLASS [COUNT]
     local ordinal name
-    for ordinal in 0 1 2; do
+    for ordinal in $(seq 0 $((${2:-3} - 1))); do
         name=$ns-$ordinal${1:+-$1}
         mkdir -m 0755 "$state/$name"
         k create -f - <<END
