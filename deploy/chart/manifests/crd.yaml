@@ -321,7 +321,7 @@ spec:
                             nullable: true
                             items: {type: object, x-kubernetes-preserve-unknown-fields: true}
                       spec:
-                        description: The spec of each PVC. Only resources.requests.storage may change.
+                        description: The spec of each PVC. Only resources.requests.storage and, for new PVCs, storageClassName may change.
                         type: object
                         required: [resources]
                         properties:
@@ -842,7 +842,7 @@ spec:
                 conditions:
                   description: >-
                     Ready, Reconciling and Stalled sum up the state. The others are Available, Progressing,
-                    VolumesConverged, PodEdited, PrefetchSkipped, SelectorShared and JournalWentBack.
+                    VolumesConverged, PodEdited, PrefetchSkipped, RetriesSuspended, SelectorShared and JournalWentBack.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
