@@ -35,24 +35,28 @@ start_databases() { # DATABASE...
     start_controller
 }
 
-# The directories belong to root, as a new cloud volume does, and every node can mount them.
-create_volumes() { # CLASS [COUNT]
-    local ordinal name
-    for ordinal in $(seq 0 $((${2:-3} - 1))); do
-        name=$ns-$ordinal${1:+-$1}
-        mkdir -m 0755 "$state/$name"
-        k create -f - <<END
+# The directory belongs to root, as a new cloud volume does. Without NODE, every node can mount it.
+create_volume() { # NAME CLASS [NODE]
+    local nodes='operator: Exists'
+    [ -z "${3:-}" ] || nodes="operator: In, values: [$3]"
+    mkdir -m 0755 "$state/$1"
+    k create -f - <<END
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: $name}
+metadata: {name: $1}
 spec:
   capacity: {storage: 1Gi}
   accessModes: [ReadWriteOnce]
-  storageClassName: "$1"
-  local: {path: $state/$name}
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
+  storageClassName: "$2"
+  local: {path: $state/$1}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, $nodes}]}]}}
 END
-    done
+}
+
+# With $local_disks set, each volume is tied to a node of its own.
+create_volumes() { # CLASS [COUNT]
+    local number
+    for number in $(seq "${2:-3}"); do create_volume "$ns-$number${1:+-$1}" "$1" ${local_disks:+"node-$number"}; done
 }
 
 # The Secret comes from the command in the example's first comment.
