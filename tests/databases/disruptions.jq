@@ -1,8 +1,8 @@
 # Reads the watch events of a namespace's pods, in order, and sums up how the members of $db were taken down.
 #
 # A member is behind from its eviction or update until an afterUpdate hook for it has exited with 0. The figures:
-#   evictions        of members
-#   updates          members that were taken down in another way while they were Ready
+#   evictions        of members, Ready or not: a drain can take the member that is being updated
+#   updates          members that were taken down in another way
 #   whileBehind      evictions and updates while another member was behind; always high without hooks
 #   fewestReady      members
 #   leastReadySeconds  the shortest time that a replacement had been Ready at the next eviction
@@ -28,7 +28,8 @@ reduce (inputs | .object) as $pod ({pods: {}, behind: {}, evicted: {}, hooks: {}
     $pod.metadata.name as $name
     | if $pod.metadata.labels.app == $db then
         .pods[$name] as $was
-        | if $was.metadata.uid == $pod.metadata.uid and ($was | is_ready) and ($pod | is_going) then take_down($pod) end
+        | if $was.metadata.uid == $pod.metadata.uid and ([$was, $pod] | map(is_evicted) == [false, true] or map(is_going) == [false, true])
+          then take_down($pod) end
         | .pods[$name] = $pod
         | if .pods | length == 3 then .fewestReady = ([.fewestReady // 3, ([.pods[] | select(is_ready)] | length)] | min) end
       elif ($pod | variable("NEOSET_HOOK")) == "afterUpdate" and $pod.status.containerStatuses[0].state.terminated.exitCode == 0
