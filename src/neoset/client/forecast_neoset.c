@@ -243,6 +243,20 @@ static const char *role_obstacle(const struct plan *plan, const struct slot *slo
     return plan_awaits_manual_switchover(plan, slot) ? AWAITS_SWITCHOVER : NULL;
 }
 
+/* A pod on a lost node is not updated, and counts against maxUnavailable. Returns what this pod waits for, or
+ * NULL. The caller frees it. */
+static char *node_obstacle(const struct plan *plan, const struct slot *slot, bool takes_room)
+{
+    const struct slot *lost = slot;
+    int count = 0;
+    for (int i = 0; !slot->node_lost && i < plan->spec->replicas; i++)
+        if (plan->order[i]->node_lost && count++ == 0)
+            lost = plan->order[i];
+    if (!slot->node_lost && (!takes_room || slot->failing || count < plan->spec->max_unavailable))
+        return NULL;
+    return lost->node_lost ? xasprintf("%s is on the lost node %s", lost->pod->name, lost->pod->node) : NULL;
+}
+
 /* A pod that is not Ready needs no reservation, and its update gives the later pods more room. */
 static void count_repair(struct budget *budget)
 {
@@ -316,11 +330,15 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     struct forecast_row *row = add_change(updates->forecast, name, change);
     if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
         row->hint = plan_advice(plan, like);
-    const char *obstacle = change->leaves_service ? role_obstacle(plan, slot) : NULL;
+    bool takes_room = change->method > CHANGE_METADATA || change->leaves_service;
+    CLEANUP_FREE char *lost_node = node_obstacle(plan, slot, takes_room);
+    const char *obstacle = lost_node ? lost_node : change->leaves_service ? role_obstacle(plan, slot) : NULL;
     if (forecast_hold_by_spec(row, plan->spec, is_held_back))
         obstacle = NULL;
     else if (!obstacle)
-        choose_batch(updates, slot, change->method > CHANGE_METADATA || change->leaves_service, row);
+        choose_batch(updates, slot, takes_room, row);
+    else if (lost_node)
+        updates->forecast->waiting_actions |= 1U << row->action;
     if (slot->is_primary)
         forecast_note(row, "primary");
     if (obstacle)

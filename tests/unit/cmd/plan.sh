@@ -66,6 +66,11 @@ is "a setting alone" "patch: spec.minReadySeconds changes; no pod changes" "$(fi
 write() { curl -fsS --noproxy '*' -o /dev/null -X "$1" -H "Content-Type: application/$2" -d "$4" "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$3"; }
 write PATCH merge-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db '{"spec": {"newVolumesMayBeSmaller": true}}'
 is "another manager's newVolumesMayBeSmaller stays" "[[]]" "$(plan . -o json)"
+write PATCH json-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db \
+    '[{"op": "add", "path": "/spec/template/spec/dnsPolicy", "value": "ClusterFirst"}]'
+is "a default from an adoption does not hide a new class" "patch: spec.volumeClaimTemplates?data?.spec.storageClassName changes; *" \
+    "$(first '.spec.volumeClaimTemplates[0].spec.storageClassName = "fast"')"
+is "and is no change itself" "[[]]" "$(plan . -o json)"
 primary='v2 | strategy = {maxUnavailable: 3, primary: {selector: {matchLabels: {role: "primary"}}}}'
 hook='{template: {spec: {containers: [{name: "hook", image: "hook:done"}]}}}'
 is "no primary" "held: no Ready pod is the primary; then restart: image db:1 -> db:2" "$(first "$primary")"
@@ -111,6 +116,15 @@ is "--fail-on" "0 4 4 4 0 64 64" "$(code v2 --fail-on recreate,unchecked) $(code
 is "an unknown action" "*choose from create, patch, *any" "$(cat "$scratch/said")"
 is "a refusal wins" 2 "$(code '.apiVersion = "apps/v1" | .kind = "StatefulSet"' --fail-on any)"
 is "a missing journal" 1 "$(code v2 --journal "$scratch/none.db")"
+
+# As Kubernetes marks the pods of a silent node.
+write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-0 '{"metadata": {"annotations": {"kubesim.neo.io/behaviour": "node-lost"}}}'
+write PATCH strategic-merge-patch+json /api/v1/namespaces/default/pods/db-0/status \
+    '{"status": {"conditions": [{"type": "Ready", "status": "False"}]}}'
+is "a lost node uses up maxUnavailable" "- db-4 held|- db-3 held|- db-2 held|- db-1 held|- db-0 held|" "$(rows v2)"
+is "and is named" "held: db-0 is on the lost node kubesim-node-0; then restart: image db:1 -> db:2" "$(first v2)"
+is "with room, only its own pod waits" "*db-1 restart|- db-0 held|" "$(rows 'v2 | strategy.maxUnavailable = 2')"
+is "--fail-on counts what follows when the node is back" 4 "$(code v2 --fail-on restart)"
 
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

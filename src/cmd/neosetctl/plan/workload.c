@@ -6,6 +6,7 @@
 #include "cmd/neosetctl/resize/converge.h"
 #include "kube/diff.h"
 #include "neoset/client/view.h"
+#include "neoset/model/rules/defaults.h"
 #include "volume/converge/recreate.h"
 #include "volume/decide/decide.h"
 
@@ -391,11 +392,28 @@ static void note_difference(void *context, const struct kube_difference *differe
                      difference->path);
 }
 
+/* An adopted NeoSet has the defaults that its StatefulSet's templates got, and its manifest does not. */
+static cJSON *spec_without_defaults(const cJSON *set)
+{
+    cJSON *spec = json_copy(json_get(set, "spec")), *claim = NULL;
+    if (json_get(spec, "template"))
+        json_set_item(spec, "template", defaults_normalise_template(json_get(spec, "template")));
+    cJSON_ArrayForEach (claim, json_get(spec, "volumeClaimTemplates")) {
+        json_remove(claim, "apiVersion");
+        json_remove(claim, "kind");
+        json_remove(claim, "status");
+        if (str_equal(json_path_str(claim, "spec", "volumeMode", NULL), "Filesystem"))
+            json_remove(json_get(claim, "spec"), "volumeMode");
+    }
+    return spec;
+}
+
 static void add_other_change(struct workload *workload)
 {
     static const char *const maps[] = {"labels", "annotations"};
-    kube_diff_specs(json_get(workload->live, "spec"), json_get(workload->object, "spec"), note_difference,
-                    workload);
+    CLEANUP_JSON cJSON *live = spec_without_defaults(workload->live);
+    CLEANUP_JSON cJSON *deployed = spec_without_defaults(workload->object);
+    kube_diff_specs(live, deployed, note_difference, workload);
     for (size_t i = 0; i < ARRAY_SIZE(maps) && workload->forecast->count == 0; i++) {
         const cJSON *after = json_path(workload->object, "metadata", maps[i], NULL);
         if (after && !json_equal(after, json_path(workload->live, "metadata", maps[i], NULL)))
