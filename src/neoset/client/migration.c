@@ -256,7 +256,9 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
             "rollingUpdate.%s",
             limit->string, limit->string);
     if (is_helm_release(statefulset)) {
-        add(ret, "with Helm 3, change only apiVersion and kind in that upgrade: it skips other changes");
+        add(ret,
+            "if Helm 3 installed the release, change only apiVersion and kind in that upgrade: Helm skips "
+            "other changes, such as a patch with hooks");
         add(ret, "the NeoSet gets " MIGRATION_HELM_POLICY "=keep, so no Helm upgrade or rollback deletes it");
     }
     for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {

@@ -332,6 +332,10 @@ static int show_back(const struct adoption *adoption, const struct sight *sight,
         {"note", xstrdup("replace the NeoSet with the StatefulSet in your chart or repository before you "
                          "deploy again")},
         {"note", xasprintf("point any autoscaler of NeoSet %s at StatefulSet %s", name, name)},
+        {"note", kube_object_annotation(sight->neo, "meta.helm.sh/release-name")
+                     ? xstrdup("do not let Helm roll back to a revision that has the NeoSet: it would delete "
+                               "the StatefulSet and all its pods")
+                     : NULL},
     };
     adoption_show(adoption, rows, ARRAY_SIZE(rows));
     migration_list_done(&lost);

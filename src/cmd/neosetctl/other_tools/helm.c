@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * With any post-renderer, Helm 4 parses a chart's output and writes it again. That adds blank lines to a
- * folded value (>) with indented lines. Only the YAML text shows how a value was written. */
+ * folded value (>) with indented lines. Only the YAML text shows how a value was written.
+ *
+ * Without server-side apply, Helm sends a custom resource only what differs from the deployed release, and
+ * nothing if the resource is new to the release. */
 #include "cmd/neosetctl/other_tools/internal.h"
 
+#include "base/yaml.h"
 #include "kube/pem.h"
 
 #include <openssl/evp.h>
@@ -86,27 +90,33 @@ static cJSON *release_of(const cJSON *secret)
     return release;
 }
 
-static void search_release(struct ctl_server *server, const char *namespace, const char *name, cJSON *names)
+/* The set's deployed release, which tools owns. NULL if there is none, or the user may not read it. */
+static const cJSON *deployed_release(struct other_tools *tools, const cJSON *set)
 {
-    CLEANUP_FREE char *selector = xasprintf("owner=helm,status=deployed,name=%s", name);
-    CLEANUP_JSON cJSON *secrets = NULL;
-    (void)ctl_list(server, KUBE_SECRET, namespace, selector, "Helm releases", &secrets, NULL);
-    const cJSON *secret = NULL;
-    cJSON_ArrayForEach (secret, secrets) {
-        CLEANUP_JSON cJSON *release = release_of(secret);
-        if (json_str(release, "manifest"))
-            add_damaged_templates(names, json_str(release, "manifest"));
+    const char *namespace = kube_object_annotation(set, "meta.helm.sh/release-namespace");
+    const char *name = kube_object_annotation(set, "meta.helm.sh/release-name");
+    if (!tools->server || !namespace || !name)
+        return NULL;
+    CLEANUP_FREE char *key = xasprintf("release/%s/%s", namespace, name);
+    if (!json_get(tools->cache, key)) {
+        CLEANUP_FREE char *selector = xasprintf("owner=helm,status=deployed,name=%s", name);
+        CLEANUP_JSON cJSON *secrets = NULL;
+        (void)ctl_list(tools->server, KUBE_SECRET, namespace, selector, "Helm releases", &secrets, NULL);
+        cJSON *release = secrets ? release_of(secrets->child) : NULL;
+        json_add_item(tools->cache, key, release ? release : cJSON_CreateNull());
     }
+    const cJSON *release = json_get(tools->cache, key);
+    return json_str(release, "manifest") ? release : NULL;
 }
 
-static char *find_templates(const struct other_tools *tools, const char *namespace, const char *release)
+static char *find_templates(const struct other_tools *tools, const cJSON *release)
 {
     CLEANUP_JSON cJSON *names = json_new_array();
     for (size_t i = 0; tools->manifests && i < tools->manifests->count; i++)
         if (tools->manifests->items[i].source)
             add_damaged_templates(names, tools->manifests->items[i].source);
     if (release)
-        search_release(tools->server, namespace, release, names);
+        add_damaged_templates(names, json_str(release, "manifest"));
     struct buf text = BUF_INIT(NAMES_BYTES_MAX);
     const cJSON *name = NULL;
     cJSON_ArrayForEach (name, names)
@@ -116,13 +126,62 @@ static char *find_templates(const struct other_tools *tools, const char *namespa
 
 const char *other_tools_folded_templates(struct other_tools *tools, const cJSON *set)
 {
-    const char *namespace = kube_object_annotation(set, "meta.helm.sh/release-namespace");
-    const char *release =
-        tools->server && namespace ? kube_object_annotation(set, "meta.helm.sh/release-name") : NULL;
-    CLEANUP_FREE char *key = release ? xasprintf("folded/%s/%s", namespace, release) : xstrdup("folded");
+    const cJSON *release = deployed_release(tools, set);
+    CLEANUP_FREE char *key =
+        release ? xasprintf("folded/%s/%s", kube_object_annotation(set, "meta.helm.sh/release-namespace"),
+                            kube_object_annotation(set, "meta.helm.sh/release-name"))
+                : xstrdup("folded");
     if (!json_get(tools->cache, key)) {
-        CLEANUP_FREE char *text = find_templates(tools, namespace, release);
+        CLEANUP_FREE char *text = find_templates(tools, release);
         json_add_str(tools->cache, key, text);
     }
     return json_str(tools->cache, key);
+}
+
+/* --- fields that an upgrade skips ----------------------------------------------------------------------- */
+
+/* What makes a rollout safe for a database. A StatefulSet has none of them. */
+static const char *const safety_fields[][2] = {{"hooks", "beforeUpdate"},
+                                               {"hooks", "afterUpdate"},
+                                               {"hooks", "beforeScaleDown"},
+                                               {"updateStrategy", "primary"},
+                                               {"updateStrategy", "podDisruptionBudget"}};
+
+static bool has_field(const cJSON *set, const char *const field[2])
+{
+    const cJSON *value = json_path(set, "spec", field[0], field[1], NULL);
+    return value && !cJSON_IsNull(value);
+}
+
+static const cJSON *find_neoset(const struct yaml_documents *documents, const char *name)
+{
+    for (size_t i = 0; i < documents->count; i++)
+        if (str_equal(json_str(documents->items[i], "kind"), "NeoSet") &&
+            str_equal(kube_object_name(documents->items[i]), name))
+            return documents->items[i];
+    return NULL;
+}
+
+char *other_tools_field_that_helm_skips(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *release = deployed_release(tools, set);
+    if (!release || str_equal(json_str(release, "apply_method"), "ssa") ||
+        !str_equal(json_str(set, "kind"), "NeoSet"))
+        return NULL;
+    const char *name = kube_object_name(set), *text = json_str(release, "manifest");
+    CLEANUP_FREE char *path = kube_path(KUBE_NEOSET, kube_object_namespace(set), name, NULL);
+    CLEANUP_JSON cJSON *live = NULL;
+    struct yaml_documents documents = {0};
+    if (ctl_get(tools->server, path, name, &live, NULL) < 0 ||
+        yaml_parse_last_wins(text, strlen(text), "the release", &documents, NULL) < 0)
+        return NULL;
+    const cJSON *recorded = find_neoset(&documents, name);
+    char *skipped = NULL;
+    for (size_t i = 0; !skipped && i < ARRAY_SIZE(safety_fields); i++) {
+        const char *const *field = safety_fields[i];
+        if (has_field(set, field) && !has_field(live, field) && (!recorded || has_field(recorded, field)))
+            skipped = xasprintf("spec.%s.%s", field[0], field[1]);
+    }
+    yaml_documents_done(&documents);
+    return skipped;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * table.c has the warnings, objects.c finds the objects that they depend on, helm.c searches a chart's
- * output, and argocd.c reads Argo CD's Applications. */
+ * table.c has the warnings, objects.c finds the objects that they depend on, helm.c reads a chart's
+ * output and release, and argocd.c reads Argo CD's Applications. */
 #pragma once
 
 #include "cmd/neosetctl/other_tools/other_tools.h"
@@ -26,3 +26,6 @@ const cJSON *other_tools_application_that_misses_changes(struct other_tools *too
 /* The chart's templates that Helm 4 would damage, as "a.yaml, b.yaml", or "". They come from the manifests
  * and from the deployed release of the set. tools owns the text. */
 const char *other_tools_folded_templates(struct other_tools *tools, const cJSON *set);
+/* The path of a hook or similar field that the set has, the live NeoSet lacks, and a Helm upgrade would not
+ * write, or NULL. The caller frees it. */
+char *other_tools_field_that_helm_skips(struct other_tools *tools, const cJSON *set);
