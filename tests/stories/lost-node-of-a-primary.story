@@ -11,7 +11,7 @@ node=$(get pod db-0 .spec.nodeName)
 behave db-0 node-lost
 wait_until pod_ready db-0 False
 Then the node is named at once, and the NeoSet is not Stalled yet
-wait_until message_says db "db-0 is on node $node, .*powered off.*kubectl taint node $node node.kubernetes.io/out-of-service"
+wait_until message_says db "db-0 is on node $node, .*powered off.*kubectl taint node $node node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\$"
 check condition_is db Stalled False
 pause_for 6 # until the notes are on disk
 When a release arrives

@@ -224,15 +224,18 @@ static char *refuse_pod(const struct replacement *replacement)
     const cJSON *pod = kube_object_find(replacement->pods, replacement->name);
     if (pod && !find_pod(replacement, replacement->name))
         return xasprintf("it does not belong to NeoSet %s", replacement->set->name);
+    /* The node comes first: a pod on it cannot give up its label. */
+    if (is_on_lost_node(replacement, pod)) {
+        CLEANUP_FREE char *command = node_lost_command(node_of(pod));
+        return xasprintf(
+            "its node %s is not Ready, so the pod may still run. Bring the node back or, once it is "
+            "certainly off: %s",
+            node_of(pod), command);
+    }
     if (is_primary(replacement->set, pod))
         return xstrdup("it is labelled as the primary, and may hold the only copy of the last writes. Switch "
                        "over to another pod first");
-    if (!is_on_lost_node(replacement, pod))
-        return NULL;
-    CLEANUP_FREE char *command = node_lost_command(node_of(pod));
-    return xasprintf("its node %s is not Ready, so the pod may still run. Bring the node back or, once it is "
-                     "certainly off: %s",
-                     node_of(pod), command);
+    return NULL;
 }
 
 static char *refuse_other(const struct replacement *replacement, const char *pod)

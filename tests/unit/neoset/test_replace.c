@@ -103,7 +103,8 @@ static void each_refusal_names_its_cause(void **state)
         {"'pods.2.metadata.ownerReferences':[]", "does not belong"},
         {"'pods.2.metadata.labels.role':'primary'", "it is labelled as the primary"},
         {"'pods.2.metadata.labels.role':'primary'," FAILING("2"), "it is labelled as the primary"},
-        {"'pods.2.metadata.labels.role':'primary','pods.2." DELETED, "it is labelled as the primary"},
+        {NODE("True") ",'pods.2.metadata.labels.role':'primary','pods.2." DELETED,
+         "it is labelled as the primary"},
         {"'pods.0.metadata.labels.role':'replica'", "no other pod is labelled"},
         {"'pods.0.metadata.labels.role':'replica'," MISSING ",'set.spec.updateStrategy':{}", NULL},
         {FAILING("2"), NULL},
@@ -112,6 +113,7 @@ static void each_refusal_names_its_cause(void **state)
         {HOOK("2", "Failed"), NULL},
 
         {NODE("Unknown"), "kubectl taint node node-2 node.kubernetes.io/out-of-service"},
+        {NODE("Unknown") ",'pods.2.metadata.labels.role':'primary'", "node-2 is not Ready"},
         {NODE("True") "," NOT_READY("2"), NULL},
         {NOT_READY("2"), "node-2 is not Ready"},
         {NOT_READY("2") ",'pods.2.status.conditions.0.reason':'ReadinessGatesNotReady'", NULL},

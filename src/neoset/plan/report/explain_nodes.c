@@ -18,7 +18,8 @@ static bool has_lasted(struct plan *plan, const struct slot *slot)
     return plan->snapshot->boot_us >= at_us;
 }
 
-/* The node is often the cause of another message, such as a missing primary, so it is always told. */
+/* The node is often the cause of another message, such as a missing primary, so it is always told. The text
+ * ends without a full stop, which would be copied with the command. */
 static void explain(struct plan *plan, const char *subject, const char *node, bool is_blocked)
 {
     CLEANUP_FREE char *command = node_lost_command(node);
@@ -28,12 +29,12 @@ static void explain(struct plan *plan, const char *subject, const char *node, bo
                   subject, node, command);
     enum message_priority priority = is_blocked ? MESSAGE_BLOCKED : MESSAGE_RETRYING;
     if (plan->priority < priority) {
-        plan_report_as(plan, priority, NEOSET_NODE_LOST, "%s.", text);
+        plan_report_as(plan, priority, NEOSET_NODE_LOST, "%s", text);
     } else {
         CLEANUP_FREE char *other = plan->message;
-        plan->message = xasprintf("%s Also: %s.", other, text);
+        plan->message = xasprintf("%s Also: %s", other, text);
     }
-    plan_event(plan, -1, true, NEOSET_NODE_LOST, NULL, "%s.", text);
+    plan_event(plan, -1, true, NEOSET_NODE_LOST, NULL, "%s", text);
 }
 
 void explain_lost_nodes(struct plan *plan)
