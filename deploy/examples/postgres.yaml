@@ -144,8 +144,17 @@ spec:
               command: [sh, -ec]
               args:
                 - |
-                  [ "$NEOSET_ROLE" = primary ] || exit 0
                   [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
+                  # A pod on a dead node looks Ready for a while, so ask the primary whether a standby would remain.
+                  standbys() {
+                    for i in $(seq "$NEOSET_REPLICAS"); do
+                      curl -fs -m 2 "$NEOSET_NAME-$((i - 1)).postgres:8008/primary" || true
+                    done | tr , '\n' | sed -n '/"state": "streaming"/p' | wc -l
+                  }
+                  while [ "$NEOSET_HOOK" = beforeUpdate ] && [ "$(standbys)" -lt $((NEOSET_REPLICAS > 2 ? 2 : 1)) ]; do
+                    echo "waiting for the primary and its standbys" && sleep 1
+                  done
+                  [ "$NEOSET_ROLE" = primary ] || exit 0
                   # Patroni refuses until it has a synchronous standby, which may have just restarted.
                   until curl -fs -o /dev/null "$NEOSET_POD_IP:8008/replica" ||
                     curl -sS --fail-with-body -u "patroni:$PATRONI_RESTAPI_PASSWORD" "$NEOSET_POD_IP:8008/switchover" \
