@@ -107,7 +107,7 @@ endif
 define archive
 	@mkdir -p $(@D)
 	@rm -f $@
-	@ar qcs $@ $(filter %.o,$^)
+	@$(AR) qcs $@ $(filter %.o,$^)
 endef
 $(LIBRARY): $(call object,$(LIBRARY_SOURCES))
 	$(archive)

@@ -11,6 +11,8 @@ image:
   # sha256:..., used instead of the tag.
   digest: ""
   pullPolicy: IfNotPresent
+  # amd64 or arm64: run only on such nodes. Set it if the image has one architecture and the cluster has both.
+  architecture: ""
 # For example: [{name: registry-login}]
 imagePullSecrets: []
 

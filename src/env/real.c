@@ -2,7 +2,9 @@
 #include "env/real.h"
 
 #include <errno.h>
+#ifdef __GLIBC__
 #include <malloc.h>
+#endif
 #include <poll.h>
 #include <signal.h>
 #include <sys/random.h>
@@ -20,7 +22,7 @@ enum { GATHER_MS = 50 };
 static void on_trim(uv_timer_t *timer)
 {
     (void)timer;
-    (void)malloc_trim(0);
+    memory_give_back();
 }
 
 static int64_t clock_us(clockid_t clock)
@@ -268,8 +270,10 @@ static const struct env_ops real_ops = {
 
 struct env *env_real_make(void)
 {
+#ifdef __GLIBC__
     (void)mallopt(M_TRIM_THRESHOLD,
                   TRIM_THRESHOLD_BYTES); /* an economy; a sanitizer's malloc has no such knob */
+#endif
     /* A peer that goes away is an error code of write(), never the end of the process. */
     ENSURE(signal(SIGPIPE, SIG_IGN) != SIG_ERR);
     /* A file size limit is an error to report, not an end without a word. */

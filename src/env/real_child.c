@@ -4,8 +4,10 @@
  * group. See enum child_terminal for the exception. */
 #include "env/real.h"
 
+#include <linux/close_range.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 extern char **environ;
@@ -310,8 +312,8 @@ static int spawn(struct env_child *child, const char *program, const char *const
         .stdio = stdio,
     };
     /* What libraries opened without close-on-exec (sockets to the API server) is not for the child. Kernels
-     * before 5.11 do not know the flag; there the child merely inherits them. */
-    (void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+     * before 5.11 do not know the flag; there the child merely inherits them. musl has no close_range(). */
+    (void)syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     child->has_handle = true;
     child->handles++;
     return uv_spawn(&child->real->loop, &child->process, &options);

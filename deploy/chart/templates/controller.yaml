@@ -22,7 +22,18 @@ spec:
       serviceAccountName: neoset-controller
       enableServiceLinks: false
       securityContext: {{ toJson .Values.podSecurityContext }}
-      {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- $nodeSelector := deepCopy (.Values.nodeSelector | default dict) }}
+      {{- with .Values.image.architecture }}
+      {{- $selected := get $nodeSelector "kubernetes.io/arch" | default . }}
+      {{- if ne $selected . }}
+      {{- fail (printf "image.architecture is %s, but nodeSelector asks for %s; remove one of them" . $selected) }}
+      {{- end }}
+      {{- $_ := set $nodeSelector "kubernetes.io/arch" . }}
+      {{- end }}
+      {{- with $nodeSelector }}
+      nodeSelector: {{ toJson . }}
+      {{- end }}
+      {{- range $field, $value := pick .Values "imagePullSecrets" "tolerations" "priorityClassName" }}
       {{- if $value }}
       {{ $field }}: {{ toJson $value }}
       {{- end }}

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+# Builds the images of `make image` and `make image-slim` on any machine with Docker. From the top of the source tree:
+#   docker build -f deploy/Dockerfile [--target slim|cli] [--platform linux/arm64] -t NAME .
+
+# This is Debian 12 with Go, which builds Helm and kubectl. The Makefile installs the other packages.
+FROM golang:1.26-bookworm AS source
+WORKDIR /src
+COPY . .
+RUN make deb
+
+FROM source AS slim-files
+RUN make image-slim && tools/package/unpack build/neoset-image-slim.tar /image
+
+FROM source AS full-files
+RUN make image && tools/package/unpack build/neoset-image.tar /image
+
+FROM full-files AS cli-files
+RUN cp "$(tests/e2e/tools/build kubectl)/kubectl" build
+
+# A shell with neosetctl, neoset-audit, neoset-history, kubectl and Helm.
+FROM debian:12 AS cli
+COPY --from=cli-files /src/build/kubectl /image/usr/local/bin/helm /usr/local/bin/
+COPY --from=source /src/build/*.deb /tmp/
+RUN apt-get update && apt-get install -y /tmp/*.deb && rm -r /tmp/*.deb /var/lib/apt/lists/*
+WORKDIR /work
+
+FROM scratch AS settings
+USER 65532:65532
+ENV PATH=/usr/local/bin:/usr/bin:/bin NEOSET_JOURNAL=/var/lib/neoset/journal.db
+EXPOSE 9780
+ENTRYPOINT ["neoset-controller"]
+
+FROM settings AS slim
+COPY --from=slim-files /image/ /
+
+FROM settings AS full
+COPY --from=full-files /image/ /
