@@ -213,7 +213,7 @@ static const struct option_command commands[] = {
                                      "`neosetctl resize job` prints a Job that runs it."},
     [INDEX_RESIZE_PLAN] =
         {.name = "resize plan",
-         .help = "show which PVCs a resize would expand, or why it would be refused",
+         .help = "show which PVCs a resize would expand, or what prevents it",
          .more =
              "Uses server-side dry runs and writes nothing. Exits with 2 if the resize would be refused."},
     [INDEX_RESIZE_CONVERGE] =
@@ -338,7 +338,7 @@ static const struct option_spec specs[] = {
      .commands = OF(REPLACE)},
     {.name = "timeout",
      .value = "TIME",
-     .help = "stop after this long; rerun the command to resume",
+     .help = "stop waiting for the new pod after this long; rerun to resume",
      .fallback = "1h",
      .commands = OF(REPLACE)},
     {.name = "timeout",
