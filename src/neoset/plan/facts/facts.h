@@ -53,13 +53,12 @@ void explain_unverifiable(struct plan *plan, const struct slot *slot);
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
 
 /* hooks.c */
-/* Also for an invalid hook, which is owed but does not start. */
-bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
 /* NULL if the status has no such run, or the spec no such hook. */
 const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot,
                                         enum hook_kind kind);
 /* The success is stored, and still holds. */
 bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum hook_kind kind);
+bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Also true if the clock was set back past the start of that state. */
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
@@ -93,7 +92,6 @@ bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot);
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
 bool plan_is_calling_off(const struct plan *plan);
-bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
 /* Sets `available` from `settled` and plan->next. */
 void plan_withhold_availability(struct plan *plan);
 /* beforeUpdate cannot start for now, so the pod needs no reservation. */
@@ -116,6 +114,8 @@ bool plan_holds_pod(const struct plan *plan, const struct slot *slot);
 bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot);
 /* In this status, a new revision is being rolled out and no pod is done yet. */
 bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *rollout);
+/* Also for an invalid hook, which is owed but does not start. */
+bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
 /* The NeoSet controls at least one pod. */
 bool plan_has_pods(const struct plan *plan);
 /* All pods were available on the current revision once, perhaps before the NeoSet was scaled to zero. */

@@ -11,11 +11,6 @@
 /* Another controller replica may have stored a time, and its clock may be this far ahead. */
 #define CLOCK_SKEW_US (60 * US_PER_S)
 
-bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
-{
-    return plan->set->hooks[kind].digest != NULL;
-}
-
 const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     return plan_has_hook(plan, kind) ? hook_runs_find(&plan->stored.hooks, slot->ordinal, kind) : NULL;
@@ -26,6 +21,14 @@ bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum 
     const struct hook_run *stored = plan_stored_hook(plan, slot, kind);
     return stored && stored->state == HOOK_SUCCEEDED &&
            hook_run_equal(stored, hook_runs_find(&plan->next.hooks, slot->ordinal, kind));
+}
+
+bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    return run && slot->is_desired && run->state != HOOK_SUCCEEDED &&
+           (run->state != HOOK_DUE || run->is_replacement ||
+            slot_has_revision(slot, plan->next.update_revision));
 }
 
 const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name)

@@ -73,14 +73,6 @@ bool plan_hooks_hold_rollout(const struct plan *plan)
     return false;
 }
 
-bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
-{
-    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
-    return run && slot->is_desired && run->state != HOOK_SUCCEEDED &&
-           (run->state != HOOK_DUE || run->is_replacement ||
-            slot_has_revision(slot, plan->next.update_revision));
-}
-
 void plan_withhold_availability(struct plan *plan)
 {
     for (size_t i = 0; (plan->stored.hooks.count > 0 || plan->set->budget) && i < plan->slot_count; i++) {

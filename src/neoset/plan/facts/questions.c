@@ -114,3 +114,8 @@ const struct cached_revision *plan_revision_for(const struct plan *plan, const s
         !plan->stored.current_was_available || ordinals_has(&plan->stored.selected, slot->ordinal);
     return is_updated ? plan->update_revision : plan->current_revision;
 }
+
+bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
+{
+    return plan->set->hooks[kind].digest != NULL;
+}
