@@ -17,7 +17,7 @@ enum { TRIM_THRESHOLD_BYTES = 8 << 20 };
 /* A long list, or a thousand steps at once, leave free pages all over the heap: they go back so often. */
 enum { TRIM_EVERY_MS = 10000 };
 
-enum { GATHER_MS = 50 };
+enum { GATHER_MIN_MS = 50, GATHER_MAX_MS = 200 };
 
 static void on_trim(uv_timer_t *timer)
 {
@@ -189,17 +189,19 @@ static void on_stop_signal(struct env *env, env_callback *stop, void *context)
 
 /* Each wake-up makes libcurl visit every request on the connection, and usually costs a journal commit.
  * While requests queue up for a busy server, an idle loop sleeps briefly and handles the responses together.
- */
+ * It sleeps for half the time that the oldest request has waited, so the server does not run out of work. */
 static void gather_events(uv_prepare_t *prepare)
 {
     struct real *real = prepare->data;
     int timeout_ms = uv_backend_timeout(&real->loop);
-    if (timeout_ms == 0 || !real_http_is_saturated(real->http))
+    int64_t backlog_us = real_http_backlog_us(real->http);
+    if (timeout_ms == 0 || backlog_us < 0)
         return;
     struct pollfd events = {.fd = uv_backend_fd(&real->loop), .events = POLLIN};
     if (poll(&events, 1, 0) != 0)
         return;
-    uv_sleep((unsigned)(timeout_ms < 0 ? GATHER_MS : MIN(timeout_ms, GATHER_MS)));
+    int sleep_ms = (int)MIN(MAX(backlog_us / 1000 / 2, (int64_t)GATHER_MIN_MS), (int64_t)GATHER_MAX_MS);
+    uv_sleep((unsigned)(timeout_ms < 0 ? sleep_ms : MIN(timeout_ms, sleep_ms)));
     uv_update_time(&real->loop);
 }
 

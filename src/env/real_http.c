@@ -304,9 +304,12 @@ void real_http_cancel(struct env_http *http)
         settle(set);
 }
 
-bool real_http_is_saturated(const struct real_http *http)
+int64_t real_http_backlog_us(const struct real_http *http)
 {
-    return http->current[HTTP_POOL_REQUEST]->running_count >= STREAMS_MAX / 2;
+    const struct http_set *set = http->current[HTTP_POOL_REQUEST];
+    if (set->running_count < STREAMS_MAX / 2)
+        return -1;
+    return set->running->sends > 0 ? real_boot_us() - set->running->last_byte_us : 0;
 }
 
 struct real_http *real_http_make(struct real *real)
