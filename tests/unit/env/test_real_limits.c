@@ -2,6 +2,7 @@
 /* Children with limits, directories, and the background worker of the real environment. */
 #include "env/env.h"
 
+#include <errno.h>
 #include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -65,8 +66,11 @@ static void test_limits_and_environment(UNUSED void **state)
 
 static void test_a_limited_child_dies_with_its_parent(UNUSED void **state)
 {
+    if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0) {
+        assert_int_equal(errno, EINVAL);
+        skip(); /* qemu's user mode lacks the call */
+    }
     env_free(STEAL(env)); /* no threads across fork */
-    assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     if (fork() == 0) {
         env = env_real_make();
         run_limited((const char *[]){"sh", "-c", "kill -KILL $PPID; exec sleep 30", NULL});
