@@ -509,7 +509,10 @@ spec:
                       type: object
                       nullable: true
                       required: [template]
-                      properties: &hook
+                      properties:
+                        primaryOnly:
+                          description: Skip the hook for replicas. It needs updateStrategy.primary.
+                          type: boolean
                         timeoutSeconds: &hook-timeout
                           description: How long one attempt may take, from the creation of its pod.
                           type: integer
@@ -563,7 +566,9 @@ spec:
                       type: object
                       nullable: true
                       required: [template]
-                      properties: *hook
+                      properties:
+                        timeoutSeconds: *hook-timeout
+                        template: *hook-template
                 updateStrategy:
                   description: How template changes are rolled out.
                   type: object

@@ -179,9 +179,10 @@ spec:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
   hooks:
-    beforeUpdate: &switchover
+    beforeUpdate:
+      primaryOnly: true
       timeoutSeconds: 120
-      template:
+      template: &switchover
         spec:
           automountServiceAccountToken: false
           securityContext: *user
@@ -198,7 +199,7 @@ spec:
               securityContext: *restricted
               volumeMounts: [*scripts-mount]
           volumes: [*scripts]
-    beforeScaleDown: *switchover
+    beforeScaleDown: {timeoutSeconds: 120, template: *switchover}
     afterUpdate:
       afterReplacement: true # a drain waits for it too
       template:

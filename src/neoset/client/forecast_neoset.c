@@ -296,7 +296,7 @@ static void note_budget(struct updates *updates, const struct slot *slot, struct
 static void note_preparation(struct updates *updates, const struct slot *slot, struct forecast_row *row)
 {
     const struct plan *plan = &updates->rehearsal->plan;
-    if (!slot_is_live(slot) || slot_is_healthy(slot))
+    if ((!slot_is_live(slot) || slot_is_healthy(slot)) && plan_needs_before_update(plan, slot))
         note_hook(plan, HOOK_BEFORE_UPDATE, row);
     note_hook(plan, HOOK_AFTER_UPDATE, row);
     note_budget(updates, slot, row);

@@ -36,7 +36,7 @@ spec:
       containers:
         - {<<: *container, name: db, image: "db:1", volumeMounts: [{name: data, mountPath: /data}]}
   hooks:
-    beforeUpdate: &hook
+    beforeScaleDown: &hook
       timeoutSeconds: 300
       template:
         metadata: {labels: {job: hook}}
@@ -45,7 +45,7 @@ spec:
           restartPolicy: Never
           containers: [{<<: *container, name: hook, image: "tools:done"}]
     afterUpdate: {<<: *hook, afterReplacement: true}
-    beforeScaleDown: *hook
+    beforeUpdate: {<<: *hook, primaryOnly: false}
   updateStrategy:
     type: RollingUpdate
     pause: false

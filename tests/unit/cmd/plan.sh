@@ -81,6 +81,8 @@ primary+=' | strategy.primary.update = "AfterSwitchover"'
 is "a switchover by a person" "*|held awaits a switchover; then restart: image db:1 -> db:2; primary|" "$(rows "$primary" '\(.action) \(.why)')"
 is "a switchover by a hook" "*|restart image db:1 -> db:2; primary; hook beforeUpdate; hook afterUpdate|" \
     "$(rows "$primary | .spec.hooks = {beforeUpdate: $hook, afterUpdate: $hook}" '\(.action) \(.why)')"
+is "a hook only for the primary" "db-3 false|db-2 false|db-1 false|db-0 false|db-4 true|" \
+    "$(rows "$primary | .spec.hooks.beforeUpdate = $hook + {primaryOnly: true}" '\(.target) \(.why | test("hook"))')"
 is "a departing primary" "held: awaits a switchover; then delete: scale to 4; primary" "$(first "$primary | .spec.replicas = 4")"
 is "a hook before a scale-down" "delete: scale to 4; hook beforeScaleDown" "$(first ".spec.replicas = 4 | .spec.hooks.beforeScaleDown = $hook")"
 is "no hook for a label" "patch: label a; canary" "$(first ".spec.template.metadata.labels.a = \"b\" | .spec.hooks.beforeUpdate = $hook")"

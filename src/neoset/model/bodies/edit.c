@@ -37,6 +37,7 @@ static void copy_hooks(cJSON *settings, const cJSON *spec)
         json_add_str(copy, "template", cJSON_IsString(template) ? template->valuestring : hash);
         copy_member(copy, hook, "timeoutSeconds");
         copy_member(copy, hook, "afterReplacement");
+        copy_member(copy, hook, "primaryOnly");
     }
 }
 

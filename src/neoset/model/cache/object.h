@@ -113,6 +113,7 @@ struct cached_set {
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */
     struct hook_spec hooks[HOOK_KIND_COUNT];
+    bool primary_only;      /* hooks.beforeUpdate.primaryOnly is set, and so is the primary */
     bool after_replacement; /* hooks.afterUpdate.afterReplacement is set, and all that it needs is valid */
 
     /* From status. */

@@ -92,6 +92,17 @@ static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_ki
     hook->digest = hex_encode(digest, HOOK_DIGEST_LENGTH / 2);
 }
 
+static void read_primary_only(struct cached_set *cached, const cJSON *spec)
+{
+    if (!json_bool_or(json_path(spec, "hooks", "beforeUpdate", NULL), "primaryOnly", false))
+        return;
+    cached->primary_only = cached->spec.has_primary;
+    if (!cached->primary_only)
+        spec_complain(&cached->bad_setting,
+                      "spec.hooks.beforeUpdate.primaryOnly needs to know the primary: set "
+                      "spec.updateStrategy.primary.selector.");
+}
+
 static void read_after_replacement(struct cached_set *cached, const cJSON *spec)
 {
     if (!json_bool_or(json_path(spec, "hooks", "afterUpdate", NULL), "afterReplacement", false))
@@ -114,5 +125,6 @@ void object_read_database(struct cached_set *cached, const cJSON *spec)
     read_budget(cached, spec);
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
         read_hook(cached, spec, kind);
+    read_primary_only(cached, spec);
     read_after_replacement(cached, spec);
 }

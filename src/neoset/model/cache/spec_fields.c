@@ -14,7 +14,7 @@ static const struct {
     {"spec.hooks", " afterUpdate beforeScaleDown beforeUpdate "},
     {"spec.hooks.afterUpdate", " afterReplacement template timeoutSeconds "},
     {"spec.hooks.beforeScaleDown", " template timeoutSeconds "},
-    {"spec.hooks.beforeUpdate", " template timeoutSeconds "},
+    {"spec.hooks.beforeUpdate", " primaryOnly template timeoutSeconds "},
     {"spec.ordinals", " start "},
     {"spec.persistentVolumeClaimRetentionPolicy", " whenDeleted whenScaled "},
     {"spec.selector", " matchExpressions matchLabels "},

@@ -27,7 +27,7 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
         plan_before_update_is_stuck(plan, slot) || !plan_reserve(plan, slot))
         return false;
     bool is_prepared = owe_after_update(plan, slot);
-    if (plan_has_hook(plan, HOOK_BEFORE_UPDATE)) {
+    if (plan_needs_before_update(plan, slot)) {
         plan_start_hook(plan, slot, HOOK_BEFORE_UPDATE);
         is_prepared &= plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
     }

@@ -88,6 +88,8 @@ bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
 /* Its beforeUpdate has succeeded, and it is no longer Ready. */
 bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot);
+/* Under primaryOnly, a hook that has begun must succeed even if the pod has become a replica since. */
+bool plan_needs_before_update(const struct plan *plan, const struct slot *slot);
 /* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */

@@ -9,10 +9,17 @@
 /* A working kubelet has reported on a new pod by then. */
 #define UNSEEN_US (60 * US_PER_S)
 
+bool plan_needs_before_update(const struct plan *plan, const struct slot *slot)
+{
+    return plan_has_hook(plan, HOOK_BEFORE_UPDATE) &&
+           (!plan->set->primary_only || slot->is_primary ||
+            hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE));
+}
+
 bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
-    if (!plan_has_hook(plan, HOOK_BEFORE_UPDATE) || (run && run->state == HOOK_SUCCEEDED))
+    if (!plan_needs_before_update(plan, slot) || (run && run->state == HOOK_SUCCEEDED))
         return false;
     const struct cached_pod *pod =
         run && run->state == HOOK_RUNNING ? plan_find_hook_pod(plan, run->pod) : NULL;
