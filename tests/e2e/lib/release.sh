@@ -21,8 +21,13 @@ ns=default
 
 # --- setting up ---
 
+apply_manifests() { # TREE
+    k apply --namespace '' --filename="$1"/deploy/{crd,rbac}.yaml --filename="$1"/deploy/gitlabcore/{crd,rbac,admission-policy}.yaml
+}
+
+# From the source tree $manifests, if that is set.
 install_manifests() {
-    k apply --namespace '' --filename=deploy/{crd,rbac}.yaml --filename=deploy/gitlabcore/{crd,rbac,admission-policy}.yaml
+    apply_manifests "${manifests:-.}"
     wait_for_crds k
     kubectl config view --raw -o json | gojq --arg token "$(k -n neoset-system create token neoset-controller --duration 6h)" \
         '.users[].user = {token: $token} | .contexts[].context.namespace = "neoset-system"' >"$state/account.kubeconfig"

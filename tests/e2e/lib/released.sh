@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# The released versions, built from git history. Sourced after common.sh, with $top set.
+# The released versions, built from git history. Sourced after story.sh, with $top set.
 
 # Sets $old to the source tree of 0.1, 0.2 or 0.3, with its controller and neoset-audit in build/gcc. Exits with 77 if the
 # history is missing.
@@ -17,4 +17,18 @@ build_release() { # VERSION
     mkdir -p "$old"
     git -C "$top" archive "$commit" | tar -x -C "$old"
     MAKEFLAGS='' make -s -j2 -C "$old" CC=gcc SAN= CFLAGS=-O0 build/gcc/neoset-{controller,audit} >/dev/null
+}
+
+# Runs SCRIPT once for each case, so that each has its own control plane, and reports the sum. A case may be several words.
+run_separately() { # SCRIPT CASE...
+    local each words code counts
+    for each in "${@:2}"; do
+        say "${1##*/} $each"
+        read -ra words <<<"$each"
+        code=0
+        counts=$("$1" "${words[@]}") || code=$?
+        [ "$code" != 77 ] || exit 77
+        add_counts "$(tail -n 1 <<<"$counts")"
+    done
+    report
 }

@@ -4,7 +4,9 @@
 
 . tests/e2e/lib/release.sh
 
-start_replicas() {
+replica_names=(a b)
+
+prepare_replicas() {
     local name
     on_exit keep_logs_of_failure
     on_exit stop_control_plane
@@ -13,6 +15,10 @@ start_replicas() {
     declare -gA ports
     read -r 'ports[a]' 'ports[b]' 'ports[trial]' < <(free_ports 3 | paste -s)
     for name in a b trial resizer; do on_exit end_process "$name" 0; done
+}
+
+start_replicas() {
+    prepare_replicas
     start_replica a
     start_replica b
 }
@@ -62,14 +68,18 @@ steps_received() {
         gojq -r 'select(.auditID | test("^neo-[^x]")) | "\(.auditID | split("-")[1]) \(.requestReceivedTimestamp)"' | sort -k2
 }
 
-history() { "$build/neoset-audit" "$@" --journal "$state/a.db" --journal "$state/b.db"; }
+history() {
+    local name journals=()
+    for name in "${replica_names[@]}"; do journals+=(--journal "$state/$name.db"); done
+    "$build/neoset-audit" "$@" "${journals[@]}"
+}
 
 the_journals_match_the_audit_log() {
     local name
     eventually history in-doubt --check
-    for name in a b; do end_process "$name" 20; done
+    for name in "${replica_names[@]}"; do end_process "$name" 20; done
     history verify
-    for name in a b; do
+    for name in "${replica_names[@]}"; do
         "$build/neoset-audit" export -o jsonl --journal "$state/$name.db" |
             gojq -c --arg name "$name" 'if .step then .step = "\($name)\(.step)" end'
     done >"$state/entries.jsonl"
