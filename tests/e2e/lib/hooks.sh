@@ -39,3 +39,7 @@ run_hook() { # HOOK POD
     eventually running_hook "$@"
     finish_hook "$(running_hook "$@")"
 }
+hook_pods_created() { # SET: since `mark`, without dry runs
+    count_requests ".verb == \"create\" and .responseStatus.code < 300 and (.requestURI | contains(\"dryRun\") | not) and
+        (.objectRef.name // \"\" | startswith(\"$1-hook-\"))"
+}
