@@ -189,7 +189,7 @@ static void on_stop_signal(struct env *env, env_callback *stop, void *context)
 
 /* Each wake-up makes libcurl visit every request on the connection, and usually costs a journal commit.
  * While requests queue up for a busy server, an idle loop sleeps briefly and handles the responses together.
- * It sleeps for half the time that the oldest request has waited, so the server does not run out of work. */
+ * It sleeps as long as the median request has waited, so the server does not run out of work. */
 static void gather_events(uv_prepare_t *prepare)
 {
     struct real *real = prepare->data;
@@ -200,7 +200,7 @@ static void gather_events(uv_prepare_t *prepare)
     struct pollfd events = {.fd = uv_backend_fd(&real->loop), .events = POLLIN};
     if (poll(&events, 1, 0) != 0)
         return;
-    int sleep_ms = (int)MIN(MAX(backlog_us / 1000 / 2, (int64_t)GATHER_MIN_MS), (int64_t)GATHER_MAX_MS);
+    int sleep_ms = (int)MIN(MAX(backlog_us / 1000, (int64_t)GATHER_MIN_MS), (int64_t)GATHER_MAX_MS);
     uv_sleep((unsigned)(timeout_ms < 0 ? sleep_ms : MIN(timeout_ms, sleep_ms)));
     uv_update_time(&real->loop);
 }

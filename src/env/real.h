@@ -71,7 +71,7 @@ void real_http_free(struct real_http *http);
 struct env_http *real_http_submit(struct env *env, const struct http_request *request,
                                   const struct http_callbacks *callbacks, void *context);
 void real_http_cancel(struct env_http *http);
-/* How long the oldest API request has waited for the server, or -1 if under half of the streams are in use.
+/* How long the median API request has waited for the server, or -1 if under half of the streams are in use.
  */
 int64_t real_http_backlog_us(const struct real_http *http);
 

@@ -309,7 +309,10 @@ int64_t real_http_backlog_us(const struct real_http *http)
     const struct http_set *set = http->current[HTTP_POOL_REQUEST];
     if (set->running_count < STREAMS_MAX / 2)
         return -1;
-    return set->running->sends > 0 ? real_boot_us() - set->running->last_byte_us : 0;
+    const struct env_http *median = set->running;
+    for (long i = 0; i < set->running_count / 2; i++)
+        median = median->next;
+    return median->sends > 0 ? real_boot_us() - median->last_byte_us : 0;
 }
 
 struct real_http *real_http_make(struct real *real)

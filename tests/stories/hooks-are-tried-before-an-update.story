@@ -18,3 +18,13 @@ patch quota q '{"spec":{"hard":{"pods":"4"}}}'
 Then the rollout completes
 wait_until 120 completed db
 check steps_were db update:1 afterUpdate:1 update:0 afterUpdate:0
+
+When the quota is full again, and only the primary has a hook
+promote db-0
+patch quota q '{"spec":{"hard":{"pods":"2"}}}'
+wait_until object_is quota q .status.used.pods 2
+from_now
+edit db -hooks.afterUpdate "$(primary)" "$(hook beforeUpdate done)" hooks.beforeUpdate.primaryOnly=true image=app:v3
+Then not even the replica is touched
+wait_until message_says db 'would reject the pod of the beforeUpdate hook: .*exceeded quota'
+stays 5 steps_were db

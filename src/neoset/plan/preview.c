@@ -36,8 +36,7 @@ bool preview_template(struct plan *plan)
 
 bool preview_update(struct plan *plan, const struct slot *slot)
 {
-    if (plan_check_admission(plan, slot) && slot_is_healthy(slot) && plan_takes_down(plan, slot) &&
-        plan_needs_before_update(plan, slot))
+    if (plan_check_admission(plan, slot) && slot_is_healthy(slot) && plan_takes_down(plan, slot))
         (void)plan_check_hook(plan, slot, HOOK_BEFORE_UPDATE);
     return is_accepted(plan);
 }

@@ -119,11 +119,16 @@ static bool check_pod(struct plan *plan, const struct slot *slot)
            plan_check_patch(plan, slot, change);
 }
 
-/* A rollout cannot finish without afterUpdate. A rejected beforeUpdate stops it in time by itself. */
+/* A rollout cannot finish without afterUpdate. A rejected beforeUpdate stops it in time by itself,
+ * unless it runs only for the primary. */
 bool plan_check_admission(struct plan *plan, const struct slot *slot)
 {
-    return check_pod(plan, slot) && (!slot_is_healthy(slot) || !plan_takes_down(plan, slot) ||
-                                     plan_check_hook(plan, slot, HOOK_AFTER_UPDATE));
+    if (!check_pod(plan, slot))
+        return false;
+    if (!slot_is_healthy(slot) || !plan_takes_down(plan, slot))
+        return true;
+    return plan_check_hook(plan, slot, HOOK_AFTER_UPDATE) &&
+           (!plan->set->primary_only || plan_check_hook(plan, slot, HOOK_BEFORE_UPDATE));
 }
 
 /* A check that returns false reports why, and makes sure that another reconcile follows: by a request, or

@@ -74,7 +74,7 @@ static bool must_return_to_service(struct plan *plan, const struct slot *slot)
 {
     /* It has become the primary since, a setting has become invalid, or its node is lost. */
     if (plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
-        plan_holds_pod(plan, slot) || slot->node_lost)
+        plan_primary_skipped_hook(plan, slot) || plan_holds_pod(plan, slot) || slot->node_lost)
         return true;
     bool is_for_this_revision = str_equal(slot->pod->gate_closed_for, plan->update_revision->name);
     /* An open step can only be sent again as it was. */

@@ -161,6 +161,8 @@ void plan_order(struct plan *plan);
 bool plan_must_switch_over(const struct plan *plan, const struct slot *slot);
 /* The pod is a primary, and a replica that the partition allows is outdated. */
 bool plan_primary_is_early(const struct plan *plan, const struct slot *slot);
+/* Under primaryOnly, it is the primary and beforeUpdate has not succeeded for it. */
+bool plan_primary_skipped_hook(const struct plan *plan, const struct slot *slot);
 /* Roles allow the pod to be prepared and taken down while that many other pods are unavailable. */
 bool plan_roles_allow(const struct plan *plan, const struct slot *slot, int others_down);
 bool plan_lacks_primary(const struct plan *plan);

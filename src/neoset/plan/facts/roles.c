@@ -75,6 +75,13 @@ bool plan_primary_is_early(const struct plan *plan, const struct slot *slot)
     return false;
 }
 
+/* A pod that another controller's gate holds would not become Ready, and so never get the hook. */
+bool plan_primary_skipped_hook(const struct plan *plan, const struct slot *slot)
+{
+    return plan->set->primary_only && is_acting_primary(slot) && !slot->pod->foreign_gate_down &&
+           !plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
+}
+
 bool plan_lacks_primary(const struct plan *plan)
 {
     return plan->healthy_primaries == 0 && !plan->spec->primary_is_optional;
