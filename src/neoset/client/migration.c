@@ -184,6 +184,13 @@ static bool is_helm_release(const cJSON *statefulset)
            !migration_is_tracked_by_argo(statefulset);
 }
 
+/* Helm reads this from the live object, and Helm 3 writes nothing to one that is new to the release. */
+void migration_protect_from_helm(cJSON *set)
+{
+    if (is_helm_release(set))
+        json_set_str(json_path(set, "metadata", "annotations", NULL), MIGRATION_HELM_POLICY, "keep");
+}
+
 /* Argo CD prunes an object that has such a key and is not in its repository. */
 static bool is_tracking(const cJSON *statefulset, const char *key)
 {
@@ -345,9 +352,8 @@ cJSON *migration_neoset(const cJSON *statefulset)
     }
     json_add_str(json_ensure_object(metadata, "annotations"), NEOSET_ADOPTS_ANNOTATION,
                  kube_object_uid(statefulset));
-    /* Helm reads this from the live object, and Helm 3 writes nothing to one that is new to the release. */
     if (is_helm_release(statefulset))
-        json_set_str(json_get(metadata, "annotations"), MIGRATION_HELM_POLICY, "keep");
+        migration_protect_from_helm(neoset);
     CLEANUP_JSON cJSON *applied = last_applied_as(statefulset, neoset);
     if (applied)
         set_last_applied(neoset, applied);

@@ -45,6 +45,10 @@ bool migration_means(const cJSON *revision, const cJSON *set);
 /* The StatefulSet's manifest backup, annotated as adopted. neoset, if not NULL, becomes its owner. */
 cJSON *migration_kept(const cJSON *statefulset, const cJSON *neoset);
 
+/* If set belongs to a Helm release, annotates it so that no upgrade or rollback to the other kind deletes it.
+ */
+void migration_protect_from_helm(cJSON *set);
+
 /* The StatefulSet that runs the NeoSet's pods. adopted is the StatefulSet that the NeoSet replaced, or NULL.
  */
 cJSON *migration_statefulset(const cJSON *neoset, const cJSON *adopted);

@@ -399,7 +399,7 @@ static void a_statefulset_without_a_status_is_waited_for_and_then_checked(void *
     assert_null(stage_get(stage, NEOSETS "/db"));
 }
 
-static void only_the_neoset_of_a_helm_release_is_kept_from_helm(void **state)
+static void only_the_sets_of_a_helm_release_are_protected_from_helm(void **state)
 {
     struct stage *stage = *state;
     expect_run(stage, "adopt statefulset/db --dry-run -o yaml", 0, "kind: NeoSet", NULL);
@@ -411,7 +411,8 @@ static void only_the_neoset_of_a_helm_release_is_kept_from_helm(void **state)
                         "keep");
     expect_run(stage, BACK, 0, NULL, NULL);
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
-    assert_null(json_path(set, "metadata", "annotations", "helm.sh/resource-policy", NULL));
+    assert_string_equal(json_path_str(set, "metadata", "annotations", "helm.sh/resource-policy", NULL),
+                        "keep");
 }
 
 /* --- refusals ------------------------------------------------------------------------------------------- */
@@ -497,24 +498,36 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
 }
 
 /* What keeps a StatefulSet that is gone; adopted: of which NeoSet that was to be, as an annotation. */
-static void keep(const struct stage *stage, const char *name, const char *adopted)
+static void keep(const struct stage *stage, const char *name, const char *adopted, const char *annotations)
 {
     CLEANUP_FREE char *body = xasprintf(
         "{'metadata':{'name':'%s-kept','labels':{'apps.neo.io/resize-of':'uid-of-%s'},'annotations':{%s}},"
         "'revision':1,'data':{'apiVersion':'apps/"
         "v1','kind':'StatefulSet','metadata':{'name':'%s','namespace':"
-        "'default','uid':'uid-of-%s'},'spec':{'replicas':0,'serviceName':'db','selector':{'matchLabels':{'"
+        "'default','uid':'uid-of-%s','annotations':{%s}},'spec':{'replicas':0,'serviceName':'db','selector':{"
+        "'matchLabels':{'"
         "app':"
         "'%s'}},'template':{'metadata':{'labels':{'app':'%s'}},'spec':{'containers':[{'name':'db','image':"
         "'mysql:8.0'}]}}}}}",
-        name, name, adopted, name, name, name, name);
+        name, name, adopted, name, name, annotations, name, name);
     stage_write(stage, "POST", REVISIONS, body);
+}
+
+static void the_undo_of_an_unfinished_adoption_protects_from_helm_too(void **state)
+{
+    struct stage *stage = *state;
+    keep(stage, "gap", "'apps.neo.io/adopted-by':'gap'", "'meta.helm.sh/release-name':'x'");
+    expect_run(stage, "adopt --undo gap --dry-run -o yaml", 0, "helm.sh/resource-policy: keep", NULL);
+    expect_run(stage, "adopt --undo gap --yes", 0, NULL, NULL);
+    CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/gap");
+    assert_string_equal(json_path_str(set, "metadata", "annotations", "helm.sh/resource-policy", NULL),
+                        "keep");
 }
 
 static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(void **state)
 {
     struct stage *stage = *state;
-    keep(stage, "gap", "'apps.neo.io/adopted-by':'gap'");
+    keep(stage, "gap", "'apps.neo.io/adopted-by':'gap'", "");
     expect_run(stage, "continue", 1,
                "gap in namespace default: the adoption of StatefulSet is not finished\n", "is unfinished");
     expect_said(stage, "  state      the pods are orphaned: neither the StatefulSet nor the NeoSet exists; a "
@@ -532,7 +545,7 @@ static void who_asks_again_in_a_gap_is_told_where_it_stands_and_how_to_go_on(voi
     expect_said(stage, "  undo: neosetctl adopt --undo gap -n default\n");
     expect_run(stage, "adopt statefulset/gap", 2, "undo: ", "--yes skips the prompt");
     /* Gone for another reason. */
-    keep(stage, "grown", "");
+    keep(stage, "grown", "", "");
     expect_run(stage, "adopt statefulset/grown --yes", 2, "",
                "by an unfinished resize: run `neosetctl continue -n default`, then");
     expect_run(stage, "continue --dry-run", 0,
@@ -765,7 +778,8 @@ int main(void)
                                         setup_without_statefulset_controller, stage_teardown),
         cmocka_unit_test_setup_teardown(a_statefulset_without_a_status_is_waited_for_and_then_checked,
                                         setup_without_statefulset_controller, stage_teardown),
-        stage_test(only_the_neoset_of_a_helm_release_is_kept_from_helm),
+        stage_test(only_the_sets_of_a_helm_release_are_protected_from_helm),
+        stage_test(the_undo_of_an_unfinished_adoption_protects_from_helm_too),
         stage_test(what_cannot_be_carried_over_is_named_and_nothing_is_written),
         stage_test(wrong_words_name_the_right_ones),
         stage_test(who_gives_too_little_time_is_told_which_option_it_was),

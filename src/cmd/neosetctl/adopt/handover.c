@@ -100,6 +100,7 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
     struct step_request *request =
         adoption_step(adoption, STEP_CREATE_STATEFULSET, KUBE_STATEFULSET, name, NULL, "create-statefulset",
                       xasprintf("StatefulSet %s created, with the strategy OnDelete for now", name));
+    migration_protect_from_helm(set); /* the backup of an unfinished adoption lacks that */
     request->body = STEAL(set);
     json_set_item(json_get(request->body, "spec"), "updateStrategy", on_delete_strategy());
     json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), MIGRATION_RETURNING,

@@ -19,8 +19,10 @@ static int not_found(const struct adoption *adoption, struct error **err)
 /* The StatefulSet to create, or NULL if there is neither a NeoSet nor a backup. The caller frees it. */
 static cJSON *statefulset_of(const struct sight *sight)
 {
-    return sight->neo ? migration_statefulset(sight->neo, backup_manifest(sight->original))
-                      : backup_recreation(sight->kept);
+    cJSON *statefulset = sight->neo ? migration_statefulset(sight->neo, backup_manifest(sight->original))
+                                    : backup_recreation(sight->kept);
+    migration_protect_from_helm(statefulset);
+    return statefulset;
 }
 
 /* --- checks --------------------------------------------------------------------------------------------- */
@@ -141,14 +143,15 @@ static int dry_run(struct adoption *adoption, const struct sight *sight, cJSON *
  * without pods. */
 static int check_unused(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
-    const char *name = adoption->wanted->name;
+    const char *name = adoption->wanted->name, *namespace = adoption->wanted->server->namespace;
     if (kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION) &&
         pods_count_owned(sight->pods, kube_object_uid(sight->neo)) == 0)
         return 0;
     return error_set(err, ERROR_REFUSED,
                      "StatefulSet %s exists beside NeoSet %s. If the NeoSet is the one in use, run `kubectl "
-                     "delete statefulset %s -n %s --cascade=orphan`, then this command again",
-                     name, name, name, adoption->wanted->server->namespace);
+                     "delete statefulset %s -n %s --cascade=orphan`, then this command again. Otherwise run "
+                     "`kubectl delete neoset %s -n %s --cascade=orphan`",
+                     name, name, name, namespace, name, namespace);
 }
 
 /* The StatefulSet still owns its pods, so delete the NeoSet with its dependents. Its revisions must not be
@@ -332,10 +335,12 @@ static int show_back(const struct adoption *adoption, const struct sight *sight,
         {"note", xstrdup("replace the NeoSet with the StatefulSet in your chart or repository before you "
                          "deploy again")},
         {"note", xasprintf("point any autoscaler of NeoSet %s at StatefulSet %s", name, name)},
-        {"note", kube_object_annotation(sight->neo, "meta.helm.sh/release-name")
-                     ? xstrdup("do not let Helm roll back to a revision that has the NeoSet: it would delete "
-                               "the StatefulSet and all its pods")
-                     : NULL},
+        {"note",
+         kube_object_annotation(statefulset, "meta.helm.sh/release-name") &&
+                 kube_object_annotation(statefulset, MIGRATION_HELM_POLICY)
+             ? xstrdup("the StatefulSet gets " MIGRATION_HELM_POLICY "=keep, so a Helm rollback to the "
+                       "NeoSet does not delete it; `helm uninstall` still does")
+             : NULL},
     };
     adoption_show(adoption, rows, ARRAY_SIZE(rows));
     migration_list_done(&lost);
