@@ -384,6 +384,23 @@ static void the_first_sentence_is_the_cause(void **state)
     }
 }
 
+static void a_cause_that_is_a_sentence_ends_with_one_full_stop(void **state)
+{
+    struct history *history = *state;
+    struct ctl_picture picture;
+    make_picture(scene_named("hundred"), &picture);
+    for (size_t i = 0; i < picture.pods.count; i++)
+        str_replace(&picture.pods.items[i].waits_for, "0/3 nodes are available.");
+    struct sheet_look look = {.format = SHEET_TABLE, .columns = 100};
+    assert_int_equal(ctl_report_why(&history->out, &look, &picture.set, &picture.pods, NOW_US, NULL, NULL),
+                     0);
+    ctl_picture_done(&picture);
+    assert_int_equal(out_flush(&history->out, NULL), 0);
+    CLEANUP_FREE char *text = history_take(history);
+    assert_true(
+        str_starts_with(text, "mysql in prod is waiting: mysql-61 is failing: 0/3 nodes are available.\n"));
+}
+
 static void what_is_known_besides_is_told(void **state)
 {
     struct history *history = *state;
@@ -535,6 +552,7 @@ int main(void)
         history_test(any_width_and_any_number_can_be_drawn),
         history_test(marks_beyond_the_pods_are_told_above_them),
         history_test(the_first_sentence_is_the_cause),
+        history_test(a_cause_that_is_a_sentence_ends_with_one_full_stop),
         history_test(what_is_known_besides_is_told),
         history_test(pods_that_stand_in_line_are_counted),
         history_test(the_journal_knows_budgets_refusals_and_doubts),

@@ -331,6 +331,27 @@ static void a_missing_image_touches_nothing_and_fails_with_the_registrys_words(v
     }
 }
 
+static void set_images(struct fake *fake, const char *first, const char *others)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("[{\"name\":\"main\",\"image\":\"%s\"},{\"name\":\"b\",\"image\":\"%s\"},"
+                  "{\"name\":\"c\",\"image\":\"%s\"}]",
+                  first, others, others);
+    fake_edit(fake, text, "template", "spec", "containers", NULL);
+}
+
+static void an_image_of_several_containers_is_counted_once(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(1, "Required");
+    set_images(fake, "db:none", "db:none");
+    fake_run(fake, 20);
+    assert_says(fake, "db:none is on node");
+    set_images(fake, "db:none", "proxy:2");
+    fake_run(fake, 20);
+    assert_says(fake, "db:none and 1 more ");
+}
+
 static void it_clears_when_the_image_appears(void **state)
 {
     (void)state;
@@ -587,6 +608,7 @@ int main(void)
         cmocka_unit_test(nothing_is_fetched_where_no_image_changes),
         cmocka_unit_test(the_canary_alone_is_fetched_for_then_as_many_as_the_budget_lets_go),
         cmocka_unit_test(a_missing_image_touches_nothing_and_fails_with_the_registrys_words),
+        cmocka_unit_test(an_image_of_several_containers_is_counted_once),
         cmocka_unit_test(it_clears_when_the_image_appears),
         cmocka_unit_test(it_clears_by_a_new_template_an_undo_and_by_never),
         cmocka_unit_test(a_pause_ends_what_failed_and_holds_what_waits),

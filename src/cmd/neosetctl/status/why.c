@@ -472,13 +472,6 @@ static char *cause_in_set(const struct set_view *set, const struct journals_view
     return NULL;
 }
 
-/* Removes a final period, so that the text can be embedded in a sentence. */
-static char *without_stop(const char *sentence)
-{
-    size_t length = strlen(sentence);
-    return xstrndup(sentence, length - (length > 0 && sentence[length - 1] == '.'));
-}
-
 /* A cause that persists until the user acts, or NULL. */
 static char *cause_that_stays(const struct set_view *set, const struct pod_views *pods)
 {
@@ -486,7 +479,7 @@ static char *cause_that_stays(const struct set_view *set, const struct pod_views
     if (set->is_paused && set->is_rolling)
         return xstrdup("it is paused: no update is started");
     if (str_equal(set->phase, "Failed") && *set->message)
-        return without_stop(set->message);
+        return xstrdup(set->message);
     if (pod && pod->is_trouble)
         return xasprintf("%s is failing: %s", pod->name, pod->waits_for);
     return NULL;
@@ -497,18 +490,18 @@ static char *cause_that_passes(const struct set_view *set, const struct pod_view
     const struct pod_view *pod = pod_views_waited_for(set, pods);
     int64_t held = held_back(set, pods);
     if ((pod || set->database_wait) && *set->message && !set->is_paused)
-        return without_stop(set->message);
+        return xstrdup(set->message);
     if (pod)
         return xasprintf("%s is not available yet: %s", pod->name,
                          *pod->waits_for ? pod->waits_for : "it is being updated");
     /* Pods above the partition are still to be updated, for example while their image is being pulled. */
     if (held > 0 && set->updated + held < set->desired && *set->message && !set->is_paused)
-        return without_stop(set->message);
+        return xstrdup(set->message);
     if (held > 0 && !set->is_on_delete)
         return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are updated",
                          set->partition, held, held == 1 ? "" : "s");
     bool is_under_way = set->is_rolling || set->template_waits || set->is_stalled || set->volumes_grow;
-    return is_under_way && *set->message ? without_stop(set->message) : NULL;
+    return is_under_way && *set->message ? xstrdup(set->message) : NULL;
 }
 
 /* The main cause, as one sentence. The caller frees it. */
@@ -526,6 +519,8 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
         cause = set_view_away(set, &findings->journals);
     if (!cause)
         cause = cause_that_passes(set, pods);
+    if (cause && str_ends_with(cause, "."))
+        cause[strlen(cause) - 1] = '\0';
     if (pod_views_lack_primary(set, pods) && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
         return xasprintf(
             "%s in %s has no primary: no Ready pod matches spec.updateStrategy.primary.selector.%s%s%s",

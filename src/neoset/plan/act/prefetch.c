@@ -137,13 +137,18 @@ static bool need_make(struct plan *plan, const struct slot *slot, struct need *r
     return true;
 }
 
-/* "mysql:8.1" or "mysql:8.1 and 2 more". */
+/* "mysql:8.1" or "mysql:8.1 and 2 more". An image that several containers use counts once. */
 static char *images_text(const struct need *need)
 {
     CLEANUP_FREE char *first = redact_image(need->images[0].image);
-    if (need->image_count == 1)
-        return STEAL(first);
-    return xasprintf("%s and %zu more", first, need->image_count - 1);
+    size_t others = 0;
+    for (size_t i = 1; i < need->image_count; i++) {
+        size_t same = 0;
+        while (!str_equal(need->images[same].image, need->images[i].image))
+            same++;
+        others += same == i;
+    }
+    return others > 0 ? xasprintf("%s and %zu more", first, others) : STEAL(first);
 }
 
 /* An updated pod already runs the images there. */
