@@ -17,7 +17,7 @@ void bridge_state_start(struct bridge_state *state, struct env *env, struct kube
 {
     const char *context = kube_client_config(client)->context_name;
     *state = (struct bridge_state){
-        .env = env, .cluster = context ? context : "in-cluster", .namespace = namespace};
+        .env = env, .client = client, .cluster = context ? context : "in-cluster", .namespace = namespace};
     struct kube_watch_spec spec = {.resource = KUBE_GITLABCORE, .namespace = namespace};
     bridge_cache_start(&state->releases, client, &spec);
     spec.resource = KUBE_NEOSET;
@@ -113,14 +113,14 @@ static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
     json_add_int64(row, "existing", set.replicas);
     json_add_int64(row, "ready", set.ready);
     json_add_int64(row, "updated", set.updated);
-    add_wait(row, &set, object, env_wall_us(state->env));
+    add_wait(row, &set, object, kube_client_server_us(state->client));
     cJSON *rows = json_add_array(row, "pods");
     /* Pods that cannot be listed must not appear as missing. */
     if (!str_equal(state->pods.state, "live") && !state->pods.groups->child)
         return row;
     CLEANUP_FREE char *group = xasprintf("%s/%s", set.namespace, set.name);
     struct pod_views pods;
-    pod_views_make(&set, json_get(state->pods.groups, group), env_wall_us(state->env), &pods);
+    pod_views_make(&set, json_get(state->pods.groups, group), kube_client_server_us(state->client), &pods);
     for (size_t i = pods.count; i > 0; i--)
         json_append_item(rows, pod_row(&pods.items[i - 1]));
     pod_views_done(&pods);

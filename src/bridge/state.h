@@ -7,6 +7,7 @@
 
 struct bridge_state {
     struct env *env;
+    const struct kube_client *client;
     const char *cluster, *namespace;
     bool has_journal; /* rows link to their postmortems */
     struct bridge_cache releases, sets, pods;

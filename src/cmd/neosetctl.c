@@ -106,8 +106,8 @@ static int run_get(struct program *program, struct error **err)
         if (r < 0)
             return r;
     }
-    int64_t rows = ctl_report_sets(&program->out, &program->look, objects, env_wall_us(server->env),
-                                   server->all_namespaces);
+    int64_t rows = ctl_report_sets(&program->out, &program->look, objects,
+                                   kube_client_server_us(server->client), server->all_namespaces);
     CLEANUP_FREE char *warning = rows > 0 ? ctl_leader_warning(server, objects) : NULL;
     if (warning)
         say(program, warning);
@@ -291,7 +291,7 @@ static int run_history(struct program *program, struct error **err)
         struct revision_views revisions;
         revision_views_make(&picture.set, objects, &picture.pods, &revisions);
         ctl_report_history(&program->out, &program->look, &picture.set, &revisions, objects,
-                           env_wall_us(server->env));
+                           kube_client_server_us(server->client));
         if (revisions.count == 0)
             say(program, "the NeoSet has no revisions yet: check that neoset-controller is running");
         revision_views_done(&revisions);

@@ -60,6 +60,7 @@ struct http_answer {
     const char *body; /* buffered body, NUL-terminated, valid during the callback; "" when streamed */
     size_t body_length;
     int64_t retry_after_us; /* from Retry-After (seconds or a date); -1: absent */
+    int64_t clock_ahead_us; /* the Date header minus our wall clock when it arrived; 0: absent */
     const char *audit_id;   /* the Audit-ID header of the answer, or NULL */
     const char *etag;       /* the ETag header, or NULL */
     const char *location;   /* the Location header, or NULL; redirects are the caller's to follow */

@@ -100,6 +100,7 @@ struct env_http {
     size_t header_bytes;
     struct buf answer;
     int64_t retry_after_us;
+    int64_t clock_ahead_us;
     char *audit_id;
     char *etag;
     char *location;

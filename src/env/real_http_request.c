@@ -77,12 +77,19 @@ static int64_t parse_retry_after(const char *value)
     return MAX(0, MIN(delay_us, max_us));
 }
 
+static int64_t parse_clock_ahead(const char *value)
+{
+    time_t date = curl_getdate(value, NULL);
+    return date <= 0 || date > UINT32_MAX ? 0 : ((int64_t)date * 1000000) - real_wall_us();
+}
+
 static void take_status_line(struct env_http *http, const char *line)
 {
     const char *space = strchr(line, ' ');
     long status = space ? strtol(space + 1, NULL, 10) : 0;
     http->status = status >= 100 && status <= 599 ? (int)status : 0;
     http->retry_after_us = -1;
+    http->clock_ahead_us = 0;
     str_replace(&http->audit_id, NULL);
     str_replace(&http->etag, NULL);
     str_replace(&http->location, NULL);
@@ -119,6 +126,8 @@ static size_t on_header(char *bytes, size_t size, size_t count, void *context)
         take_status_line(http, line);
     else if ((value = header_value(line, "Retry-After")))
         http->retry_after_us = parse_retry_after(value);
+    else if ((value = header_value(line, "Date")))
+        http->clock_ahead_us = parse_clock_ahead(value);
     else if ((value = header_value(line, "Audit-Id")) && strlen(value) <= HTTP_AUDIT_ID_MAX)
         str_replace(&http->audit_id, value);
     else if ((value = header_value(line, "ETag")) && !str_has_control_character(value))
@@ -454,6 +463,7 @@ void http_request_end(struct env_http *http, CURLcode code)
         .body = buf_text(&http->answer),
         .body_length = http->answer.length,
         .retry_after_us = http->retry_after_us,
+        .clock_ahead_us = http->clock_ahead_us,
         .audit_id = http->audit_id,
         .etag = http->etag,
         .location = http->location,

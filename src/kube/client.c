@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kube/client.h"
 
+#include "base/time_text.h"
 #include "kube/call.h"
 #include "kube/counters.h"
 #include "kube/credential.h"
@@ -20,6 +21,7 @@ struct kube_client {
     struct kube_credential *credential;
     uint64_t cookie;
     bool retries;
+    int64_t server_ahead_us;
     kube_warn *warn;
     void *warn_context;
     struct kube_call *calls;
@@ -150,6 +152,10 @@ static void add_credential_problem(const struct kube_call *call, struct kube_dec
         kube_decoded_add_note(decoded, problem);
 }
 
+/* The Date header has whole seconds, and takes time to arrive. Within this, our own clock is the better one.
+ */
+#define CLOCKS_AGREE_US (3 * US_PER_S)
+
 static void on_http_done(void *context, const struct http_answer *http)
 {
     struct kube_call *call = context;
@@ -158,6 +164,8 @@ static void on_http_done(void *context, const struct http_answer *http)
     /* The server's certificate is not trusted. The CA file may have been rotated, so read it again. */
     if (http->outcome != HTTP_ANSWERED && http->code == ERROR_FORBIDDEN)
         kube_credential_refused(client->credential, call->identity->generation);
+    if (http->outcome == HTTP_ANSWERED)
+        client->server_ahead_us = llabs(http->clock_ahead_us) > CLOCKS_AGREE_US ? http->clock_ahead_us : 0;
     if (client->warn && http->warnings)
         kube_warnings_each(http->warnings, client->warn, client->warn_context);
     if (try_again(call, http))
@@ -384,6 +392,11 @@ const struct kube_config *kube_client_config(const struct kube_client *client)
 struct env *kube_client_env(const struct kube_client *client)
 {
     return client->env;
+}
+
+int64_t kube_client_server_us(const struct kube_client *client)
+{
+    return env_wall_us(client->env) + client->server_ahead_us;
 }
 
 struct kube_counters *kube_client_counters(struct kube_client *client)

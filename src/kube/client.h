@@ -67,6 +67,8 @@ struct kube_client *kube_client_make(struct env *env, struct kube_config *config
 void kube_client_free(struct kube_client *client);
 const struct kube_config *kube_client_config(const struct kube_client *client);
 struct env *kube_client_env(const struct kube_client *client);
+/* The time by the API server's clock, to within a few seconds. Before its first response, by ours. */
+int64_t kube_client_server_us(const struct kube_client *client);
 
 typedef void kube_warn(void *context, const char *message);
 /* Reports the server's Warning headers. They may quote values, so they are for the user's terminal only. */

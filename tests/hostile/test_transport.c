@@ -58,6 +58,24 @@ static void retry_after_is_seconds_or_a_date(void **state)
     assert_int_equal(retry_after_of("-5"), -1);
 }
 
+static int64_t clock_ahead_of(const char *date)
+{
+    CLEANUP_FREE char *text = xasprintf("HTTP/1.1 200 OK\r\nDate: %s\r\nContent-Length: 0\r\n\r\n", date);
+    CLEANUP_HOSTILE_SCENE struct hostile_scene scene;
+    begin(&scene, hostile_serve_text, text);
+    CLEANUP_HEARD struct heard heard = heard_from(scene.env, &scene.get);
+    return heard.answer.clock_ahead_us;
+}
+
+static void the_date_header_shows_how_far_the_server_is_ahead(void **state)
+{
+    (void)state;
+    assert_true(clock_ahead_of("Wed, 21 Oct 2015 07:28:00 GMT") < 0);
+    assert_true(clock_ahead_of("Fri, 01 Jan 2100 00:00:00 GMT") > 0);
+    assert_int_equal(clock_ahead_of("Fri, 31 Dec 9999 23:59:59 GMT"), 0);
+    assert_int_equal(clock_ahead_of("today"), 0);
+}
+
 static void a_request_arrives_as_it_was_given(void **state)
 {
     (void)state;
@@ -558,6 +576,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_is_told_with_its_headers),
         cmocka_unit_test(retry_after_is_seconds_or_a_date),
+        cmocka_unit_test(the_date_header_shows_how_far_the_server_is_ahead),
         cmocka_unit_test(a_request_arrives_as_it_was_given),
         cmocka_unit_test(a_write_without_a_body_has_no_made_up_headers),
         cmocka_unit_test(a_large_body_arrives_whole),

@@ -112,6 +112,16 @@ static ssize_t read_lines(void *context, uint64_t position, char *out, size_t ro
 
 /* --- answers -------------------------------------------------------------------------------------------- */
 
+/* libmicrohttpd would send the real time, but the model's clock may be virtual. */
+static void add_date(struct MHD_Response *answer, int64_t now_us)
+{
+    time_t seconds = (time_t)(now_us / US_PER_S);
+    struct tm parts;
+    char text[TIME_TEXT_SIZE];
+    if (gmtime_r(&seconds, &parts) && strftime(text, sizeof(text), "%a, %d %b %Y %H:%M:%S GMT", &parts) > 0)
+        MHD_add_response_header(answer, "Date", text);
+}
+
 static void add_headers(struct MHD_Response *answer, const struct kubesim_response *response)
 {
     MHD_add_response_header(answer, "Audit-Id", response->audit_id ? response->audit_id : "");
@@ -151,6 +161,7 @@ static enum MHD_Result queue_answer(struct exchange *exchange)
             MHD_create_response_from_buffer(response->body_length, response->body, MHD_RESPMEM_PERSISTENT);
     if (!answer)
         return MHD_NO;
+    add_date(answer, kubesim_now_us(exchange->front->sim));
     add_headers(answer, response);
     enum MHD_Result result = MHD_queue_response(exchange->connection, (unsigned)response->status, answer);
     MHD_destroy_response(answer);

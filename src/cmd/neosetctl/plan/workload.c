@@ -431,7 +431,7 @@ static void add_rows(struct workload *workload)
     input->live = workload->live;
     input->pods = workload->pods = selector ? list(workload, KUBE_POD, selector) : NULL;
     input->revisions = list_once(workload, KUBE_REVISION);
-    input->wall_us = env_wall_us(workload->server->env);
+    input->wall_us = kube_client_server_us(workload->server->client);
     if (!workload->live)
         forecast_add(forecast, FORECAST_CREATE, NULL, "created");
     if (is_statefulset(workload)) {

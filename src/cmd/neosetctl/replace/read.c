@@ -54,7 +54,7 @@ int replace_read(struct replace *replace, struct error **err)
                                          .claims = replace->claims,
                                          .name = replace->pod,
                                          .node = replace->node,
-                                         .now_us = env_wall_us(server->env)};
+                                         .now_us = kube_client_server_us(server->client)};
     return 0;
 }
 

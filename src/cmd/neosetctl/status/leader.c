@@ -157,13 +157,13 @@ static void read_pod(struct ctl_server *server, struct ctl_leader *leader)
     CLEANUP_JSON cJSON *pod = NULL;
     CLEANUP_FREE char *path = kube_path(KUBE_POD, leader->namespace, leader->pod, NULL);
     if (ctl_get(server, path, "the controller's pod", &pod, NULL) == 0)
-        ctl_leader_take_pod(pod, env_wall_us(server->env), leader);
+        ctl_leader_take_pod(pod, kube_client_server_us(server->client), leader);
 }
 
 void ctl_leader_read(struct ctl_server *server, struct ctl_leader *ret)
 {
     CLEANUP_JSON cJSON *list = read_leases(server);
-    ctl_leader_make(json_get(list, "items"), server->namespace, env_wall_us(server->env), ret);
+    ctl_leader_make(json_get(list, "items"), server->namespace, kube_client_server_us(server->client), ret);
     read_pod(server, ret);
 }
 
@@ -179,7 +179,7 @@ char *ctl_leader_warning(struct ctl_server *server, const cJSON *sets)
             continue;
         previous = namespace;
         struct ctl_leader leader;
-        ctl_leader_make(json_get(list, "items"), namespace, env_wall_us(server->env), &leader);
+        ctl_leader_make(json_get(list, "items"), namespace, kube_client_server_us(server->client), &leader);
         char *pod = leader.pod ? xasprintf("%s/%s", leader.namespace, leader.pod) : NULL;
         if (!str_equal(pod, checked_pod))
             read_pod(server, &leader);

@@ -113,7 +113,7 @@ int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_pic
         return r;
     look_at_revisions(server, ret);
     look_at_leader(server, ret);
-    ret->at_us = env_wall_us(server->env);
+    ret->at_us = kube_client_server_us(server->client);
     pod_views_make(&ret->set, ret->pod_objects, ret->at_us, &ret->pods);
     return 0;
 }
