@@ -39,7 +39,8 @@ set_image db app:v1
 wait_until images_are db app:v1 app:v1
 edit db pause=true
 wait_until 120 pod_waits_with db-1 CrashLoopBackOff
-Then it stays until the NeoSet is resumed
+Then it stays until the NeoSet is resumed, although its recreation is due
+wait_until 120 plan_says db 'db-1","recreate","container app exited again after the rollback'
 stays 5 lived db-1 '^1$'
 edit db pause=false
 wait_until 120 lived db-1 2

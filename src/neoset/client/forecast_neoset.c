@@ -348,6 +348,16 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     return true;
 }
 
+/* Updated pods that the controller recreates at once, outside the batches. */
+static void add_repairs(const struct plan *plan, struct forecast *forecast)
+{
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        if (slot->recreate_because)
+            forecast_add(forecast, FORECAST_RECREATE, slot->pod->name, "%s", slot->recreate_because);
+    }
+}
+
 static bool goes_first(const struct plan *plan, const struct slot *slot)
 {
     return plan_needs_fix(plan, slot) && !plan_is_held_back(plan, slot);
@@ -423,6 +433,7 @@ void forecast_neoset_pods(const struct forecast_input *input, struct forecast *f
     } else if (accepts_template(&rehearsal, forecast)) {
         add_scaling(&rehearsal, forecast);
         check_new_pod(&rehearsal, forecast);
+        add_repairs(&rehearsal.plan, forecast);
         add_updates(&rehearsal, forecast);
     }
     forecast->is_unchecked |= !rehearsal.snapshot.can_dry_run;

@@ -151,6 +151,7 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
     preview_begin(&rehearsal->plan, snapshot, &rehearsal->decision);
     rollout_status_done(&rehearsal->set->rollout);
     rollout_status_copy(&rehearsal->set->rollout, &rehearsal->plan.next);
+    rehearsal->set->retries_suspended = rehearsal->plan.retries_suspended;
     plan_done(&rehearsal->plan);
     preview_begin(&rehearsal->plan, snapshot, &rehearsal->decision);
 }

@@ -33,6 +33,10 @@ reports() { # NAME CONDITION REASON: the condition is True for that reason
 }
 postmortem() { "$build/neoset-audit" postmortem --for "NeoSet/$1" --since 2026-01-01 --journal "$journal" -o markdown; }
 postmortem_says() { matches "$2" "$(postmortem "$1")"; }
+plan_says() { # name regular-expression: about the NeoSet's own spec, without its pause
+    matches "$2" "$(get neoset "$1" '{apiVersion, kind, metadata: {name: .metadata.name}, spec} | .spec.updateStrategy.pause = false | tojson' |
+        neosetctl plan -f - -o csv 2>&1)"
+}
 why_says() { matches "$2" "$(neosetctl why "$1" 2>&1)"; }
 hook_pods() { list pod 'map(.metadata.name | select(contains("-hook-"))) | join(" ")'; }
 hook_pods_are() { is "$1" "$(hook_pods | wc -w)"; } # how many
