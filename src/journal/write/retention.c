@@ -39,8 +39,8 @@ static const char *const survey_texts[STORE_SURVEY_COUNT] = {
     [STORE_SURVEY_PRUNED_SEQ] = "SELECT pruned_seq FROM meta",
     /* Whether an interrupted prune has left rows. */
     [STORE_SURVEY_LEFT_OVER] =
-        "SELECT EXISTS (SELECT 1 FROM entry WHERE seq <= ?1) OR EXISTS (SELECT 1 FROM operation WHERE"
-        " id <= ?1) OR EXISTS (SELECT 1 FROM body WHERE step <= ?1)",
+        ("SELECT EXISTS (SELECT 1 FROM entry WHERE seq <= ?1) OR EXISTS (SELECT 1 FROM operation WHERE"
+         " id <= ?1) OR EXISTS (SELECT 1 FROM body WHERE step <= ?1)"),
 };
 
 static int query(struct retention_job *job, enum store_survey which, int64_t first, int64_t second,

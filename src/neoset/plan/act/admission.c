@@ -122,7 +122,8 @@ bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     }
     struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
     struct hook_run run = {.ordinal = slot->ordinal, .kind = kind, .attempt = 1};
-    CLEANUP_FREE char *name = run.pod = hook_pod_name(plan->set, &run);
+    CLEANUP_FREE char *name = hook_pod_name(plan->set, &run);
+    run.pod = name;
     if (check)
         json_append_item(check->bodies, hook_pod(plan->set, &run, slot->pod));
     CLEANUP_FREE char *what = xasprintf("%s hook", hook);
