@@ -3,6 +3,7 @@
 
 #include "cmd/neosetctl/edit.h"
 #include "kube/fields.h"
+#include "neoset/client/migration.h"
 
 static cJSON *copy_entries(const cJSON *object)
 {
@@ -136,6 +137,11 @@ cJSON *managers_after_undo(const cJSON *statefulset, const cJSON *neoset, const 
     CLEANUP_JSON cJSON *ours = json_copy(kube_fields_entry(
         json_path(statefulset, "metadata", "managedFields", NULL), CTL_FIELD_MANAGER, "Update"));
     CLEANUP_JSON cJSON *entries = json_new_array();
+    /* As its manager, Helm 4 would remove this annotation in the next upgrade. Without a manager, it stays.
+     */
+    if (kube_object_annotation(statefulset, "meta.helm.sh/release-name"))
+        json_remove(json_path(fields_of(ours), "f:metadata", "f:annotations", NULL),
+                    "f:" MIGRATION_HELM_POLICY);
     distribute(entries, ours, neoset);
     distribute(entries, ours, adopted);
     return entries->child ? STEAL(entries) : NULL;
