@@ -177,7 +177,9 @@ struct updates {
 static bool is_outdated(const struct plan *plan, const struct slot *slot)
 {
     if (slot_is_live(slot))
-        return !slot->updated;
+        return !slot->updated && !plan_holds_pod(plan, slot);
+    if (plan->set->bad_setting)
+        return false;
     /* A new pod may start on the current revision, and is then updated like the others. */
     return (!slot->pod || slot_is_ours(slot)) && plan_revision_for(plan, slot) != plan->update_revision;
 }
@@ -430,6 +432,9 @@ void forecast_neoset_pods(const struct forecast_input *input, struct forecast *f
     rehearsal_begin(&rehearsal, input);
     if (cached_set_invalid(rehearsal.set)) {
         add_message(forecast, FORECAST_REFUSED, NULL, cached_set_invalid(rehearsal.set));
+        /* An invalid optional setting does not keep a fix from failing pods. */
+        if (!rehearsal.set->problem && accepts_template(&rehearsal, forecast))
+            add_updates(&rehearsal, forecast);
     } else if (accepts_template(&rehearsal, forecast)) {
         add_scaling(&rehearsal, forecast);
         check_new_pod(&rehearsal, forecast);
