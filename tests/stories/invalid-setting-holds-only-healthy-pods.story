@@ -27,8 +27,13 @@ check images_are db app:v1 app:v1 app:v1
 When the selector of the primary is the mistake instead, and a pod fails
 edit db -hooks 'updateStrategy.primary={"selector":{"matchLabels":{"app":"db"}}}'
 wait_until message_says db 'every pod would be a primary'
+stop_controller
 behave db-0 never-ready
-Then the new template reaches that pod alone
+Then the plan names that pod alone
+wait_until 120 plan_says db 'db-0","restart'
+check not plan_says db 'db-1","restart'
+And the new template reaches that pod alone
+start_controller
 wait_until 120 images_are db app:v2 app:v1 app:v1
 behave db-0 ok
 wait_until pod_ready db-0

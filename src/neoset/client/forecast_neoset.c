@@ -350,12 +350,12 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     return true;
 }
 
-/* Updated pods that the controller recreates at once, outside the batches. */
+/* Updated pods that the controller recreates outside the batches. */
 static void add_repairs(const struct plan *plan, struct forecast *forecast)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (slot->recreate_because)
+        if (slot->recreate_because && !plan_holds_pod(plan, slot))
             forecast_add(forecast, FORECAST_RECREATE, slot->pod->name, "%s", slot->recreate_because);
     }
 }
@@ -433,8 +433,10 @@ void forecast_neoset_pods(const struct forecast_input *input, struct forecast *f
     if (cached_set_invalid(rehearsal.set)) {
         add_message(forecast, FORECAST_REFUSED, NULL, cached_set_invalid(rehearsal.set));
         /* An invalid optional setting does not keep a fix from failing pods. */
-        if (!rehearsal.set->problem && accepts_template(&rehearsal, forecast))
+        if (!rehearsal.set->problem && accepts_template(&rehearsal, forecast)) {
+            add_repairs(&rehearsal.plan, forecast);
             add_updates(&rehearsal, forecast);
+        }
     } else if (accepts_template(&rehearsal, forecast)) {
         add_scaling(&rehearsal, forecast);
         check_new_pod(&rehearsal, forecast);

@@ -105,8 +105,9 @@ enum turn_end adoption_wait(struct adoption *adoption, char *phrase)
 
 int64_t adoption_server_us(const struct adoption *adoption)
 {
-    struct env *env = adoption->wanted->server->env;
-    return adoption->server_ahead_us ? env_boot_us(env) + adoption->server_ahead_us : env_wall_us(env);
+    const struct ctl_server *server = adoption->wanted->server;
+    return adoption->server_ahead_us ? env_boot_us(server->env) + adoption->server_ahead_us
+                                     : kube_client_server_us(server->client);
 }
 
 char *adoption_not_quiet(const struct adoption *adoption, const cJSON *owner, const struct sight *sight,
