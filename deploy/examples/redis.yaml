@@ -116,6 +116,15 @@ data:
     ask "$1" replicaof redis-primary 6379
     ask "$1" client kill type replica
 
+  # When all pods stop at once, exactly one must keep /data/primary.
+  stop: |
+    . /scripts/functions
+    timeout 10 sh -e /scripts/switchover localhost
+    # FAILOVER promotes through PSYNC. Refuse that from now on, and record a promotion that came just before.
+    ask localhost acl setuser default -psync
+    [ "$(field localhost role)" != master ] || { touch /data/primary && sync /data; }
+    sleep 2 # a primary that has chosen this pod needs its refusal
+
   # caught-up HOST: waits until it has every write that the primary has now.
   caught-up: |
     . /scripts/functions
@@ -167,8 +176,7 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           ports: [{name: redis, containerPort: 6379}]
           readinessProbe: {exec: {command: [sh, /scripts/ready]}, periodSeconds: 2, timeoutSeconds: 5}
-          # Evictions run no beforeUpdate. The sleep lets a replica that is stopping too record its promotion.
-          lifecycle: {preStop: {exec: {command: [sh, -c, "timeout 10 sh -e /scripts/switchover localhost; sleep 2"]}}}
+          lifecycle: {preStop: {exec: {command: [sh, /scripts/stop]}}} # evictions run no beforeUpdate
           securityContext: *restricted
           volumeMounts: [*scripts-mount, {name: data, mountPath: /data}]
       volumes:
