@@ -3,20 +3,12 @@
 
 #include "base/time_text.h"
 
-#include <time.h>
-
 struct kubelet_loop {
+    struct kubesim *sim;
     struct kubelet_attach *attach;
     struct http_front *front;
     uv_timer_t timer;
 };
-
-static int64_t wall_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * US_PER_S + now.tv_nsec / 1000;
-}
 
 static void on_timer(uv_timer_t *timer);
 
@@ -26,14 +18,14 @@ static void set_timer(struct kubelet_loop *kubelet)
     uv_timer_stop(&kubelet->timer);
     if (next_us == INT64_MAX)
         return;
-    int64_t wait_us = MAX(next_us - wall_us(), 0);
+    int64_t wait_us = MAX(next_us - kubesim_now_us(kubelet->sim), 0);
     uv_timer_start(&kubelet->timer, on_timer, (uint64_t)((wait_us + US_PER_MS - 1) / US_PER_MS), 0);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct kubelet_loop *kubelet = timer->data;
-    kubelet_attach_tick(kubelet->attach, wall_us());
+    kubelet_attach_tick(kubelet->attach, kubesim_now_us(kubelet->sim));
     http_front_pump(kubelet->front);
     set_timer(kubelet);
 }
@@ -49,10 +41,11 @@ struct kubelet_loop *kubelet_loop_start(uv_loop_t *loop, struct kubesim *sim, st
                                         const struct kubelet_options *options)
 {
     struct kubelet_loop *kubelet = xcalloc(1, sizeof(*kubelet));
+    kubelet->sim = sim;
     kubelet->front = front;
     uv_timer_init(loop, &kubelet->timer);
     kubelet->timer.data = kubelet;
-    kubelet->attach = kubelet_attach_make(sim, options, wall_us(), on_wake, kubelet);
+    kubelet->attach = kubelet_attach_make(sim, options, kubesim_now_us(sim), on_wake, kubelet);
     set_timer(kubelet);
     return kubelet;
 }

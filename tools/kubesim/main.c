@@ -34,6 +34,7 @@ struct options {
     bool statefulsets;
     bool workloads;
     int64_t workloads_delay_us;
+    int64_t clock_ahead_us;
 };
 
 struct program {
@@ -70,16 +71,17 @@ static void print_help(FILE *out)
             "  --workloads SECONDS     after this delay, mark workloads ready and Jobs complete, unless\n"
             "                          their annotation kubesim/outcome is 'fail' or 'hold'\n"
             "  --volumes               bind claims of dynamic classes, and grow volumes\n"
+            "  --clock-ahead SECONDS   run this far ahead of the machine's clock (0)\n"
             "  --help\n\n%s\n%s\n%s",
             kubesim_fault_help(), kubelet_behaviour_help(), kubesim_volumes_help());
 }
 
 static int64_t wall_us(void *context)
 {
-    (void)context;
+    const struct program *program = context;
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
-    return now.tv_sec * 1000000LL + now.tv_nsec / 1000;
+    return now.tv_sec * 1000000LL + now.tv_nsec / 1000 + program->options.clock_ahead_us;
 }
 
 static void fill_random(void *context, void *bytes, size_t length)
@@ -128,7 +130,8 @@ static int parse_options(int argc, char **argv, struct options *options)
         GC_BLIND,
         SETS,
         WORKLOADS,
-        VOLUMES
+        VOLUMES,
+        CLOCK_AHEAD
     };
     static const struct option table[] = {{"listen", required_argument, NULL, LISTEN},
                                           {"kubeconfig-out", required_argument, NULL, KUBECONFIG},
@@ -145,6 +148,7 @@ static int parse_options(int argc, char **argv, struct options *options)
                                           {"statefulsets", no_argument, NULL, SETS},
                                           {"workloads", required_argument, NULL, WORKLOADS},
                                           {"volumes", no_argument, NULL, VOLUMES},
+                                          {"clock-ahead", required_argument, NULL, CLOCK_AHEAD},
                                           {"help", no_argument, NULL, 'h'},
                                           {0}};
     for (int option; (option = getopt_long(argc, argv, "h", table, NULL)) != -1;) {
@@ -201,6 +205,10 @@ static int parse_options(int argc, char **argv, struct options *options)
             break;
         case VOLUMES:
             options->volumes = true;
+            break;
+        case CLOCK_AHEAD:
+            if (read_seconds("clock-ahead", optarg, &options->clock_ahead_us) < 0)
+                return -1;
             break;
         case 'h':
             print_help(stdout);
@@ -337,7 +345,7 @@ static int start_kubelet(struct program *program, struct error **err)
     if (!kubelet_behaviour_is_known(behaviour))
         return error_set(err, ERROR_USAGE, "--kubelet: '%s' is none of %s", behaviour,
                          kubelet_behaviour_words());
-    const struct kubelet_options options = {.seed = (uint64_t)wall_us(NULL), .behaviour = behaviour};
+    const struct kubelet_options options = {.seed = (uint64_t)wall_us(program), .behaviour = behaviour};
     program->kubelet = kubelet_loop_start(&program->loop, program->sim, program->front, &options);
     return 0;
 }

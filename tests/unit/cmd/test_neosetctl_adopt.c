@@ -57,15 +57,20 @@ static void make_statefulset(struct stage *stage)
     wait_until(stage, "three ready pods", set_is_ready);
 }
 
+static int populate(struct stage *stage)
+{
+    start_controller(stage);
+    stage_write(stage, "POST", "/api/v1/namespaces/default/services",
+                "{'metadata':{'name':'db'},'spec':{'clusterIP':'None','selector':{'app':'db'}}}");
+    make_statefulset(stage);
+    return 0;
+}
+
 static int setup_with(void **state, const char *faults)
 {
     stage_setup(state);
     start_server(*state, faults);
-    start_controller(*state);
-    stage_write(*state, "POST", "/api/v1/namespaces/default/services",
-                "{'metadata':{'name':'db'},'spec':{'clusterIP':'None','selector':{'app':'db'}}}");
-    make_statefulset(*state);
-    return 0;
+    return populate(*state);
 }
 
 static int setup(void **state)
@@ -216,6 +221,27 @@ static void a_backup_from_before_a_scale_up_is_not_restored(void **state)
     assert_null(stage_get(stage, SETS "/db"));
     expect_run(stage, ADOPT, 2, NULL, "db-3 is not among the replicas of the manifest backup");
     assert_true(neoset_is_gone(stage));
+}
+
+static int setup_with_server_an_hour_ahead(void **state)
+{
+    stage_setup(state);
+    stage_serve(*state, (const char *const[]){"--crd", "deploy/crd.yaml", "--statefulsets", "--kubelet", "ok",
+                                              "--clock-ahead", "3600", NULL});
+    return populate(*state);
+}
+
+/* By this machine's clock, the pods would be too young for another hour. */
+static void a_resumed_undo_uses_the_clock_of_the_api_server(void **state)
+{
+    struct stage *stage = *state;
+    wait_for_old_pods();
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    expect_run(stage, ADOPT, 0, NULL, NULL);
+    stage_write(stage, "DELETE", NEOSETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Orphan'}");
+    wait_until(stage, "the NeoSet is gone", neoset_is_gone);
+    expect_run(stage, BACK, 0, "StatefulSet db owns the pods again", NULL);
+    assert_pods(stage, before, "StatefulSet");
 }
 
 static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
@@ -766,6 +792,8 @@ int main(void)
         stage_test(it_waits_for_what_the_controller_still_owes),
         stage_test(a_backup_from_before_a_rollout_is_not_restored),
         stage_test(a_backup_from_before_a_scale_up_is_not_restored),
+        cmocka_unit_test_setup_teardown(a_resumed_undo_uses_the_clock_of_the_api_server,
+                                        setup_with_server_an_hour_ahead, stage_teardown),
         stage_test(a_neoset_that_changes_after_a_kill_is_saved_again),
         stage_test(a_template_that_is_deployed_during_the_undo_is_rolled_out),
         stage_test(what_changed_since_goes_back_with_it),
