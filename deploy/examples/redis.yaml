@@ -119,10 +119,15 @@ data:
   # When all pods stop at once, exactly one must keep /data/primary.
   stop: |
     . /scripts/functions
+    # FAILOVER promotes through PSYNC, so refuse that. A refused replica would then ask for a full copy with SYNC.
+    ask localhost acl setuser default -psync -sync
     timeout 10 sh -e /scripts/switchover localhost
-    # FAILOVER promotes through PSYNC. Refuse that from now on, and record a promotion that came just before.
-    ask localhost acl setuser default -psync
-    [ "$(field localhost role)" != master ] || { touch /data/primary && sync /data; }
+    # The sidecar may stop before it has recorded the last change of role.
+    case $(field localhost role)/$(field localhost master_failover_state) in
+      master/*) touch /data/primary ;;
+      slave/no-failover) rm -f /data/primary ;;
+    esac
+    sync /data
     sleep 2 # a primary that has chosen this pod needs its refusal
 
   # caught-up HOST: waits until it has every write that the primary has now.
