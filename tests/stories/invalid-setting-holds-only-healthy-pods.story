@@ -31,7 +31,7 @@ stop_controller
 behave db-0 never-ready
 Then the plan names that pod alone
 wait_until 120 plan_says db 'db-0","restart'
-check not plan_says db 'db-1","restart'
+check not plan_says db 'db-[12]","restart'
 And the new template reaches that pod alone
 start_controller
 wait_until 120 images_are db app:v2 app:v1 app:v1
