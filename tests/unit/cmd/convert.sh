@@ -41,7 +41,9 @@ spec:
     metadata:
       labels:
         a: "no"
-        b: "0755"' "$(
+        b: "0755"
+  updateStrategy:
+    type: RollingUpdate' "$(
     convert <<'END'
 # Source: db/templates/set.yaml
 apiVersion: apps/v1
@@ -109,6 +111,15 @@ is "other sync options stay" Prune=false,Delete=false,ServerSideApply=true "$(sy
 is "confirmation stays" Delete=false,Prune=confirm "$(sync_options Prune=confirm)"
 is "--allow-delete" 0 "$(set_of db | convert --allow-delete | grep -c annotations)"
 
+type_of() { set_of db '' "$1" | convert "${@:2}" | values type; } # more spec [argument...]
+for strategy in null '{}' '{type: ""}' '{type: null}' '{rollingUpdate: {partition: 1}}'; do
+    is "a StatefulSet's default for $strategy" RollingUpdate "$(type_of "updateStrategy: $strategy")"
+done
+is "a chart's own strategy stays" OnDelete "$(type_of 'updateStrategy: {type: OnDelete}')"
+is "a patch overrides the default" InPlace "$(type_of '' -p 'spec: {updateStrategy: {type: InPlace}}')"
+is "a NeoSet keeps its own default" "" "$(set_of db | sed 's#apps/v1, kind: StatefulSet#apps.neo.io/v1alpha1, kind: NeoSet#' |
+    convert db | values type)"
+
 echo 'spec: {replicas: 2, updateStrategy: {type: Recreate, pause: true}}' >"$scratch/patch.yaml"
 patched=$(set_of db '' 'minReadySeconds: 5, updateStrategy: {partition: 1}' |
     convert -p '{"spec":{"minReadySeconds":null,"updateStrategy":{"type":"InPlace"}}}' --patch-file "$scratch/patch.yaml")
@@ -125,7 +136,8 @@ refuses "a mistyped safeguard" "spec.updateStrategy.primry" "$(set_of db)" -p 's
 hook='{timeoutSeconds: 9, template: {spec: {containers: [{name: hook, image: "tools:1"}]}}}'
 hooks="hooks: {beforeUpdate: $hook, afterUpdate: $hook, beforeScaleDown: $hook}"
 is "a patch adds hooks" "tools:1 tools:1 tools:1" "$(set_of db | convert -p "spec: {$hooks}" | values image)"
-is "also a second time" "$(set_of db | convert -p "spec: {$hooks}")" "$(set_of db '' "$hooks" | convert | convert db -p "spec: {$hooks}")"
+is "also a second time" "$(set_of db | convert -p "spec: {$hooks}")" \
+    "$(set_of db '' "updateStrategy: {}, $hooks" | convert | convert db -p "spec: {$hooks}")"
 refuses "a mistyped hook" "spec.hooks.beforeUpgrade" "$(set_of db)" -p "spec: {hooks: {beforeUpgrade: $hook}}"
 refuses "also in the input" "spec.hooks.beforeUpgrade" "$(set_of db '' "hooks: {beforeUpgrade: $hook}")"
 is "a chart's stray fields" NeoSet "$(set_of db '' 'strategy: {}, updateStrategy: {rollingUpdate: {maxSurge: 1}}' | convert | values kind)"

@@ -137,6 +137,16 @@ static int check_fields(const cJSON *set, struct error **err)
     return 0;
 }
 
+/* Under a NeoSet's own default, InPlace, a chart's hash of its configuration might restart nothing. */
+static void default_strategy(cJSON *statefulset)
+{
+    cJSON *spec = json_get(statefulset, "spec");
+    const cJSON *strategy = json_get(spec, "updateStrategy"), *type = json_get(strategy, "type");
+    bool is_malformed = strategy && !cJSON_IsNull(strategy) && !cJSON_IsObject(strategy);
+    if (!is_malformed && (!type || cJSON_IsNull(type) || str_equal(json_str(strategy, "type"), "")))
+        json_set_str(json_ensure_object(spec, "updateStrategy"), "type", "RollingUpdate");
+}
+
 static int convert_set(const struct conversion *conversion, cJSON *set, struct error **err)
 {
     if (!kube_object_name(set))
@@ -144,6 +154,8 @@ static int convert_set(const struct conversion *conversion, cJSON *set, struct e
     if (!cJSON_IsObject(json_get(set, "spec")))
         return error_set(err, ERROR_INVALID, "spec is missing or not an object");
     remove_server_fields(set);
+    if (has_type(set, "apps/v1", "StatefulSet"))
+        default_strategy(set);
     const cJSON *patch = NULL;
     cJSON_ArrayForEach (patch, conversion->patches) {
         int r = convert_patch_apply(set, patch, err);

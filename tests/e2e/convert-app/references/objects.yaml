@@ -6,6 +6,7 @@ metadata:
   annotations: {argocd.argoproj.io/sync-options: ServerSideApply=true}
 spec:
   serviceName: all
+  updateStrategy: {type: OnDelete}
   template:
     spec:
       serviceAccountName: all
