@@ -40,6 +40,19 @@ warns "Reloader on the template" "Reloader ignores reloader.stakater.com/auto on
 warns "Reloader turned off" "" '.metadata.annotations["reloader.stakater.com/auto"] = "false"'
 warns "annotations that are no map" "" '.metadata.annotations = ["a"] | template.metadata.annotations = ["reloader.stakater.com/auto"]'
 
+for key in downscaler/{uptime,original-replicas}; do
+    warns "$key" "kube-downscaler ignores $key on NeoSet db" ".metadata.annotations[\"$key\"] = \"3\""
+done
+annotated() { echo ".metadata.annotations = (\"$*\" | split(\" \") | map({(.): \"true\"}) | add)"; } # key...
+for key in keel.sh/policy nothelm.sh/a helm.sh.example.com/a; do
+    warns "$key" "another tool may ignore its annotations on NeoSet db: $key" "$(annotated "$key")"
+done
+manifests "$(annotated example.com/{a..l})" | warnings convert >/dev/null
+is "many annotations" 1 "$(grep -c 'example.com/a, .*, example.com/j and 2 more\. ' "$scratch/said")"
+warns "harmless annotations" "" "$(annotated owner downscaler/exclude meta.helm.sh/release-name kubernetes.io/change-cause \
+    argocd.argoproj.io/sync-wave checksum/config)"
+warns "an annotation of the pods" "" 'template.metadata.annotations["linkerd.io/inject"] = "enabled"'
+
 evicts="VerticalPodAutoscaler other may evict all pods of NeoSet db at once"
 warns "a VPA" "$evicts" '., vpa'
 warns "a PDB of other pods" "$evicts" '., vpa, pdb({matchLabels: {app: "web"}}), pdb(null)'

@@ -57,6 +57,69 @@ static char *check_reloader(struct other_tools *tools, const cJSON *set)
                : NULL;
 }
 
+static char *check_downscaler(struct other_tools *tools, const cJSON *set)
+{
+    (void)tools;
+    const cJSON *annotation = NULL;
+    cJSON_ArrayForEach (annotation, json_path(set, "metadata", "annotations", NULL))
+        if (str_starts_with(annotation->string, "downscaler/") &&
+            !str_equal(annotation->string, "downscaler/exclude"))
+            return xasprintf("kube-downscaler ignores %.317s on NeoSet %s, so it scales the set neither down "
+                             "nor back up",
+                             annotation->string, kube_object_name(set));
+    return NULL;
+}
+
+/* The key's prefix, or a parent domain of it, belongs to a tool that has a check of its own here, that works
+ * with any kind, or that only describes or lints the object. */
+static bool has_known_prefix(const char *key)
+{
+    static const char *const domains[] = {
+        "reloader.stakater.com",
+        "downscaler",
+        "apps.neo.io",
+        "kubernetes.io",
+        "k8s.io",
+        "helm.sh",
+        "fluxcd.io",
+        "argocd.argoproj.io",
+        "kapp.k14s.io",
+        "checksum",
+        "prometheus.io",
+        "kube-linter.io",
+        "kube-score",
+        "polaris.fairwinds.com",
+        "checkov.io",
+    };
+    CLEANUP_FREE char *prefix = xasprintf(".%.*s", (int)strcspn(key, "/"), key);
+    for (size_t i = 0; i < ARRAY_SIZE(domains); i++) {
+        CLEANUP_FREE char *suffix = xasprintf(".%s", domains[i]);
+        if (str_ends_with(prefix, suffix))
+            return true;
+    }
+    return false;
+}
+
+/* The pod template's annotations reach the pods as before, so only the set's own count. */
+static char *check_other_annotations(struct other_tools *tools, const cJSON *set)
+{
+    enum { NAMED_MAX = 10, TEXT_BYTES_MAX = 4096 };
+    (void)tools;
+    CLEANUP_BUF struct buf keys = BUF_INIT(TEXT_BYTES_MAX);
+    int count = 0;
+    const cJSON *annotation = NULL;
+    cJSON_ArrayForEach (annotation, json_path(set, "metadata", "annotations", NULL)) {
+        const char *key = annotation->string;
+        if (key && strchr(key, '/') && !has_known_prefix(key) && count++ < NAMED_MAX)
+            buf_addf(&keys, "%s%.317s", count > 1 ? ", " : "", key);
+    }
+    if (count > NAMED_MAX)
+        buf_addf(&keys, " and %d more", count - NAMED_MAX);
+    return count > 0 ? xasprintf("another tool may ignore its annotations on NeoSet %s: %s",
+                                 kube_object_name(set), buf_text(&keys))
+                     : NULL;
+}
+
 static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
 {
     const cJSON *target = json_path(autoscaler, "spec", "targetRef", NULL);
@@ -220,6 +283,9 @@ static const struct {
 } table[] = {
     {check_reloader,
      "Use a checksum/* annotation on the pod template or hashed names, or run `neosetctl restart`"},
+    {check_downscaler, "Scale on a schedule with a tool that takes any kind, such as `kubectl scale` in a "
+                       "CronJob, and restore the replicas of a set that is scaled down now"},
+    {check_other_annotations, "Check that the tool supports custom resources"},
     {check_vertical_autoscaler, "Add a PodDisruptionBudget that selects the pods"},
     {check_folded_values, FOLDED_REMEDY},
     {check_damaged_script, FOLDED_REMEDY},
