@@ -226,6 +226,14 @@ static struct forecast_row *add_change(struct forecast *forecast, const char *po
     return row;
 }
 
+/* A new pod would get the version that admission injects today. */
+static void note_injected(const struct slot *slot, struct forecast_row *row)
+{
+    for (size_t i = 0; slot->revision && i < slot->pod->container_count; i++)
+        if (!json_get(slot->revision->images, slot->pod->containers[i].name))
+            forecast_note(row, "the injected container %s keeps its version", slot->pod->containers[i].name);
+}
+
 static void choose_batch(struct updates *updates, const struct slot *slot, bool takes_room,
                          struct forecast_row *row)
 {
@@ -330,6 +338,8 @@ static bool add_update(struct updates *updates, const struct slot *slot)
         of_templates = classify_templates(updates);
     const struct pod_change *change = like ? &plan_next_for(plan, like)->change : &of_templates;
     struct forecast_row *row = add_change(updates->forecast, name, change);
+    if (slot_is_live(slot) && change->method != CHANGE_NONE && change->method != CHANGE_RECREATE)
+        note_injected(slot, row);
     if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
         row->hint = plan_advice(plan, like);
     bool takes_room = change->method > CHANGE_METADATA || change->leaves_service;

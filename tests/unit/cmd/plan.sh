@@ -119,6 +119,17 @@ is "an unknown action" "*choose from create, patch, *any" "$(cat "$scratch/said"
 is "a refusal wins" 2 "$(code '.apiVersion = "apps/v1" | .kind = "StatefulSet"' --fail-on any)"
 is "a missing journal" 1 "$(code v2 --journal "$scratch/none.db")"
 
+# As a mesh's webhook would have created the pod.
+pods=/api/v1/namespaces/default/pods
+injected=$(curl -fsS --noproxy '*' "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$pods/db-3" |
+    gojq -c 'del(.metadata.uid, .metadata.resourceVersion) | .spec.containers += [{name: "proxy", image: "proxy:1"}]')
+write DELETE json $pods/db-3 '{"gracePeriodSeconds": 0}'
+write POST json $pods "$injected"
+"$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/said"
+keeps_proxy() { rows "$1" '\(select(.why | test("the injected container proxy keeps its version")) | .target)'; }
+is "an update in place keeps an injected container" "db-3|" "$(keeps_proxy v2)"
+is "a recreation does not" "" "$(keeps_proxy 'main.env = [{name: "A", value: "1"}]')"
+
 # As Kubernetes marks the pods of a silent node.
 write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-0 '{"metadata": {"annotations": {"kubesim.neo.io/behaviour": "node-lost"}}}'
 write PATCH strategic-merge-patch+json /api/v1/namespaces/default/pods/db-0/status \
