@@ -225,9 +225,10 @@ nojournal-build: $(LIBRARY)
 MINUTES ?= 1
 .PHONY: sim soak planted pin-seeds
 sim: $(BUILD)/sim ## (test) build the simulation (build/gcc/sim --help)
-soak: ## (test) run the simulation on random seeds (MINUTES=1)
+soak: ## (test) run the simulation (MINUTES=1), then the other seeded tests, on random seeds (CLUSTER=real: the kill tests too)
 	$(call with_deps,build,sim)
 	@$(BUILD)/sim --minutes $(MINUTES) --jobs $(JOBS) $(SIM_ARGS)
+	$(if $(SIM_ARGS)$(SAN)$(LEFT_OUT),,@export SEED=$${SEED:-$$((RANDOM + 2))}; echo "SEED=$$SEED"; tests/tier soak $(STAGES))
 planted: ## (test) search for a seed that detects each injected bug (PLANT=NAME: only that bug)
 	$(call with_deps,build,crash-build)
 	@$(BASE)-crash/sim --planted $(if $(PLANT),--plant $(PLANT))

@@ -388,13 +388,15 @@ static void write_kubeconfig(const struct story *story, const char *folder)
 
 static void make_world(struct story *story, const char *faults)
 {
-    story->env = env_sim_make((uint64_t)getpid());
+    const char *chosen = getenv("SEED");
+    uint64_t seed = chosen ? strtoull(chosen, NULL, 10) : 1;
+    story->env = env_sim_make(seed);
     story->began_us = env_boot_us(story->env);
     env_sim_on_route(story->env, set_route, story);
     story->server = sim_server_make_watched(
         story->env, &(struct sim_server_hooks){.audited = write_audit, .context = story});
     sim_server_apply_file(story->server, "deploy/crd.yaml");
-    sim_server_attach_kubelet(story->server, &(struct kubelet_options){.seed = (uint64_t)getpid()});
+    sim_server_attach_kubelet(story->server, &(struct kubelet_options){.seed = seed});
     CLEANUP_ERROR struct error *err = NULL;
     if (faults && kubesim_fault_add(sim_server_kubesim(story->server), faults, &err) < 0) {
         fprintf(stderr, "story-sim: %s\n", error_text(err));

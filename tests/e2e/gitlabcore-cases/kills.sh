@@ -81,7 +81,7 @@ kill_until_settled() {
 }
 
 case_random_kills_during_install_and_upgrade() {
-    local kills=0 seed=${SEED:-$RANDOM}
+    local kills=0 seed=${SEED:-1}
     say "    SEED=$seed"
     RANDOM=$seed
     create 9.7.1 'global: {test: {gitlabSecrets: true}}'

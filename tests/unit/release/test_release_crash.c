@@ -172,7 +172,7 @@ static void lose_some(void *context, const struct env_sim_call *call, struct env
 
 SCENARIO(requests_and_responses_get_lost)
 {
-    const char *seed = getenv("NEOSET_TEST_SEED");
+    const char *seed = getenv("SEED");
     env_sim_reseed(lab.scene->world, seed ? strtoull(seed, NULL, 10) : 1);
     env_sim_on_route(lab.scene->world, lose_some, NULL);
     live_through(NO_EDGE, false);
