@@ -85,17 +85,26 @@ static void add_condition(cJSON *status, const char *type, bool holds, const cha
     json_append_item(json_get(status, "conditions"), condition);
 }
 
+/* The larger of the running containers' sum, and of an init container with the sidecars before it. */
 static void add_pod_limit(cJSON *resources, const struct pod *pod, const char *name)
 {
-    struct quantity sum = {0}, own = {0};
+    struct quantity sum = {0}, sidecars = {0}, peak = {0}, own = {0};
     for (size_t i = 0; i < pod->container_count; i++) {
         const struct container_spec *spec = &pod->shown_spec->containers[i];
-        if (spec->is_init && !spec->is_sidecar)
-            continue;
-        if (!quantity_from_node(json_path(pod->containers[i].shown_resources, "limits", name, NULL), &own))
+        bool is_ordinary_init = spec->is_init && !spec->is_sidecar;
+        const cJSON *values = is_ordinary_init ? spec->resources : pod->containers[i].shown_resources;
+        if (!quantity_from_node(json_path(values, "limits", name, NULL), &own))
             return;
-        quantity_add(&sum, &own);
+        if (spec->is_sidecar)
+            quantity_add(&sidecars, &own);
+        if (is_ordinary_init) {
+            quantity_add(&own, &sidecars);
+            peak = quantity_compare(&own, &peak) > 0 ? own : peak;
+        } else {
+            quantity_add(&sum, &own);
+        }
     }
+    sum = quantity_compare(&peak, &sum) > 0 ? peak : sum;
     CLEANUP_FREE char *text = quantity_text(&sum, str_equal(name, "memory"));
     json_add_str(json_ensure_object(resources, "limits"), name, text);
 }

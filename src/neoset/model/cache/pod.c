@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/model/cache/object.h"
 
+#include "base/json_make.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/kubelet_reason.h"
@@ -179,7 +180,14 @@ static const char *read_resources(struct intern *pool, const cJSON *object)
             cJSON_ArrayForEach (container, json_get(part, keys[source][i]))
                 resources_list_add(&list, source, json_str(container, "name"),
                                    json_get(container, "resources"));
-        resources_list_add(&list, source, RESOURCES_OF_POD, json_get(part, "resources"));
+    }
+    resources_list_add(&list, RESOURCES_STATUS, RESOURCES_OF_POD,
+                       json_path(object, "status", "resources", NULL));
+    const cJSON *overhead = json_path(object, "spec", "overhead", NULL);
+    if (overhead) {
+        CLEANUP_JSON cJSON *field =
+            json_make("{requests: %p, limits: %p}", json_copy(overhead), json_copy(overhead));
+        resources_list_add(&list, RESOURCES_SPEC, RESOURCES_OVERHEAD, field);
     }
     return list.overflowed ? NULL : intern_get(pool, filled(buf_text(&list)));
 }

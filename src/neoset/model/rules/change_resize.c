@@ -5,6 +5,7 @@
 #include "neoset/model/rules/change_internal.h"
 
 #include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/pod_total.h"
 
 static const char *const lists[] = {"containers", "initContainers"};
 
@@ -182,23 +183,6 @@ static void check_variables(struct pod_change *change, const cJSON *template,
     }
 }
 
-/* A tmpfs is sized once, by the memory limit unless its own is smaller. */
-static void check_volumes(struct pod_change *change, const cJSON *template,
-                          const struct container_resize *resize)
-{
-    int64_t old_limit = resize->original.milli[LIMITS_MEMORY];
-    if (resize->to.milli[LIMITS_MEMORY] <= old_limit)
-        return;
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, json_path(template, "spec", "volumes", NULL)) {
-        const cJSON *directory = json_get(volume, "emptyDir");
-        int64_t size = resource_read(json_get(directory, "sizeLimit"));
-        const char *name = json_str(volume, "name");
-        if (name && str_equal(json_str(directory, "medium"), "Memory") && (size <= 0 || size > old_limit))
-            change_recreate_because(change, "the emptyDir %s in memory would keep its size", name);
-    }
-}
-
 static void check_restart(struct pod_change *change, const struct cached_pod *pod, const char *container)
 {
     struct resources reported;
@@ -213,6 +197,62 @@ static void check_restart(struct pod_change *change, const struct cached_pod *po
                                 "the resize restarts container %s, which cannot be verified on a kubelet "
                                 "that does not report the pod's resources",
                                 container);
+}
+
+/* --- the pod's total ------------------------------------------------------------------------------------ */
+
+static struct resources total_at(const struct pod_change *change, const struct change_input *input,
+                                 enum resize_stage stage)
+{
+    return pod_total(input->pod, input->diff->to, change->resizes, change->resize_count, stage);
+}
+
+/* A tmpfs is sized once, by the pod's memory limit unless its sizeLimit is smaller. */
+static void check_volumes(struct pod_change *change, const struct change_input *input)
+{
+    int64_t old_limit = total_at(change, input, STAGE_ORIGINAL).milli[LIMITS_MEMORY];
+    if (total_at(change, input, STAGE_TO).milli[LIMITS_MEMORY] <= old_limit)
+        return;
+    const cJSON *volume = NULL;
+    cJSON_ArrayForEach (volume, json_path(input->diff->to, "spec", "volumes", NULL)) {
+        const cJSON *directory = json_get(volume, "emptyDir");
+        int64_t size = resource_read(json_get(directory, "sizeLimit"));
+        const char *name = json_str(volume, "name");
+        if (name && str_equal(json_str(directory, "medium"), "Memory") && (size <= 0 || size > old_limit))
+            change_recreate_because(change, "the emptyDir %s in memory would keep its size", name);
+    }
+}
+
+static bool changes_memory_while_running(const cJSON *template, const struct container_resize *resize)
+{
+    const cJSON *init = object_find_item(containers_of(template, 1), "name", resize->container);
+    return !resize->restarts && (!init || object_is_sidecar(init)) &&
+           (resize->from.milli[REQUESTS_MEMORY] != resize->to.milli[REQUESTS_MEMORY] ||
+            resize->from.milli[LIMITS_MEMORY] != resize->to.milli[LIMITS_MEMORY]);
+}
+
+/* While the pod uses more than its new memory limit, page cache included, the kubelet changes neither the
+ * pod's cgroup nor the memory of a running container. It still restarts containers with their new values, and
+ * does not try the pod's cgroup again for them. */
+static void check_falling_total(struct pod_change *change, const struct change_input *input)
+{
+    struct resources original = total_at(change, input, STAGE_ORIGINAL);
+    struct resources from = total_at(change, input, STAGE_FROM), to = total_at(change, input, STAGE_TO);
+    /* For the same reason, the cgroup may still have the limit from before an earlier resize. */
+    int64_t reported = input->pod ? pod_reported_limit(input->pod, LIMITS_MEMORY) : RESOURCE_ABSENT;
+    if (to.milli[LIMITS_MEMORY] >= MAX(from.milli[LIMITS_MEMORY], reported))
+        return;
+    bool cpu_rises = false;
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++)
+        if (!resource_is_memory(key) && to.milli[key] > MIN(original.milli[key], from.milli[key]))
+            cpu_rises = true;
+    if (cpu_rises)
+        change_recreate_because(change, "its total memory limit falls, so the kubelet may not raise its CPU");
+    for (size_t i = 0; i < change->resize_count; i++)
+        if (changes_memory_while_running(input->diff->to, &change->resizes[i]))
+            change_recreate_because(
+                change, "its total memory limit falls, so the kubelet may not resize container %s",
+                change->resizes[i].container);
 }
 
 /* --- the pod -------------------------------------------------------------------------------------------- */
@@ -298,12 +338,17 @@ void change_find_resizes(struct pod_change *change, const struct change_input *i
         change_recreate_because(change, "a pod with spec.resources is not resized");
     if (qos_class(diff->from) != qos_class(diff->to))
         change_recreate_because(change, "its QoS class changes");
+    bool restarts = false;
     for (size_t i = 0; i < change->resize_count; i++) {
         check_variables(change, diff->to, &change->resizes[i]);
-        check_volumes(change, diff->to, &change->resizes[i]);
+        restarts = restarts || change->resizes[i].restarts;
         if (change->resizes[i].restarts)
             check_restart(change, input->pod, change->resizes[i].container);
     }
+    check_volumes(change, input);
+    /* Without a restart the kubelet keeps trying, and the pod stays in service meanwhile. */
+    if (restarts && pod_change_sends_resize(change))
+        check_falling_total(change, input);
     if (input->pod)
         check_pod(change, input);
 }

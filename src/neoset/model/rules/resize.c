@@ -2,6 +2,7 @@
 #include "neoset/model/rules/resize.h"
 
 #include "neoset/model/rules/completion.h"
+#include "neoset/model/rules/pod_total.h"
 
 /* The kernel rounds a memory limit down to whole pages, of at most 64 KiB. */
 #define PAGE_MILLI (INT64_C(65536) * 1000)
@@ -79,15 +80,10 @@ static bool pod_limit_covers(const struct cached_pod *pod, enum resource_key key
     struct resources of_pod;
     if (!resources_list_find(pod->resources, RESOURCES_STATUS, RESOURCES_OF_POD, &of_pod))
         return false;
-    int64_t sum = 0;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        struct resources own;
-        (void)resources_list_find(pod->resources, RESOURCES_SPEC, pod->containers[i].name, &own);
-        if (own.milli[key] <= 0) /* then the pod's cgroup has no limit either */
-            return true;
-        sum += own.milli[key];
-    }
-    return of_pod.milli[key] >= sum - (key == LIMITS_MEMORY ? PAGE_MILLI : 0);
+    int64_t total = pod_total(pod, NULL, NULL, 0, STAGE_TO).milli[key];
+    /* Under cgroup v2, the status of a pod without a limit can keep its first figure. */
+    return total == POD_UNLIMITED ||
+           pod_reported_limit(pod, key) >= total - (key == LIMITS_MEMORY ? PAGE_MILLI : 0);
 }
 
 /* Conditions 1 to 3, except for the CPU limit and a PodResizeInProgress without an error. Returns what is

@@ -11,7 +11,7 @@
  * 3. Each resized container runs, and its status has the resources of its spec. A new container is ready and
  *    has passed its own startup probe.
  * 4. Each is still the container from before the resize. Otherwise the limits in the pod's status.resources
- *    cover those of its containers. The requests there can be stale. */
+ *    cover its total (pod_total.h). The requests there can be stale. */
 #pragma once
 
 #include "neoset/model/observed/observations.h"

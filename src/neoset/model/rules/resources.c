@@ -106,7 +106,7 @@ static const char marks[] = {[RESOURCES_SPEC] = '=', [RESOURCES_STATUS] = '~'};
 void resources_list_add(struct buf *list, enum resources_source source, const char *container,
                         const cJSON *field)
 {
-    if (!container || !field)
+    if (!container || (!field && source == RESOURCES_STATUS))
         return;
     buf_add_char(list, marks[source]);
     buf_add_text(list, container);
@@ -118,15 +118,29 @@ void resources_list_add(struct buf *list, enum resources_source source, const ch
     buf_add_char(list, '\n');
 }
 
+static const char *next_line(const char *line)
+{
+    line += strcspn(line, "\n");
+    return line + (*line == '\n');
+}
+
+char *resources_list_next_container(const char **rest)
+{
+    while (*rest && **rest) {
+        const char *line = *rest;
+        *rest = next_line(line);
+        if (*line == marks[RESOURCES_SPEC] && !str_starts_with(line + 1, RESOURCES_OVERHEAD))
+            return xstrndup(line + 1, strcspn(line + 1, ",\n"));
+    }
+    return NULL;
+}
+
 static const char *find_line(const char *list, char mark, const char *container)
 {
     size_t length = strlen(container);
-    for (const char *line = list; line && *line;) {
+    for (const char *line = list; line && *line; line = next_line(line))
         if (*line == mark && strncmp(line + 1, container, length) == 0 && line[length + 1] == ',')
             return line + length + 1;
-        line += strcspn(line, "\n");
-        line += *line == '\n';
-    }
     return NULL;
 }
 

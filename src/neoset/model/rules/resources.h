@@ -34,11 +34,15 @@ void resources_remove(cJSON *container);
 
 enum resources_source { RESOURCES_SPEC, RESOURCES_STATUS };
 /* A cached pod keeps the resources of all its containers as one text, which equal pods share. The quantities
- * are parsed only for a resize. Appends a line, unless field is NULL. */
+ * are parsed only for a resize. Appends a line. field may be NULL. */
 void resources_list_add(struct buf *list, enum resources_source source, const char *container,
                         const cJSON *field);
 /* False, with every value absent, if the list lacks the container. list may be NULL. */
 bool resources_list_find(const char *list, enum resources_source source, const char *container,
                          struct resources *ret);
-/* The name under which a list has the resources of the whole pod. */
+/* The name of the spec's next container or init container, or NULL after the last. *rest starts as the list,
+ * and is advanced. The caller frees the name. */
+char *resources_list_next_container(const char **rest);
+/* The names under which a list has the pod's status.resources and spec.overhead. */
 #define RESOURCES_OF_POD "*"
+#define RESOURCES_OVERHEAD "+"
