@@ -97,7 +97,9 @@ enum admission_state dry_run_note_check(struct observations *observed, const str
         admission.state = difference ? ADMISSION_DIFFERS : ADMISSION_SAME;
         admission.detail = difference;
     } else if (check->kind == ADMISSION_RESIZE && (is_rejection(response) || response->http == 404)) {
-        admission.state = admission_exceeds_limit(response->message) ? ADMISSION_REJECTED : ADMISSION_INVALID;
+        admission.state = admission_is_not_ready(response->message)    ? ADMISSION_FAILING
+                          : admission_exceeds_limit(response->message) ? ADMISSION_REJECTED
+                                                                       : ADMISSION_INVALID;
     } else if (is_rejection(response)) {
         admission.state =
             check->kind == ADMISSION_PATCH && response->http == 422 ? ADMISSION_INVALID : ADMISSION_REJECTED;

@@ -19,8 +19,12 @@ static cJSON *find_namesake(const cJSON *pod, size_t list, const cJSON *containe
 
 void admission_check_copy(struct admission_check *to, const struct admission_check *from)
 {
-    *to = (struct admission_check){from->kind, xstrdup(from->key), json_copy(from->bodies),
-                                   xstrdup_or_null(from->pod), from->images ? json_copy(from->images) : NULL};
+    *to = (struct admission_check){from->kind,
+                                   xstrdup(from->key),
+                                   json_copy(from->bodies),
+                                   xstrdup_or_null(from->pod),
+                                   from->images ? json_copy(from->images) : NULL,
+                                   xstrdup_or_null(from->resources)};
 }
 
 void admission_check_done(struct admission_check *check)
@@ -29,12 +33,20 @@ void admission_check_done(struct admission_check *check)
     json_delete(check->bodies);
     free(check->pod);
     json_delete(check->images);
+    free(check->resources);
 }
 
 bool admission_exceeds_limit(const char *message)
 {
     return strstr(message, "exceeded quota") || strstr(message, " per Container ") ||
            strstr(message, " per Pod ");
+}
+
+bool admission_is_not_ready(const char *message)
+{
+    const char *node = strstr(message, "is forbidden: node \"");
+    return (node && strstr(node, "\" not found")) || strstr(message, "is forbidden: failed to get node ") ||
+           strstr(message, "is forbidden: not yet ready to handle request");
 }
 
 char *admission_images_key(const char *revision)
@@ -66,13 +78,29 @@ static char *first_other_image(const cJSON *expected, const cJSON *admitted)
     return NULL;
 }
 
-static char *first_other_size(const cJSON *sent, const cJSON *admitted)
+/* Whether the admitted container differs from the live one in a value that was not sent. */
+static bool has_unsent_change(const char *live_resources, const cJSON *sent, const cJSON *admitted)
+{
+    const char *name = json_str(admitted, "name");
+    struct resources live, values = resources_read(json_get(admitted, "resources"));
+    if (!name || !resources_list_find(live_resources, RESOURCES_SPEC, name, &live))
+        return false;
+    for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++)
+        if (values.milli[key] != live.milli[key] &&
+            !json_path(sent, "resources", resource_side(key), resource_name(key), NULL))
+            return true;
+    return false;
+}
+
+static char *first_other_size(const struct admission_check *check, const cJSON *admitted)
 {
     for (size_t list = 0; list < ARRAY_SIZE(lists); list++) {
         const cJSON *container = NULL;
-        cJSON_ArrayForEach (container, json_path(sent, "spec", lists[list], NULL))
-            if (!step_is_contained(container, find_namesake(admitted, list, container)))
+        cJSON_ArrayForEach (container, json_path(admitted, "spec", lists[list], NULL)) {
+            const cJSON *sent = find_namesake(check->bodies->child, list, container);
+            if (!step_is_contained(sent, container) || has_unsent_change(check->resources, sent, container))
                 return xstrdup(json_str(container, "name"));
+        }
     }
     return NULL;
 }
@@ -151,8 +179,7 @@ static cJSON *without_noise(const cJSON *node, const cJSON *first, const cJSON *
 
 char *admission_difference(const struct admission_check *check, const cJSON *responses)
 {
-    char *resized =
-        check->kind == ADMISSION_RESIZE ? first_other_size(check->bodies->child, responses->child) : NULL;
+    char *resized = check->kind == ADMISSION_RESIZE ? first_other_size(check, responses->child) : NULL;
     if (resized)
         return resized;
     if (check->kind != ADMISSION_INJECTION)

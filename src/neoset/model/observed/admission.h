@@ -16,7 +16,8 @@ enum admission_kind {
     ADMISSION_INJECTION,
     /* One patch of a live pod. Finds out whether it is accepted, and leaves the expected images. */
     ADMISSION_PATCH,
-    /* The same for pods/resize, which must also leave the values that were sent. */
+    /* The same for pods/resize, which must also change CPU and memory as sent, and in no other way. A
+     * LimitRange that is newer than the pod adds its defaults to every container. */
     ADMISSION_RESIZE,
     /* One create of a hook's pod. Finds out whether it is accepted. */
     ADMISSION_HOOK,
@@ -25,9 +26,10 @@ enum admission_kind {
 struct admission_check {
     enum admission_kind kind;
     char *key;
-    cJSON *bodies; /* an array: the pods, or the patch */
-    char *pod;     /* for a patch: the pod's name */
-    cJSON *images; /* for a patch: the expected image by container name */
+    cJSON *bodies;   /* an array: the pods, or the patch */
+    char *pod;       /* for a patch: the pod's name */
+    cJSON *images;   /* for a patch: the expected image by container name */
+    char *resources; /* for a patch: the pod's, as a list of resources.h */
 };
 void admission_check_copy(struct admission_check *to, const struct admission_check *from);
 void admission_check_done(struct admission_check *check);
@@ -51,6 +53,9 @@ struct admission {
 /* The API server's message is that of a quota or a LimitRange, which would reject a new pod too. Their
  * responses have no reason or cause of their own. */
 bool admission_exceeds_limit(const char *message);
+/* The message is that of an admission plugin whose cache is not filled yet, as after a restart of the API
+ * server. Such a 403 has no cause of its own either, and says nothing about the request. */
+bool admission_is_not_ready(const char *message);
 
 /* The caller frees each result below. */
 
