@@ -36,7 +36,9 @@ export async function screenshot(page, name) {
 
 export const launchBrowser = () => chromium.launch({
   executablePath: process.env.CHROMIUM,
-  args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync',
+    // Chromium looks up the hosts of links before anybody clicks them.
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost'],
 });
 
 export async function openPage(t, browser, url) {

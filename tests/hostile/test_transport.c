@@ -10,6 +10,18 @@
 #include <stdio.h>
 
 #include <cmocka.h>
+#include <netdb.h>
+#include <stdatomic.h>
+
+static atomic_int lookups;
+
+/* Replaces the system's resolver, which would ask a name server. The tests' servers have addresses. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)
+{
+    (void)name, (void)service, (void)req, (void)pai;
+    lookups++;
+    return EAI_NONAME;
+}
 
 static void begin(struct hostile_scene *scene, hostile_serve *serve, const void *context)
 {
@@ -355,7 +367,9 @@ static void an_unknown_name_is_not_sent(void **state)
     CLEANUP_ENV struct env *env = env_real_make();
     struct http_server server = {.base_url = (char *)"http://name.invalid:6443"};
     struct http_request request = heard_get(&server);
+    int lookups_before = lookups;
     CLEANUP_HEARD struct heard heard = heard_from(env, &request);
+    assert_int_equal(lookups, lookups_before + 1);
     assert_int_equal(heard.answer.outcome, HTTP_NOT_SENT);
     assert_int_equal(heard.answer.code, ERROR_UNREACHABLE);
     assert_non_null(strstr(heard.answer.problem, "name.invalid"));
