@@ -52,6 +52,17 @@ void explain_unverifiable(struct plan *plan, const struct slot *slot);
 /* What an updated pod waits for, without a full stop. */
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
 
+/* hook_pods.c */
+const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name);
+/* The stored run that names this hook pod, or NULL. */
+const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod);
+/* The hook pod is ours, and neither runs the current attempt nor is kept for its logs. */
+bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod);
+/* An unwanted hook pod that may still run, or NULL. No other one is created meanwhile. */
+const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan);
+/* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
+char *hook_pod_obstacle(const struct cached_pod *pod);
+
 /* hooks.c */
 /* NULL if the status has no such run, or the spec no such hook. */
 const struct hook_run *plan_stored_hook(const struct plan *plan, const struct slot *slot,
@@ -62,15 +73,6 @@ bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Also true if the clock was set back past the start of that state. */
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
-const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name);
-/* The stored run that names this hook pod, or NULL. */
-const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod);
-/* The hook pod is ours, and neither runs the current attempt nor is kept for its logs. */
-bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod);
-/* An unwanted hook pod that may still run, or NULL. No other one is created meanwhile. */
-const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan);
-/* Why the pod does not start, such as "cannot be scheduled"; or NULL. */
-char *hook_pod_obstacle(const struct cached_pod *pod);
 /* The kind of operation that the hook's steps belong to; static. */
 const char *hook_operation(const struct hook_run *run);
 /* "the afterUpdate hook for db-1". */

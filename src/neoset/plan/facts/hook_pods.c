@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Questions about the pods that run hooks. */
+#include "neoset/plan/facts/facts.h"
+
+#include "neoset/model/bodies/hook_pod.h"
+#include "neoset/model/rules/kubelet_reason.h"
+
+const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < plan->snapshot->hook_pod_count; i++) {
+        const struct cached_pod *pod = plan->snapshot->hook_pods[i];
+        if (str_equal(pod->name, name) && str_equal(pod->owner_uid, plan->set->uid))
+            return pod;
+    }
+    return NULL;
+}
+
+char *hook_pod_obstacle(const struct cached_pod *pod)
+{
+    if (pod->unschedulable)
+        return xasprintf("cannot be scheduled%s%.*s", *pod->unschedulable ? ": " : "",
+                         (int)strlen(pod->unschedulable) - str_ends_with(pod->unschedulable, "."),
+                         pod->unschedulable);
+    const char *reason = pod->trouble ? pod->trouble->reason : NULL;
+    if (kubelet_reason_is_pull(reason))
+        return xasprintf("cannot pull its image (%s)", reason);
+    return kubelet_reason_is_error(reason) ? xasprintf("cannot be started (%s)", reason) : NULL;
+}
+
+const struct hook_run *plan_run_of(const struct plan *plan, const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < plan->stored.hooks.count; i++) {
+        const struct hook_run *run = &plan->stored.hooks.items[i];
+        if (str_equal(run->pod, pod->name) || str_equal(run->failed_pod, pod->name))
+            return run;
+    }
+    return NULL;
+}
+
+static bool is_running(const struct hook_run *run, const struct cached_pod *pod)
+{
+    return run && run->state == HOOK_RUNNING && str_equal(run->pod, pod->name);
+}
+
+/* A pod that has stopped stays for its logs until the hook has done its work. */
+static bool is_kept(const struct plan *plan, const struct hook_run *run, const struct cached_pod *pod)
+{
+    if (!run || is_running(run, pod) || !hook_pod_has_stopped(pod))
+        return is_running(run, pod);
+    const struct slot *slot = plan_find_slot(plan, run->ordinal);
+    return run->state != HOOK_SUCCEEDED ||
+           (run->kind != HOOK_AFTER_UPDATE && slot && plan_must_switch_over(plan, slot));
+}
+
+bool plan_hook_pod_is_unwanted(const struct plan *plan, const struct cached_pod *pod)
+{
+    return (!pod->owner_uid || str_equal(pod->owner_uid, plan->set->uid)) &&
+           !is_kept(plan, plan_run_of(plan, pod), pod);
+}
+
+const struct cached_pod *plan_stopping_hook_pod(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->snapshot->hook_pod_count; i++) {
+        const struct cached_pod *pod = plan->snapshot->hook_pods[i];
+        if (!hook_pod_has_stopped(pod) && plan_hook_pod_is_unwanted(plan, pod))
+            return pod;
+    }
+    return NULL;
+}
