@@ -28,12 +28,18 @@ static bool may_gain_owner(const struct plan *plan, const struct slot *slot, con
            plan_owns_claim(plan, claim);
 }
 
+/* The pod's PVCs are to be deleted with it. */
+static bool is_condemned(const struct plan *plan, const struct slot *slot)
+{
+    return plan->spec->delete_claims_scaled && !slot->is_desired && !plan_keeps_pod(plan, slot);
+}
+
 static struct owners wanted_owners(const struct plan *plan, const struct slot *slot,
                                    const struct cached_claim *claim, bool may_gain)
 {
     const struct neoset_spec *spec = plan->spec;
     if (may_gain && may_gain_owner(plan, slot, claim)) {
-        bool condemned = spec->delete_claims_scaled && !slot->is_desired && !plan_keeps_pod(plan, slot);
+        bool condemned = is_condemned(plan, slot);
         return (struct owners){.set = spec->delete_claims_with_set && !condemned, .pod = condemned};
     }
     /* A scale-down can be taken back while the pod exists. Once it is gone, the garbage collector may be
@@ -101,6 +107,13 @@ bool plan_retain_claims(struct plan *plan, const struct slot *slot)
     return settled;
 }
 
+/* The scale-down gives the PVC to this pod just before it deletes the pod. Any earlier, an eviction would
+ * take the PVC along while the scale-down still waits. */
+static bool awaits_scale_down(const struct plan *plan, const struct slot *slot)
+{
+    return slot && is_condemned(plan, slot);
+}
+
 /* Owners are added only until that has succeeded once for a generation. `kubectl delete --cascade=orphan`
  * removes them, and the cache may show that before it shows the deletion. */
 void plan_retention(struct plan *plan)
@@ -109,8 +122,11 @@ void plan_retention(struct plan *plan)
     bool may_gain = observed_retention(snapshot->observed) != plan->set->generation, settled = true;
     for (size_t i = 0; i < snapshot->claim_count; i++) {
         int ordinal = -1;
-        if (cached_set_claim_template(plan->set, snapshot->claims[i]->name, &ordinal))
-            settled = settle(plan, plan_find_slot(plan, ordinal), snapshot->claims[i], may_gain) && settled;
+        if (!cached_set_claim_template(plan->set, snapshot->claims[i]->name, &ordinal))
+            continue;
+        const struct slot *slot = plan_find_slot(plan, ordinal);
+        settled =
+            settle(plan, slot, snapshot->claims[i], may_gain && !awaits_scale_down(plan, slot)) && settled;
     }
     /* The PVCs of a missing pod may predate the policy. */
     for (int i = 0; may_gain && i < plan->spec->replicas; i++)
