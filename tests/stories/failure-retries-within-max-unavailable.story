@@ -7,8 +7,8 @@ wait_until settled db
 set_image db app:v2
 wait_until 120 status_is db 'doneOrdinals | join(" ")' 2
 When the two others are patched, and do not become ready
-behave db-0 never-ready
-behave db-1 never-ready
+behave db-0 crash,never-ready
+behave db-1 crash,never-ready
 wait_until status_is db readyReplicas 1
 edit db partition=0
 wait_until 120 images_are db app:v2 app:v2 app:v2

@@ -1,4 +1,4 @@
-# A version that never becomes ready: after its deadline the set is Failed and says why; the pod is made anew three times, then it
+# A version that cannot start: after its deadline the set is Failed and says why; the pod is made anew three times, then it
 # stands still and says what unblocks it. The others keep serving. A tool exists only to explain that state (kubectl-status 169).
 # A corrected template ends it.
 
@@ -7,8 +7,8 @@ neoset db timeout=2
 wait_until settled db 3
 others=$(uids db | cut -d ' ' -f 1,2)
 from_now
-When the image is one that never becomes ready
-set_image db app:unready
+When the image is one that cannot be pulled
+set_image db app:none
 wait_until 120 phase_is db Failed
 Then the message names the pod
 check message_says db db-2

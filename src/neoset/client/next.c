@@ -40,9 +40,11 @@ char *set_view_away(const struct set_view *set, const struct journals_view *jour
 
 char *pod_view_logs(const struct set_view *set, const struct pod_view *pod)
 {
-    if (!pod->crashing || pod->is_terminating)
+    bool is_late = pod->starting && pod->version == POD_ON_UPDATE && set_view_has_failed(set);
+    if (pod->is_terminating || !(pod->crashing || is_late))
         return NULL;
-    return xasprintf("kubectl logs --previous -c %s %s -n %s", pod->crashing, pod->name, set->namespace);
+    return xasprintf("kubectl logs %s-c %s %s -n %s", pod->crashing ? "--previous " : "",
+                     pod->crashing ? pod->crashing : pod->starting, pod->name, set->namespace);
 }
 
 char *pod_view_open_gate(const struct set_view *set, const struct pod_view *pod)
@@ -59,9 +61,23 @@ static char *next_of_trouble(const struct set_view *set, const struct pod_view *
     CLEANUP_FREE char *logs = pod_view_logs(set, pod);
     bool can_undo =
         set->is_rolling && !set->is_way_back && !set->is_restoring && pod->version == POD_ON_UPDATE;
-    return logs ? xasprintf("%s   (log of the crashed container%s)", logs,
-                            can_undo ? "; neosetctl undo rolls back" : "")
-                : xasprintf("kubectl describe pod %s -n %s", pod->name, set->namespace);
+    if (!logs)
+        return xasprintf("kubectl describe pod %s -n %s", pod->name, set->namespace);
+    return xasprintf("%s   (%s%s)", logs,
+                     pod->crashing ? "log of the crashed container"
+                                   : "if it only needs more time, wait or raise readinessTimeoutSeconds",
+                     can_undo ? "; neosetctl undo rolls back, but " NEOSET_UNDO_WARNING : "");
+}
+
+/* The log tells a bad release from a slow start, and whether the data was upgraded. */
+static char *next_of_failed_rollout(const struct set_view *set, const struct pod_view *pod)
+{
+    CLEANUP_FREE char *logs = pod && pod->version == POD_ON_UPDATE ? pod_view_logs(set, pod) : NULL;
+    if (logs)
+        return next_of_trouble(set, pod);
+    return xasprintf("neosetctl undo %s -n %s   (rolls back, but " NEOSET_UNDO_WARNING
+                     "; or apply a corrected template)",
+                     set->name, set->namespace);
 }
 
 static char *next_of_away(const struct set_view *set, const struct journals_view *journals)
@@ -140,7 +156,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_invalid)
         return next_of_invalid(set);
     if (set->template_waits && set->is_stalled && set->available > 0)
-        return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo)",
+        return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo, "
+                         "but " NEOSET_UNDO_WARNING ")",
                          set->name, set->namespace);
     if (set->is_paused)
         return xasprintf("neosetctl resume %s -n %s", set->name, set->namespace);
@@ -153,8 +170,7 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
         (set->is_restoring || (str_equal(set->phase, "Failed") && !is_rolling)))
         return next_of_trouble(set, waited);
     if (str_equal(set->phase, "Failed") && is_rolling && !set->is_way_back && !set->is_restoring)
-        return xasprintf("neosetctl undo %s -n %s   (rolls back; or apply a corrected template)", set->name,
-                         set->namespace);
+        return next_of_failed_rollout(set, waited);
     if (trouble)
         return next_of_trouble(set, trouble);
     if (str_equal(set->phase, "Failed"))
@@ -171,7 +187,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
                          set->spec.has_nested_partition ? "{\"rollingUpdate\":{\"partition\":0}}"
                                                         : "{\"partition\":0}");
     if (set->is_stalled && is_rolling && !set->is_way_back && set->updated == 0)
-        return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake; otherwise fix the cause "
+        return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake, but " NEOSET_UNDO_WARNING
+                         "; otherwise fix the cause "
                          "in the message)",
                          set->name, set->namespace);
     if (set->is_stalled)

@@ -149,8 +149,8 @@ static int refuse_incomplete(const struct choice *choice, const struct cached_re
                                         : "its status does not record which revisions completed a rollout";
     return error_set(err, ERROR_REFUSED,
                      "NeoSet %s has no earlier revision that is safe to roll back to: %s (`neosetctl history "
-                     "%s -n %s`). To use revision %" PRId64
-                     " (%s) anyway: neosetctl undo %s -n %s --to-revision %" PRId64,
+                     "%s -n %s`). To use revision %" PRId64 " (%s) anyway, although " NEOSET_UNDO_WARNING
+                     ": neosetctl undo %s -n %s --to-revision %" PRId64,
                      set->name, why, set->name, set->namespace, newest->number, newest->name, set->name,
                      set->namespace, newest->number);
 }

@@ -357,6 +357,18 @@ static const char *crashing_container(const cJSON *pod)
     return NULL;
 }
 
+static const char *starting_container(const cJSON *pod)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(pod, "status", lists[i], NULL))
+            if (json_path(container, "state", "running", NULL) && !json_bool_or(container, "ready", false))
+                return json_str(container, "name");
+    }
+    return NULL;
+}
+
 static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t now_us, struct pod_view *ret)
 {
     size_t set_length;
@@ -369,6 +381,7 @@ static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t
         .object = object,
         .ordinal = ordinal,
         .crashing = crashing_container(object),
+        .starting = starting_container(object),
         .is_ready = kube_object_condition_is_true(object, "Ready"),
         .is_terminating = kube_object_is_deleting(object),
         .version = POD_ON_OTHER,
@@ -395,7 +408,7 @@ static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t
         buf_addf(&text, "%snode %s is not ready or does not answer",
                  ret->is_terminating ? "terminating; " : "", ret->lost_node);
         ret->is_trouble = true;
-        ret->crashing = NULL;
+        ret->crashing = ret->starting = NULL;
     } else if (!ret->is_ready || ret->is_terminating)
         phrase_of_pod(object, now_us, &text, &ret->is_trouble);
     ret->waits_for = buf_take(&text);

@@ -104,6 +104,7 @@ struct pod_view {
     char *images;         /* "mysql:8.1" or "mysql=mysql:8.1, exporter=exporter:2"; "-" */
     int64_t restarts;
     const char *crashing;  /* a container in a crash loop, or NULL */
+    const char *starting;  /* a container that runs and is not ready, or NULL */
     char *waits_for;       /* a phrase, "" when nothing is waited for */
     const char *lost_node; /* its node if that is lost, otherwise NULL */
     bool is_trouble;       /* waiting will not help */

@@ -76,6 +76,26 @@ static void a_pod_in_crash_recovery_stays_past_its_deadline(void **state)
     assert_string_equal(before, after);
 }
 
+/* The updated container crashes, and gets further in its next start. Only a crash loop is retried. */
+static void a_container_that_runs_after_a_crash_keeps_its_pod(void **state)
+{
+    struct scene *scene = *state;
+    run_and_break(scene, "mysql:8.0");
+    CLEANUP_FREE char *before = uid_of(scene, PODS_PATH "/mysql-2");
+    behave(scene, PODS_PATH "/mysql-2", "crash,never-ready");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 8 * US_PER_S);
+    behave(scene, PODS_PATH "/mysql-2", "never-ready");
+    pass(scene, 900 * US_PER_S);
+    assert_says(scene, "not recreated while it is starting");
+    CLEANUP_FREE char *after = uid_of(scene, PODS_PATH "/mysql-2");
+    assert_string_equal(before, after);
+    behave(scene, PODS_PATH "/mysql-2", "crash,never-ready");
+    kill_container(scene, "mysql-2");
+    pass(scene, 120 * US_PER_S);
+    assert_int_equal(made_anew(scene), 1);
+}
+
 static void not_long_after_the_rollback(void **state)
 {
     roll_there_and_back(*state, 1);
@@ -158,6 +178,7 @@ int main(void)
         scene_test(it_is_recreated_once),
         scene_test(one_exit_of_a_pod_that_has_served_is_no_reason),
         scene_test(a_pod_in_crash_recovery_stays_past_its_deadline),
+        scene_test(a_container_that_runs_after_a_crash_keeps_its_pod),
         scene_test(not_long_after_the_rollback),
         scene_test(not_under_on_delete),
         scene_test(not_while_its_pvc_is_terminating),

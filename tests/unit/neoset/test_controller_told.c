@@ -210,7 +210,8 @@ static void a_deadline_that_is_short_does_not_say_that_all_goes_well(void **stat
     behave(scene, PODS_PATH "/mysql-2", "never-ready");
     set_image(scene, "mysql:8.1");
     pass(scene, 18 * US_PER_S);
-    assert_says(scene, "its container mysql is not ready on the new image yet. The pod will be recreated");
+    assert_says(scene,
+                "its container mysql is not ready on the new image yet. The pod is not recreated while");
 }
 
 static void the_way_back_from_what_touched_nothing_is_no_scale(void **state)

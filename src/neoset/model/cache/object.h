@@ -57,6 +57,8 @@
 #define NEOSET_DISRUPTION_BUDGET "DisruptionBudget"
 /* In status.message. Under a CRD that prunes retriesExhaustedGeneration, the next leader looks for it. */
 #define NEOSET_RETRIES_EXHAUSTED_TEXT "The pod is not Ready after 3 recreations"
+/* Follows any advice to undo a template that a pod has run. */
+#define NEOSET_UNDO_WARNING "the old version may not read upgraded data"
 
 /* A helper pod is named "<set>-prefetch-<hash>" or "<set>-hook-<hash>". The hash has no digits, so it is
  * never an ordinal. */
@@ -233,6 +235,7 @@ struct cached_pod {
     uint8_t gate;               /* enum tristate: our condition; IS_UNKNOWN if it is absent */
     uint8_t resize;             /* enum pod_resize */
     bool initialized : 1;       /* its init containers have finished */
+    bool runs_init : 1;         /* an ordinary init container is running */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
     bool deleting : 1;

@@ -167,6 +167,16 @@ static void read_containers(struct cached_pod *cached, struct block *block, cons
     }
 }
 
+static bool runs_init_container(const struct cached_pod *cached, const cJSON *object)
+{
+    const cJSON *status = NULL;
+    cJSON_ArrayForEach (status, json_path(object, "status", "initContainerStatuses", NULL))
+        if (json_path(status, "state", "running", NULL) &&
+            !cached_pod_container(cached, json_str(status, "name")))
+            return true;
+    return false;
+}
+
 static const char *read_resources(struct intern *pool, const cJSON *object)
 {
     enum { LIST_MAX = 64 * 1024 };
@@ -486,6 +496,7 @@ struct cached_pod *cached_pod_make(struct intern *pool, const cJSON *object)
     read_metadata(cached, &block, object);
     read_containers(cached, &block, object);
     read_default_container(cached, object);
+    cached->runs_init = runs_init_container(cached, object);
     cached->node_lost = is_marked_by_node_controller(cached, object);
     object_read_pod_trouble(cached, object);
     return cached;

@@ -122,7 +122,7 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
     const struct cached_pod *pod = slot->pod;
     if (slot_is_verified(slot) || !slot->completion.ambiguous || plan_uses_gate(plan, slot) ||
         !completion_is_old_kubelet(pod) || plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE ||
-        plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot))
+        plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot) || completion_is_starting(pod))
         return false;
     /* The pod counts as unavailable, but it serves. Another pod may have gone down since its patch. */
     if (pod->ready == IS_TRUE && plan->disruptions.unavailable > plan->spec->max_unavailable) {

@@ -5,7 +5,8 @@
  * changes or the NeoSet is paused.
  *
  * A pod that crashes after a rollback is recreated once. At most maxUnavailable pods are retried at a time,
- * in either way. */
+ * in either way. Neither deletes a pod while it is starting: a database may be upgrading its files or be in
+ * crash recovery, and only the pod's own probes can tell that from a start that hangs. */
 #include "neoset/plan/classify/classify.h"
 
 /* After its deadline, a crash is still blamed on the rollback for this long. The kubelet's back-off can delay
@@ -143,27 +144,13 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
                      (plan->snapshot->wall_us < until_us && str_equal(exited->reason, "CrashLoopBackOff"))))
         return;
     CLEANUP_FREE char *terminating = plan_terminating_claim(plan, slot);
-    if (!terminating && !plan_why_not_retried(plan, slot) && has_room(plan, slot))
+    if (!terminating && !completion_is_starting(pod) && !plan_why_not_retried(plan, slot) &&
+        has_room(plan, slot))
         slot->recreate_because = xasprintf(
             "container %s exited again after the rollback, and may start only in a new pod", exited->name);
 }
 
 /* --- after a missed deadline ---------------------------------------------------------------------------- */
-
-/* Each patched container runs again after a rollback, and is only not ready. A new pod would interrupt its
- * crash recovery. */
-static bool may_be_recovering(const struct slot *slot)
-{
-    const struct cached_pod *pod = slot->pod;
-    if (!pod->state || !pod->state->is_rollback || !slot->completion.seen || cached_pod_probes_ready(pod))
-        return false;
-    for (size_t i = 0; i < pod->state->container_count; i++) {
-        const struct cached_container *container = cached_pod_container(pod, pod->state->containers[i].name);
-        if (!container || container->state != CONTAINER_RUNNING || completion_is_previous(pod, container))
-            return false;
-    }
-    return true;
-}
 
 void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
 {
@@ -180,8 +167,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
                     failure);
         return;
     }
-    const char *why_not =
-        may_be_recovering(slot) ? "it may be in crash recovery" : plan_why_not_retried(plan, slot);
+    const char *why_not = plan_why_not_retried(plan, slot);
     if (why_not) {
         plan_report(plan, MESSAGE_FAILED,
                     "%s. The pod is not recreated, because %s. For details: kubectl describe pod %s -n %s.",
@@ -192,9 +178,22 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         plan_fail(plan, FAILURE_FINAL);
         plan->retries_exhausted = true;
         plan_report(plan, MESSAGE_FAILED,
-                    "%s. " NEOSET_RETRIES_EXHAUSTED_TEXT ". Apply a corrected template or roll back "
-                    "(neosetctl undo %s -n %s). To retry, set spec.updateStrategy.pause to true, then false.",
+                    "%s. " NEOSET_RETRIES_EXHAUSTED_TEXT
+                    ". Read its log, then apply a corrected template or roll back "
+                    "(neosetctl undo %s -n %s; " NEOSET_UNDO_WARNING
+                    "). To retry, set spec.updateStrategy.pause to true, then false.",
                     failure, plan->set->name, plan->set->namespace);
+        return;
+    }
+    /* A crash loop keeps one message, also in the moments when its container runs. */
+    bool is_starting = completion_is_starting(slot->pod);
+    if (is_starting && (slot->failing_container || !slot_has_trouble(plan, slot))) {
+        plan_report(
+            plan, MESSAGE_FAILED,
+            "%s. The pod is not recreated while it is starting, because it may be in crash recovery or "
+            "be upgrading its data. Read its log: kubectl logs --all-containers %s -n %s. If it only "
+            "needs more time, raise readinessTimeoutSeconds.",
+            failure, name, plan->set->namespace);
         return;
     }
     if (!has_room(plan, slot)) {
@@ -214,6 +213,8 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         plan_requeue_at(plan, plan->snapshot->boot_us + MAX(backoff_us(used) - view.spent_us, US_PER_S));
         return;
     }
+    if (is_starting)
+        return;
     slot->recreate_because = xstrdup(failure);
     slot->recreate_attempt = used + 1;
 }
