@@ -8,7 +8,7 @@
 /* Those of a NeoSet: X(type, member of struct rollout_status, key, is_optional).
  *
  * A released CRD prunes the fields that were added after it, so every new field is optional. An optional
- * field is written only together with others, is never compared, and has a safe meaning when absent. */
+ * field gains a value only together with other fields, and has a safe meaning when absent. */
 #define NEOSET_ROLLOUT_FIELDS(X)                                                                             \
     X(TEXT, current_revision, "currentRevisionName", false)                                                  \
     /* Whether all pods have ever been available on the current revision. Until then there is no canary. */  \
@@ -23,6 +23,8 @@
     X(ORDINALS, selected, "leftStableOrdinals", false)                                                       \
     /* Selected pods that another controller's readiness gate already kept from being Ready. */              \
     X(ORDINALS, gated, "gatedOrdinals", true)                                                                \
+    /* Selected pods that were scaled away and left a PVC. Absent while it is empty. */                      \
+    X(ORDINALS, scaled_away, "scaledAwayOrdinals", true)                                                     \
     /* Absent while it is empty. A CRD that prunes it prunes spec.hooks too. */                              \
     X(HOOKS, hooks, "hooks", false)                                                                          \
     X(TEXT, current_image, "currentImage", false)                                                            \

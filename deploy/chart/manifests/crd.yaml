@@ -804,6 +804,11 @@ spec:
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
+                scaledAwayOrdinals:
+                  description: Ordinals that this rollout had selected, and that were scaled away and kept a PVC. They return on the update revision.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items: {type: integer, format: int32}
                 primaryPods:
                   description: The pods that match updateStrategy.primary.selector, at most 16.
                   type: array

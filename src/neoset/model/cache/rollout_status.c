@@ -155,7 +155,7 @@ const char *rollout_status_difference(const struct rollout_status *a, const stru
     FOR_EACH_FIELD (field)
         if (!field->is_optional && !is_equal(field, a, b))
             return field->key;
-    return NULL;
+    return a->scaled_away.count > b->scaled_away.count ? "scaledAwayOrdinals" : NULL;
 }
 
 bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b)
@@ -166,6 +166,8 @@ bool rollout_status_equal(const struct rollout_status *a, const struct rollout_s
 static void add_ordinals(cJSON *status, const struct rollout_status *rollout, const struct field *field)
 {
     const struct ordinals *list = &VALUE(ORDINALS, rollout, field);
+    if (list == &rollout->scaled_away && list->count == 0)
+        return;
     cJSON *array = json_add_array(status, field->key);
     for (size_t i = 0; i < list->count; i++)
         if (list != &rollout->gated || ordinals_has(&rollout->selected, list->items[i]))

@@ -37,7 +37,8 @@ struct rollout_status {
 
 void rollout_status_read(struct rollout_status *ret, const cJSON *status);
 void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from);
-/* The key of the first field that differs, or NULL. Optional fields are not compared. */
+/* The key of the first field that b changes, or NULL. Of the optional fields, only an ordinal that leaves
+ * scaledAwayOrdinals counts, because any CRD can store that. */
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b);
 bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b);
 /* The members of status for an `advance` step. The caller frees them. */

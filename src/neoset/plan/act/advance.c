@@ -50,6 +50,8 @@ static char *describe(const struct plan *plan)
                          plan->spec->replicas);
     if (!ordinals_equal(&stored->selected, &next->selected))
         return describe_selection(plan, from);
+    if (stored->scaled_away.count > next->scaled_away.count)
+        return xasprintf("%zu updated members remain scaled away", next->scaled_away.count);
     if (!hook_runs_equal(&stored->hooks, &next->hooks))
         return xasprintf("%zu hooks remain", next->hooks.count);
     return xasprintf("collision count %d -> %d", stored->collision_count, next->collision_count);
@@ -64,7 +66,7 @@ static void warn_of_dropped_mounts(struct plan *plan, int step)
         if (template_mounts(old->template_text, claim) && !template_mounts(new->template_text, claim))
             plan_event(plan, step, true, "ClaimUnmounted", NULL,
                        "The new template no longer mounts the claim %s, so updated pods run without that "
-                       "data. If that is a mistake: neosetctl undo %s -n %s.",
+                       "data. If that is a mistake: neosetctl undo %s -n %s (" NEOSET_UNDO_WARNING ").",
                        claim, plan->set->name, plan->set->namespace);
     }
 }
@@ -187,6 +189,8 @@ void plan_advance(struct plan *plan)
     request->fingerprint = fingerprint_of(status);
     if (plan->next.hooks.count == 0 && plan->stored.hooks.count > 0)
         json_add_item(status, "hooks", cJSON_CreateNull());
+    if (plan->next.scaled_away.count == 0 && plan->stored.scaled_away.count > 0)
+        json_add_item(status, "scaledAwayOrdinals", cJSON_CreateNull());
     request->reason = describe(plan);
     report_pruned_field(plan, request, changed);
     int step = plan_emit(plan, request);

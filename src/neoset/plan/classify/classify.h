@@ -101,6 +101,13 @@ bool plan_keep_retries(struct plan *plan, const struct slot *slot);
 /* A leader with another journal has used up the recreations of this pod. */
 bool plan_retries_were_used(const struct plan *plan, const struct slot *slot);
 
+/* scaled_away.c */
+/* Takes the ordinals whose pods are gone out of the lists, and remembers the selected ones that left a PVC.
+ */
+void plan_follow_scaled_away(struct plan *plan);
+/* Selects such an ordinal again once it has a pod. */
+void plan_select_returned(struct plan *plan);
+
 /* update_hooks.c */
 /* Drops the hooks of updates that are over, and starts afterUpdate. */
 void plan_update_hooks(struct plan *plan);

@@ -179,6 +179,7 @@ static void finish_if_complete(struct plan *plan)
         return;
     str_replace(&next->current_revision, next->update_revision);
     next->current_was_available = true;
+    ordinals_done(&next->scaled_away);
     /* An unfinished pod that is being scaled away stays selected: if replicas rises, it must be verified. */
     for (size_t i = next->selected.count; i-- > 0;) {
         int ordinal = next->selected.items[i];
@@ -244,24 +245,6 @@ static void start_if_template_changed(struct plan *plan)
 }
 
 /* --- done pods ------------------------------------------------------------------------------------------ */
-
-/* A pod that awaits beforeScaleDown is repaired, on the revision that it had. */
-static bool has_pod(const struct plan *plan, int ordinal)
-{
-    const struct slot *slot = plan_find_slot(plan, ordinal);
-    return (slot && slot_is_ours(slot)) || hook_runs_find(&plan->next.hooks, ordinal, HOOK_BEFORE_SCALE_DOWN);
-}
-
-/* A selected ordinal stays in the lists until its pod is gone, because replicas may rise again. */
-static void drop_scaled_away(const struct plan *plan, struct ordinals *list)
-{
-    for (size_t i = list->count; i-- > 0;) {
-        int ordinal = list->items[i];
-        if (!spec_has_ordinal(plan->spec, ordinal) &&
-            !(ordinals_has(&plan->next.selected, ordinal) && has_pod(plan, ordinal)))
-            ordinals_remove(list, ordinal);
-    }
-}
 
 /* A pod that came back on another revision, because partition was raised, is no longer done. */
 static void note_done(struct plan *plan)
@@ -394,6 +377,7 @@ void plan_progress(struct plan *plan)
 {
     struct rollout_status *next = &plan->next;
     ensure_current(plan);
+    plan_select_returned(plan);
     correct_first_current(plan);
     /* The previous rollout may complete in the reconcile that starts the next one. */
     finish_if_complete(plan);
@@ -410,8 +394,7 @@ void plan_progress(struct plan *plan)
         finish_if_complete(plan);
         keep_partition_if_idle(plan);
     }
-    drop_scaled_away(plan, &next->done);
-    drop_scaled_away(plan, &next->selected);
+    plan_follow_scaled_away(plan);
     /* A decision that cannot be stored is not made. */
     if (!rollout_status_equal(&plan->stored, next) && plan_journal_is_full(plan)) {
         rollout_status_done(next);

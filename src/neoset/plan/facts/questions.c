@@ -102,16 +102,17 @@ bool plan_is_rolling_out(const struct plan *plan)
     return plan->active && plan->update_revision && plan->template_revision == plan->update_revision;
 }
 
-/* A pod gets the update revision if it was selected, or if the current revision was never fully available.
- * The partition overrides both. */
+/* A pod gets the update revision if it was selected, also before it was scaled away, or if the current
+ * revision was never fully available. The partition overrides both. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot)
 {
     if (plan->spec->strategy == NEOSET_ON_DELETE)
         return plan->update_revision;
     if (slot->is_desired && plan_is_held_back(plan, slot))
         return plan->current_revision;
-    bool is_updated =
-        !plan->stored.current_was_available || ordinals_has(&plan->stored.selected, slot->ordinal);
+    bool is_updated = !plan->stored.current_was_available ||
+                      ordinals_has(&plan->stored.selected, slot->ordinal) ||
+                      ordinals_has(&plan->stored.scaled_away, slot->ordinal);
     return is_updated ? plan->update_revision : plan->current_revision;
 }
 
