@@ -209,6 +209,43 @@ static void check_checksum(struct pod_change *change, const struct change_input 
                                 diff->checksum, init);
 }
 
+/* --- preStop hooks -------------------------------------------------------------------------------------- */
+
+static bool restarts(const struct pod_change *change, const char *container)
+{
+    for (size_t i = 0; i < change->resize_count; i++)
+        if (change->resizes[i].restarts && str_equal(change->resizes[i].container, container))
+            return true;
+    return change_restarts_for_image(change, container);
+}
+
+/* A preStop hook is written for a terminating pod, which leaves its Services and stops all its containers at
+ * once. In place, the kubelet stops one container after the other, and only the gate stops the traffic. */
+static void check_pre_stop(struct pod_change *change, const struct change_input *input)
+{
+    static const char *const lists[] = {"containers", "initContainers"};
+    const char *with_hook = NULL;
+    int count = 0;
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(input->diff->to, "spec", lists[i], NULL)) {
+            if (!restarts(change, json_str(container, "name")))
+                continue;
+            count++;
+            if (!with_hook && cJSON_IsObject(json_path(container, "lifecycle", "preStop", NULL)))
+                with_hook = json_str(container, "name");
+        }
+    }
+    if (with_hook && count > 1)
+        change_recreate_because(
+            change, "container %s has a preStop hook, and restarts together with another one", with_hook);
+    else if (with_hook && input->lacks_gate)
+        change_recreate_because(change,
+                                "container %s has a preStop hook, and the pod has no readiness gate to take "
+                                "it out of service first",
+                                with_hook);
+}
+
 /* --- the result ----------------------------------------------------------------------------------------- */
 
 static enum change_method patch_method(const struct template_diff *patch)
@@ -260,6 +297,7 @@ struct pod_change pod_change_classify(const struct change_input *input)
         change_find_resizes(&change, input);
         check_checksum(&change, input);
         check_injection(&change, input);
+        check_pre_stop(&change, input);
     }
     change.method = change.reason_count > 0 ? CHANGE_RECREATE : MAX(method, resize_method(&change));
     change.leaves_service = change.method >= CHANGE_RESTART || input->is_unverified;

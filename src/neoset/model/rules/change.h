@@ -25,6 +25,7 @@ struct change_input {
     /* The rest describes the live pod. Leave it zero to classify the templates alone. */
     const struct cached_pod *pod;
     const cJSON *revision_images;  /* those of the pod's revision, by container name */
+    bool lacks_gate;               /* the NeoSet asks for the readiness gate, and the pod has none */
     bool is_unverified;            /* an earlier update of the pod is unfinished */
     struct resize_progress resize; /* from resize_check() */
     /* The results of the checks in admission.h. */

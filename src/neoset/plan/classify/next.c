@@ -76,6 +76,7 @@ static struct change_input change_input_of(struct plan *plan, const struct slot 
         .options = plan->spec->in_place,
         .diff = diff_from(plan, slot->revision),
         .pod = slot->pod,
+        .lacks_gate = !slot->pod->has_gate && !plan->spec->no_gate,
         .is_unverified = !slot_is_verified(slot),
         .resize = slot->resize,
     };
