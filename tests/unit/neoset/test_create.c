@@ -338,14 +338,18 @@ static void a_pod_that_ended_is_made_anew_with_patience(void **state)
     end_pod(fake, "db-1", "Failed");
     fake_settle(fake);
     assert_int_equal(fake->counts.deletes, 1);
-    fake->no_kubelet = false;
-    fake_run(fake, 3);
-    end_pod(fake, "db-1", "Succeeded");
-    fake_run(fake, 2);
-    assert_int_equal(fake->counts.deletes, 1);
-    assert_non_null(strstr(fake_text(fake, "message"), "Evicted"));
-    fake_run(fake, 20);
-    assert_int_equal(fake->counts.deletes, 2);
+    for (int ended = 2; ended <= 8; ended++) {
+        fake->no_kubelet = false;
+        fake_sync(fake); /* removes the deleted pod, and no time passes */
+        fake_settle(fake);
+        end_pod(fake, "db-1", "Succeeded");
+        fake_settle(fake);
+        assert_int_equal(fake->counts.deletes, ended - 1);
+        assert_non_null(strstr(fake_text(fake, "message"), "Evicted"));
+        for (int second = 0; second < 6 && fake->counts.deletes < ended; second++)
+            fake_run(fake, 1);
+        assert_int_equal(fake->counts.deletes, ended);
+    }
     assert_non_null(strstr(fake->events, "PodEnded"));
 }
 

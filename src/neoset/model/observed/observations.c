@@ -8,8 +8,9 @@
 
 #define DRY_RUN_FIRST_US (5 * US_PER_S)
 #define DRY_RUN_MOST_US (300 * US_PER_S)
-#define REPAIR_FIRST_US (10 * US_PER_S)
-#define REPAIR_MOST_US (300 * US_PER_S)
+/* A StatefulSet recreates a pod that has ended at once. This back-off only prevents a hot loop. */
+#define REPAIR_FIRST_US (1 * US_PER_S)
+#define REPAIR_MOST_US (5 * US_PER_S)
 /* A pod that ran this long resets the backoff. */
 #define REPAIR_FORGET_US (600 * US_PER_S)
 enum { LOOKUPS_MAX = 16, REPAIRS_MAX = 256, PREFETCHES_MAX = 512 };
