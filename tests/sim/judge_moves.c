@@ -25,7 +25,7 @@ struct move {
 
 struct bounds {
     int budget_most, needed_least, fence_least, fence_most;
-    bool always_paused, always_in_range, never_in_range, ever_recreate;
+    bool always_paused, always_in_range, never_in_range, ever_recreate, ever_fixes_hung_pods;
     int index_most, index_least, timeout_least_s, min_ready_least_s;
 };
 
@@ -55,6 +55,7 @@ static struct bounds bounds_of(const struct seen_set *set, int ordinal, int64_t 
         bounds.always_in_range = bounds.always_in_range && index >= 0 && index < spec->replicas;
         bounds.never_in_range = bounds.never_in_range && (index < 0 || index >= spec->replicas);
         bounds.ever_recreate = bounds.ever_recreate || spec->recreate;
+        bounds.ever_fixes_hung_pods = bounds.ever_fixes_hung_pods || spec->fixes_hung_pods;
     }
     return bounds;
 }
@@ -93,7 +94,7 @@ static bool is_taken_over(const struct move *move)
 }
 
 /* It may have been broken: a container waits with an error, our update of it is unfinished, or it was not
- * Ready for the readiness timeout. */
+ * Ready for the readiness timeout. Under Parallel 5 s are enough, unless we took it out of service. */
 static bool may_be_broken(const struct move *move)
 {
     const struct seen_pod *pod = move->pod;
@@ -113,7 +114,9 @@ static bool may_be_broken(const struct move *move)
         return true;
     struct bounds bounds = bounds_of(move->set, move->ordinal, move->since_us);
     int64_t unready_us = judge_now_us(judge) - MIN(pod->unready_since_us, judge_now_us(judge));
-    return unready_us + 2 * US_PER_S >= bounds.timeout_least_s * US_PER_S;
+    int least_s = bounds.ever_fixes_hung_pods && !pod->lost_by_us ? MIN(5, bounds.timeout_least_s)
+                                                                  : bounds.timeout_least_s;
+    return unready_us + 2 * US_PER_S >= least_s * US_PER_S;
 }
 
 /* It serves, and its last update was not proven in time: as with a broken one the stage does not matter. */

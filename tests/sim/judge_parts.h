@@ -21,6 +21,7 @@ struct seen_spec {
     bool there; /* and not being deleted */
     int replicas, start, budget, fence, min_ready_s, timeout_s, grace_s, history;
     bool pause, recreate, has_bad_setting;
+    bool fixes_hung_pods; /* under Parallel, unless every pod needs beforeUpdate */
     int64_t generation;
 };
 

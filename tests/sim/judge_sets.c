@@ -31,6 +31,7 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
 {
     const cJSON *spec = json_get(object, "spec"), *strategy = json_get(spec, "updateStrategy");
     const cJSON *in_place = json_get(strategy, "inPlaceUpdateStrategy");
+    const cJSON *before_update = json_path(spec, "hooks", "beforeUpdate", NULL);
     const cJSON *metadata = json_get(object, "metadata");
     int replicas = (int)json_int64_or(spec, "replicas", 1);
     struct seen_spec now = {
@@ -41,6 +42,8 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
         .budget = budget_of(strategy, replicas),
         .fence = (int)json_int64_or(strategy, "partition", 0),
         .min_ready_s = (int)json_int64_or(spec, "minReadySeconds", 0),
+        .fixes_hung_pods = str_equal(json_str(spec, "podManagementPolicy"), "Parallel") &&
+                           (!before_update || json_bool_or(before_update, "primaryOnly", false)),
         .timeout_s = (int)json_int64_or(in_place, "readinessTimeoutSeconds", 300),
         .grace_s = (int)json_int64_or(in_place, "gracePeriodSeconds", 0),
         .history = (int)json_int64_or(spec, "revisionHistoryLimit", 10),

@@ -59,6 +59,9 @@ static void read_revisions(struct rehearsal *rehearsal)
      */
     CLEANUP_FREE char *name = revision_name(set->name, set->template_digest, set->rollout.collision_count);
     CLEANUP_JSON cJSON *created = revision_object(set, name, 0);
+    char now[TIME_TEXT_SIZE];
+    time_format_seconds(rehearsal->input->wall_us, now);
+    json_set_str(json_get(created, "metadata"), "creationTimestamp", now);
     CLEANUP_FREE char *text = json_print(created);
     CLEANUP_JSON cJSON *stored = body_parse(text);
     add_revision(rehearsal, stored);

@@ -34,6 +34,7 @@ static const struct {
     {plan_rollout, false},
     {explain_unavailable_pods, false},
     {plan_await_roles, false},
+    {explain_end_of_wait, false},
     {plan_hold_evictions, false},
     {plan_reservations, false},
     {plan_hook_pods, false},

@@ -90,6 +90,8 @@ struct slot {
     bool
         node_lost; /* then it is neither available nor failing, and is left alone (model/rules/lost_node.h) */
     bool failing;  /* not Ready: with an error, for too long, or with an unverified patch */
+    bool hung; /* a container has not been ready for some seconds, other than in a new pod of this rollout */
+    int64_t failing_boot_us; /* when it will be, if it stays not Ready; otherwise 0 */
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */

@@ -324,7 +324,7 @@ static bool is_candidate(const struct plan *plan, const struct slot *slot)
     if (slot->pod->has_gate && slot->pod->gate == IS_FALSE &&
         str_equal(slot->pod->gate_closed_for, plan->update_revision->name))
         return false;
-    if (plan_skips_verification(plan, slot))
+    if (plan_needs_fix(plan, slot))
         return !plan_is_held_back(plan, slot);
     return slot_is_verified(slot) && plan_partition_allows(plan, plan->next.current_partition, slot);
 }

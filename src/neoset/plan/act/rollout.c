@@ -140,7 +140,7 @@ static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 {
     if (!plan_has_room_to_fix(plan, &search->down))
         return NULL;
-    /* A pod that is only unverified still serves, so it waits for the canary. */
+    /* A pod that is only unverified or hung may still serve or recover, so it waits for the canary. */
     bool has_canary = plan->canary_due && search->down.in_progress > 0;
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];

@@ -128,7 +128,12 @@ bool plan_has_room_to_scale_down(struct plan *plan)
     return down < plan->spec->max_unavailable;
 }
 
+/* Under Parallel, a StatefulSet replaces a pod that is not Ready at once. There only a primary, or a pod that
+ * would miss its beforeUpdate, gets readinessTimeoutSeconds to recover. */
 bool plan_needs_fix(const struct plan *plan, const struct slot *slot)
 {
-    return slot->failing || plan_skips_verification(plan, slot);
+    if (slot->failing || plan_skips_verification(plan, slot))
+        return true;
+    return plan->spec->management != NEOSET_ORDERED_READY && slot->hung && !slot->is_primary &&
+           !plan_needs_before_update(plan, slot);
 }

@@ -10,6 +10,8 @@
 enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
 /* The kubelet, too, forgets the crashes of a container that has run this long. */
 #define CRASHES_FORGOTTEN_US (600 * US_PER_S)
+/* A pod that is Ready again within this time keeps its place in a rollout. */
+#define HUNG_AFTER_US (5 * US_PER_S)
 
 /* --- verified ------------------------------------------------------------------------------------------- */
 
@@ -171,6 +173,18 @@ static bool is_before_update_running(const struct plan *plan, const struct slot 
     return run && run->state == HOOK_RUNNING && plan_find_hook_pod(plan, run->pod);
 }
 
+static void observe_hang(struct plan *plan, struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    bool is_new =
+        !pod->was_ready && plan->update_revision && pod->created_us >= plan->update_revision->created_us;
+    if (is_new || cached_pod_probes_ready(pod))
+        return;
+    int64_t at_us = slot->seen->not_ready_boot_us + HUNG_AFTER_US;
+    slot->hung = plan->snapshot->boot_us >= at_us;
+    plan_requeue_at(plan, at_us);
+}
+
 /* A pod that is not Ready is failing if a container waits with an error, if its update is unfinished or
  * abandoned, or after readinessTimeoutSeconds. */
 static void observe_failure(struct plan *plan, struct slot *slot)
@@ -190,7 +204,9 @@ static void observe_failure(struct plan *plan, struct slot *slot)
         return;
     int64_t at_us = slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S;
     slot->failing = plan->snapshot->boot_us >= at_us;
+    slot->failing_boot_us = slot->failing ? 0 : at_us;
     plan_requeue_at(plan, at_us);
+    observe_hang(plan, slot);
 }
 
 /* --- slots ---------------------------------------------------------------------------------------------- */

@@ -94,6 +94,24 @@ void explain_unavailable_pods(struct plan *plan)
     }
 }
 
+/* Adds to the message, because a hung primary shows first as a missing one. */
+void explain_end_of_wait(struct plan *plan)
+{
+    for (int i = 0; plan->may_update && plan->message && i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (slot->failing_boot_us == 0 || slot->updated || !slot->hung || plan_needs_fix(plan, slot) ||
+            plan_is_held_back(plan, slot) || plan->priority > MESSAGE_BLOCKED)
+            continue;
+        char at[TIME_TEXT_SIZE];
+        time_format_seconds(plan->snapshot->wall_us + slot->failing_boot_us - plan->snapshot->boot_us, at);
+        CLEANUP_FREE char *before = plan->message;
+        plan->message = xasprintf(
+            "%s If %s is still not Ready at %s (readinessTimeoutSeconds), it is updated first%s.", before,
+            slot->pod->name, at, plan_needs_before_update(plan, slot) ? ", without beforeUpdate" : "");
+        return;
+    }
+}
+
 /* Pods that fail outside a rollout, or after they were done. */
 void explain_failing_pods(struct plan *plan)
 {

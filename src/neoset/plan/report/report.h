@@ -17,6 +17,8 @@ void plan_report_terminating_claims(struct plan *plan);
 /* explain.c */
 void explain_held_pods(struct plan *plan);
 void explain_unavailable_pods(struct plan *plan);
+/* Says until when the rollout waits for a hung pod. */
+void explain_end_of_wait(struct plan *plan);
 void explain_failing_pods(struct plan *plan);
 
 /* explain_hooks.c */
