@@ -256,6 +256,15 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                      server->namespace);
 }
 
+int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret)
+{
+    struct kube_resource_info info = {.kind = "Node", .group = "", .version = "v1", .plural = "nodes"};
+    enum kube_resource nodes = KUBE_POD;
+    ENSURE(kube_resource_intern(&info, &nodes) == 0);
+    CLEANUP_FREE char *path = kube_path(nodes, NULL, name, NULL);
+    return ctl_get(server, path, "the node", ret, NULL);
+}
+
 int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct error **err)
 {
     CLEANUP_FREE char *path = kube_path(KUBE_NEOSET, server->namespace, name, NULL);

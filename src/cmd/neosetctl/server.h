@@ -27,6 +27,8 @@ void ctl_server_close(struct ctl_server *server);
  * default"). Errors include the API server's message: -ERROR_NOT_FOUND if the object does not exist,
  * -ERROR_UNSUPPORTED if the resource is not served. */
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err);
+/* The same for a Node, which many users may not read. */
+int ctl_get_node(struct ctl_server *server, const char *name, cJSON **ret);
 /* Lists a collection page by page and returns all items as one array. The caller frees it. */
 int ctl_list(struct ctl_server *server, enum kube_resource resource, const char *namespace,
              const char *selector, const char *what, cJSON **ret, struct error **err);

@@ -5,7 +5,6 @@
 
 #include "neoset/client/view_database.h"
 #include "neoset/model/cache/object.h"
-#include "neoset/model/rules/lost_node.h"
 
 static const struct pod_view *first_trouble(const struct pod_views *pods)
 {
@@ -100,11 +99,16 @@ static char *next_of_unseen(const struct set_view *set, const struct journals_vi
 }
 
 /* The command itself is harmless: the taint is not, on a node that still runs. */
-static char *next_of_lost_node(const char *node)
+static char *next_of_lost_node(const struct set_view *set, const struct pod_views *pods)
 {
-    CLEANUP_FREE char *word = str_shell_word(node), *command = node_lost_command(node);
-    return xasprintf("kubectl describe node %s   (bring it back; only once it is certainly powered off: %s)",
-                     word, command);
+    const char *node = json_path_str(pods->lost_pod, "spec", "nodeName", NULL);
+    if (pods->node_is_deleted)
+        return xasprintf("neosetctl status %s -n %s -w   (node %s is deleted, so Kubernetes removes its pods "
+                         "in about a minute)",
+                         set->name, set->namespace, node);
+    CLEANUP_FREE char *word = str_shell_word(node), *remedy = pod_object_node_remedy(pods->lost_pod);
+    return xasprintf("kubectl describe node %s   (bring it back; only once it is certainly powered off, %s)",
+                     word, remedy);
 }
 
 static char *next_of_invalid(const struct set_view *set)
@@ -151,8 +155,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (shows how to resume or undo the unfinished adoption)",
                          set->namespace);
-    if (pods->lost_node)
-        return next_of_lost_node(pods->lost_node);
+    if (pods->lost_pod)
+        return next_of_lost_node(set, pods);
     if (set->is_invalid)
         return next_of_invalid(set);
     if (set->template_waits && set->is_stalled && set->available > 0)

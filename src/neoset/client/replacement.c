@@ -2,7 +2,9 @@
 #include "neoset/client/replacement.h"
 
 #include "base/time_text.h"
-#include "neoset/model/rules/lost_node.h"
+#include "kube/object.h"
+#include "neoset/client/view_database.h"
+#include "neoset/model/cache/object.h"
 #include "neoset/model/rules/selector.h"
 
 static const cJSON *templates_of(const cJSON *object)
@@ -158,12 +160,7 @@ static bool is_on_lost_node(const struct replacement *replacement, const cJSON *
         return false;
     if (replacement->node)
         return !kube_object_condition_is_true(replacement->node, "Ready");
-    struct intern *pool = intern_make();
-    struct cached_pod *cached = cached_pod_make(pool, pod);
-    bool is_lost = cached && node_lost_from_us(cached) <= replacement->now_us;
-    cached_pod_free(cached);
-    intern_free(pool);
-    return is_lost;
+    return pod_object_lost_node(pod, replacement->now_us) != NULL;
 }
 
 /* --- refusals ------------------------------------------------------------------------------------------- */
@@ -226,11 +223,11 @@ static char *refuse_pod(const struct replacement *replacement)
         return xasprintf("it does not belong to NeoSet %s", replacement->set->name);
     /* The node comes first: a pod on it cannot give up its label. */
     if (is_on_lost_node(replacement, pod)) {
-        CLEANUP_FREE char *command = node_lost_command(node_of(pod));
-        return xasprintf(
-            "its node %s is not Ready, so the pod may still run. Bring the node back or, once it is "
-            "certainly off: %s",
-            node_of(pod), command);
+        CLEANUP_FREE char *remedy = pod_object_node_remedy(pod);
+        return xasprintf("its node %s is not Ready, so the pod may still run. If the Node is deleted, wait "
+                         "until Kubernetes has removed the pod. Otherwise bring it back or, once it is "
+                         "certainly off, %s",
+                         node_of(pod), remedy);
     }
     if (is_primary(replacement->set, pod))
         return xstrdup("it is labelled as the primary, and may hold the only copy of the last writes. Switch "

@@ -516,7 +516,7 @@ void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t no
         if (!ret->items[i].is_missing && ret->items[i].state != POD_FOREIGN)
             add_progress(set, &ret->items[i]);
     for (size_t i = 0; i < ret->count; i++)
-        ret->lost_node = ret->items[i].lost_node ? ret->items[i].lost_node : ret->lost_node;
+        ret->lost_pod = ret->items[i].lost_node ? ret->items[i].object : ret->lost_pod;
     pod_views_add_database(set, objects, now_us, ret);
 }
 

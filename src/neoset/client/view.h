@@ -124,7 +124,8 @@ struct pod_view {
 struct pod_views {
     struct pod_view *items; /* highest ordinal first */
     size_t count;
-    const char *lost_node; /* of one of them, or of a hook's pod that holds up other hooks; or NULL */
+    const cJSON *lost_pod; /* one of them on a lost node, or a hook's pod there that holds up other hooks */
+    bool node_is_deleted;  /* the caller has found that its Node does not exist */
 };
 /* The NeoSet's pods in the array `objects`, and the missing ones. Its hook pods, if they are among the
  * objects, yield hook_pod and hook_logs. */

@@ -25,6 +25,16 @@ const char *pod_object_lost_node(const cJSON *object, int64_t now_us)
     return is_lost ? json_path_str(object, "spec", "nodeName", NULL) : NULL;
 }
 
+char *pod_object_node_remedy(const cJSON *object)
+{
+    struct intern *pool = intern_make();
+    struct cached_pod *cached = cached_pod_make(pool, object);
+    char *remedy = node_lost_remedy(cached);
+    cached_pod_free(cached);
+    intern_free(pool);
+    return remedy;
+}
+
 /* --- roles and order ------------------------------------------------------------------------------------ */
 
 static bool is_live(const struct pod_view *pod)
@@ -183,21 +193,21 @@ static void add_hook(const struct set_view *set, const cJSON *objects, const str
     pod->until_us = 0; /* time in a hook does not count against the readiness deadline */
 }
 
-static const char *lost_node_of_hooks(const struct set_view *set, const cJSON *objects, int64_t now_us)
+static const cJSON *find_lost_hook_pod(const struct set_view *set, const cJSON *objects, int64_t now_us)
 {
     const cJSON *object = NULL;
     cJSON_ArrayForEach (object, objects)
         if (pod_object_is_helper(object) && set->uid && kube_object_is_controlled_by(object, set->uid) &&
             pod_object_lost_node(object, now_us))
-            return pod_object_lost_node(object, now_us);
+            return object;
     return NULL;
 }
 
 void pod_views_add_database(const struct set_view *set, const cJSON *objects, int64_t now_us,
                             struct pod_views *pods)
 {
-    if (!pods->lost_node && (set->owes_hooks || set->is_rolling))
-        pods->lost_node = lost_node_of_hooks(set, objects, now_us);
+    if (!pods->lost_pod && (set->owes_hooks || set->is_rolling))
+        pods->lost_pod = find_lost_hook_pod(set, objects, now_us);
     struct hook_runs runs;
     hook_runs_read(&runs, json_get(set->status, "hooks"));
     for (size_t i = 0; i < pods->count; i++) {

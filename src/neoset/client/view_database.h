@@ -10,6 +10,8 @@
 bool pod_object_is_helper(const cJSON *object);
 /* The name of its node if that is lost, otherwise NULL. */
 const char *pod_object_lost_node(const cJSON *object, int64_t now_us);
+/* node_lost_remedy() for a pod that has a name and a node. */
+char *pod_object_node_remedy(const cJSON *object);
 /* Sets each pod's role, and which pods the partitions hold back. */
 void pod_views_place(const struct set_view *set, struct pod_views *pods);
 /* Replaces the state and the phrase of each pod that waits for a hook, a role or the budget. */

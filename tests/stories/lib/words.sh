@@ -57,6 +57,7 @@ set_path() { # as path_of, but into the variable `path`, which saves a subshell
     limit-range) base=/api/v1/namespaces/$namespace/limitranges ;;
     revision) base=/apis/apps/v1/namespaces/$namespace/controllerrevisions ;;
     statefulset) base=/apis/apps/v1/namespaces/$namespace/statefulsets ;;
+    node) base=/api/v1/nodes ;;
     *) fail "no kind named $1" ;;
     esac
     path=$base${2:+/$2}${3:+/$3}

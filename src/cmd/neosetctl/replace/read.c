@@ -42,10 +42,8 @@ int replace_read(struct replace *replace, struct error **err)
     if (r < 0)
         return r;
     const char *node = node_of(kube_object_find(replace->pods, replace->pod));
-    if (node) {
-        CLEANUP_FREE char *path = kube_path(replace_core_resource("Node", "nodes"), NULL, node, NULL);
-        (void)ctl_get(server, path, "the node", &replace->node, NULL);
-    }
+    if (node)
+        (void)ctl_get_node(server, node, &replace->node);
     set_view_make(replace->object, &replace->set);
     replace->set.away = replace->leader.away;
     replace->seen = (struct replacement){.set = &replace->set,

@@ -87,6 +87,16 @@ static void look_at_leader(struct ctl_server *server, struct ctl_picture *pictur
     picture->set.seen_us = picture->leader.seen_us;
 }
 
+/* A Node that is deleted cannot be tainted. A user who may not read Nodes gets the usual advice. */
+static void look_at_lost_node(struct ctl_server *server, struct pod_views *pods)
+{
+    if (!pods->lost_pod)
+        return;
+    CLEANUP_JSON cJSON *node = NULL;
+    pods->node_is_deleted = ctl_get_node(server, json_path_str(pods->lost_pod, "spec", "nodeName", NULL),
+                                         &node) == -ERROR_NOT_FOUND;
+}
+
 void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture)
 {
     CLEANUP_JSON cJSON *claims = NULL;
@@ -115,5 +125,6 @@ int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_pic
     look_at_leader(server, ret);
     ret->at_us = kube_client_server_us(server->client);
     pod_views_make(&ret->set, ret->pod_objects, ret->at_us, &ret->pods);
+    look_at_lost_node(server, &ret->pods);
     return 0;
 }

@@ -36,6 +36,8 @@
 #define NEOSET_HOOK_LABEL "apps.neo.io/hook-for"
 /* On a hook pod, it names the container whose exit code is the result. */
 #define NEOSET_DEFAULT_CONTAINER_ANNOTATION "kubectl.kubernetes.io/default-container"
+#define NEOSET_OUT_OF_SERVICE_TAINT "node.kubernetes.io/out-of-service"
+#define NEOSET_OUT_OF_SERVICE_VALUE "nodeshutdown"
 #define NEOSET_POD_NAME_LABEL "statefulset.kubernetes.io/pod-name"
 /* On a revision: the version of the rules that its template is compared by. Absent means 1. */
 #define NEOSET_COMPARISON_ANNOTATION "apps.neo.io/template-comparison"
@@ -239,6 +241,7 @@ struct cached_pod {
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
     bool deleting : 1;
+    bool tolerates_out_of_service : 1; /* that taint on its node would not delete it */
     bool node_lost : 1; /* the node controller has set Ready False; rules/lost_node.h has further signs */
     bool lacks_identity : 1; /* its pod-name or pod-index label is missing or wrong */
     bool was_ready : 1;      /* the pod is not Ready or is terminating, and has been Ready before */

@@ -287,6 +287,22 @@ static bool is_marked_by_node_controller(const struct cached_pod *cached, const 
            !filled(json_str(kube_object_condition(object, "Ready"), "reason"));
 }
 
+/* An empty key or effect matches every one. With tolerationSeconds too, the pod would stay for now. */
+static bool tolerates_out_of_service(const cJSON *spec)
+{
+    const cJSON *toleration = NULL;
+    cJSON_ArrayForEach (toleration, json_get(spec, "tolerations")) {
+        const char *key = filled(json_str(toleration, "key")),
+                   *effect = filled(json_str(toleration, "effect"));
+        if ((!key || str_equal(key, NEOSET_OUT_OF_SERVICE_TAINT)) &&
+            (!effect || str_equal(effect, "NoExecute")) &&
+            (str_equal(json_str(toleration, "operator"), "Exists") ||
+             str_equal(json_str(toleration, "value"), NEOSET_OUT_OF_SERVICE_VALUE)))
+            return true;
+    }
+    return false;
+}
+
 /* The registry's error for a prefetch pod. "Back-off pulling image ..." alone gives no reason, but newer
  * kubelets append the error to it. */
 static const char *read_pull_error(const cJSON *object)
@@ -457,6 +473,7 @@ static void read_rest(struct cached_pod *cached, const cJSON *object)
     cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
     cached->deletion_us = object_read_time(json_str(metadata, "deletionTimestamp"));
     cached->grace_seconds = object_read_int(spec, "terminationGracePeriodSeconds", 0, 30);
+    cached->tolerates_out_of_service = tolerates_out_of_service(spec);
     cached->phase = (uint8_t)read_phase(status);
     cached->state =
         in_place_state_parse(pool, json_str(json_get(metadata, "annotations"), NEOSET_STATE_ANNOTATION),

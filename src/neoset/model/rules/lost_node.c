@@ -62,8 +62,16 @@ int64_t node_lost_from_us(const struct cached_pod *pod)
     return ignores_open_gate(pod) ? MAX(pod->gate_changed_us, pod->ready_changed_us) + SYNC_US : INT64_MAX;
 }
 
-char *node_lost_command(const char *node)
+/* The taint releases a pod only once it is terminating, and does not delete one that tolerates it. */
+char *node_lost_remedy(const struct cached_pod *pod)
 {
-    CLEANUP_FREE char *word = str_shell_word(node);
-    return xasprintf("kubectl taint node %s node.kubernetes.io/out-of-service=nodeshutdown:NoExecute", word);
+    CLEANUP_FREE char *node = str_shell_word(pod->node);
+    CLEANUP_FREE char *taint = xasprintf("kubectl taint node %s " NEOSET_OUT_OF_SERVICE_TAINT
+                                         "=" NEOSET_OUT_OF_SERVICE_VALUE ":NoExecute",
+                                         node);
+    if (pod->deleting || !pod->tolerates_out_of_service)
+        return xasprintf("release its pods and volumes: %s", taint);
+    return xasprintf(
+        "taint it and delete the pod, which tolerates the taint: %s; kubectl delete pod %s -n %s", taint,
+        pod->name, pod->namespace);
 }

@@ -9,6 +9,6 @@
 /* The wall time from which the pod's node counts as lost, unless the pod changes first; INT64_MAX if nothing
  * suggests that. */
 int64_t node_lost_from_us(const struct cached_pod *pod);
-/* The command that releases the node's pods and volumes. It is safe only if the node is powered off. The
- * caller frees it. */
-char *node_lost_command(const char *node);
+/* How to release the pod from its node, as a clause that ends with the commands. They are safe only if the
+ * node is powered off. The caller frees it. */
+char *node_lost_remedy(const struct cached_pod *pod);

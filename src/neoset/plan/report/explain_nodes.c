@@ -5,28 +5,26 @@
 
 #include "neoset/model/rules/lost_node.h"
 
-/* A node that only restarts must not set Stalled: kstatus clients give up at once. */
-static bool has_lasted(struct plan *plan, const struct slot *slot)
+/* A node that only restarts must not set Stalled: kstatus clients give up at once. seen may be NULL. */
+static bool has_lasted(struct plan *plan, const struct cached_pod *pod, const struct pod_observation *seen)
 {
-    if (!slot_is_live(slot))
-        return true;
-    int64_t since_us = slot->seen ? slot->seen->not_ready_boot_us : NEOSET_NEVER;
-    if (since_us == NEOSET_NEVER)
-        return false;
-    int64_t at_us = since_us + plan->spec->readiness_timeout_seconds * US_PER_S;
-    plan_requeue_at(plan, at_us);
-    return plan->snapshot->boot_us >= at_us;
+    int64_t timeout_us = plan->spec->readiness_timeout_seconds * US_PER_S;
+    if (!seen || seen->not_ready_boot_us == NEOSET_NEVER)
+        return plan_has_passed(plan, (pod->deleting ? pod->deletion_us : pod->ready_changed_us) + timeout_us);
+    plan_requeue_at(plan, seen->not_ready_boot_us + timeout_us);
+    return plan->snapshot->boot_us >= seen->not_ready_boot_us + timeout_us;
 }
 
 /* The node is often the cause of another message, such as a missing primary, so it is always told. The text
  * ends without a full stop, which would be copied with the command. */
-static void explain(struct plan *plan, const char *subject, const char *node, bool is_blocked)
+static void explain(struct plan *plan, const char *subject, const struct cached_pod *pod, bool is_blocked)
 {
-    CLEANUP_FREE char *command = node_lost_command(node);
+    CLEANUP_FREE char *remedy = node_lost_remedy(pod);
     CLEANUP_FREE char *text =
-        xasprintf("%s is on node %s, which is not ready or does not answer. Bring the node back; or, once it "
-                  "is certainly powered off, release its pods and volumes: %s",
-                  subject, node, command);
+        xasprintf("%s is on node %s, which is not ready or does not answer. If the Node is deleted, "
+                  "Kubernetes removes its pods in about a minute. Otherwise bring it back; or, once it "
+                  "is certainly powered off, %s",
+                  subject, pod->node, remedy);
     enum message_priority priority = is_blocked ? MESSAGE_BLOCKED : MESSAGE_RETRYING;
     if (plan->priority < priority) {
         plan_report_as(plan, priority, NEOSET_NODE_LOST, "%s", text);
@@ -48,13 +46,13 @@ void explain_lost_nodes(struct plan *plan)
             continue;
         others += first != NULL;
         first = first ? first : slot;
-        is_blocked |= has_lasted(plan, slot);
+        is_blocked |= has_lasted(plan, slot->pod, slot->seen);
     }
     if (first) {
         CLEANUP_FREE char *subject =
             others > 0 ? xasprintf("%d pods are on lost nodes; %s", others + 1, first->pod->name)
                        : xstrdup(first->pod->name);
-        explain(plan, subject, first->pod->node, is_blocked);
+        explain(plan, subject, first->pod, is_blocked);
         return;
     }
     /* A hook's pod holds up only other hooks. */
@@ -63,6 +61,6 @@ void explain_lost_nodes(struct plan *plan)
     if (pod && plan_node_is_lost(plan, pod)) {
         CLEANUP_FREE char *subject =
             xasprintf("no hook starts while the hook pod %s may still run. It", pod->name);
-        explain(plan, subject, pod->node, true);
+        explain(plan, subject, pod, has_lasted(plan, pod, NULL));
     }
 }
