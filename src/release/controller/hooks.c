@@ -152,19 +152,21 @@ static enum progress run_hook(struct pass *pass, size_t index, const cJSON *live
     }
     if (!is_of_this_run(pass, live, index))
         return replace_leftover(pass, hook, live);
+    CLEANUP_FREE char *sentence = NULL;
     switch (hook_result(hook->ref.resource, live, env_wall_us(pass->services->env))) {
     case HOOK_SUCCEEDED:
         return DONE;
     case HOOK_RUNNING:
-        return pass_because(pass, WAITING, "Waiting for hook %s %s.", kind, hook->name);
+        sentence = xasprintf("Waiting for hook %s %s.", kind, hook->name);
+        return job_explain(pass, OPERATION_HOOKS, &hook->ref, live, WAITING, sentence);
     case HOOK_DELETED:
         operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, "HookDeleted");
         return pass_because(pass, FAILED, "Hook %s %s was deleted before it finished.", kind, hook->name);
     case HOOK_TIMED_OUT:
         operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, "HookTimedOut");
-        return pass_because(pass, FAILED,
-                            "Hook %s %s did not finish in 10 minutes. See `kubectl describe -n %s %s/%s`.",
-                            kind, hook->name, hook->namespace, kind, hook->name);
+        sentence = xasprintf("Hook %s %s did not finish in 10 minutes. See `kubectl describe -n %s %s/%s`.",
+                             kind, hook->name, hook->namespace, kind, hook->name);
+        return job_explain(pass, OPERATION_HOOKS, &hook->ref, live, FAILED, sentence);
     case HOOK_FAILED:
         operation_record_failure(pass, OPERATION_HOOKS, &hook->ref, live, NULL);
         break;

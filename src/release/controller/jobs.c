@@ -109,6 +109,27 @@ enum progress job_make_way(struct pass *pass, const struct release_object *job, 
     return job_delete(pass, job, live, "to recreate it with a changed template");
 }
 
+enum progress job_explain(struct pass *pass, enum pass_operation operation, const struct kube_ref *ref,
+                          const cJSON *live, enum progress progress, const char *sentence)
+{
+    const char *reason = NULL;
+    CLEANUP_FREE char *why = ref->resource == KUBE_POD ? workload_why_pod_waits(live, &reason) : NULL;
+    if (live && ref->resource == KUBE_JOB) {
+        CLEANUP_FREE char *selector = xasprintf("job-name=%s", ref->name);
+        const struct response *pods = NULL;
+        /* A list that fails only leaves the cause unknown. */
+        if (pass_list(pass, KUBE_POD, ref->namespace, selector, &pods) == PENDING)
+            return PENDING;
+        const cJSON *pod = NULL;
+        cJSON_ArrayForEach (pod, pods->body)
+            if (!why && str_equal(kube_object_controller_uid(pod), kube_object_uid(live)))
+                why = workload_why_pod_waits(pod, &reason);
+    }
+    if (why)
+        operation_record_failure(pass, operation, ref, live, reason);
+    return pass_because(pass, progress, "%s%s%s", sentence, why ? " " : "", why ? why : "");
+}
+
 enum progress job_await(struct pass *pass, const struct release_object *job)
 {
     const cJSON *live = NULL;
@@ -117,8 +138,10 @@ enum progress job_await(struct pass *pass, const struct release_object *job)
     AWAIT(pass_get(pass, &job->ref, &live));
     if (kube_object_condition_is_true(live, "Complete"))
         return DONE;
-    if (!kube_object_condition_is_true(live, "Failed"))
-        return pass_because(pass, WAITING, "Waiting for Job %s.", job->name);
+    if (!kube_object_condition_is_true(live, "Failed")) {
+        CLEANUP_FREE char *sentence = xasprintf("Waiting for Job %s.", job->name);
+        return job_explain(pass, OPERATION_RELEASE, &job->ref, live, WAITING, sentence);
+    }
     operation_record_failure(pass, OPERATION_RELEASE, &job->ref, live, NULL);
     CLEANUP_FREE char *failure = workload_failure(&job->ref, live);
     return pass_because(pass, FAILED, "%s Delete the Job to run it again.", failure);

@@ -270,6 +270,10 @@ enum progress job_make_way(struct pass *pass, const struct release_object *job, 
 enum progress job_try_replacement(struct pass *pass, const struct release_object *object);
 enum progress job_delete(struct pass *pass, const struct release_object *job, const cJSON *live,
                          const char *why);
+/* For an unfinished Job or Pod: returns `progress` with this sentence, and with what keeps its pod from
+ * starting, which is also journaled. Or PENDING. */
+enum progress job_explain(struct pass *pass, enum pass_operation operation, const struct kube_ref *ref,
+                          const cJSON *live, enum progress progress, const char *sentence);
 enum progress job_await(struct pass *pass, const struct release_object *job);
 
 /* resize.c */

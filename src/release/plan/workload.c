@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "release/plan/workload.h"
 
+#include "base/redact.h"
+#include "kube/container_error.h"
 #include "release/names.h"
 #include "release/plan/objects.h"
 
@@ -192,4 +194,32 @@ char *workload_failure(const struct kube_ref *ref, const cJSON *live)
                      kube_resource_info(ref->resource)->kind, ref->name, reason ? ": " : "",
                      reason ? reason : "", ref->namespace, ref->resource == KUBE_JOB ? "job" : "pod",
                      ref->name);
+}
+
+/* The messages of the kubelet and the scheduler stay out: they can quote a command. */
+char *workload_why_pod_waits(const cJSON *pod, const char **ret_reason)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+    const char *name = kube_object_name(pod);
+    if (!name || kube_object_is_deleting(pod))
+        return NULL;
+    if (str_equal(json_str(kube_object_condition(pod, "PodScheduled"), "reason"), "Unschedulable")) {
+        *ret_reason = "Unschedulable";
+        return xasprintf("Pod %s cannot be scheduled.", name);
+    }
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(pod, "status", lists[i], NULL)) {
+            const char *reason =
+                kube_container_error(json_path_str(container, "state", "waiting", "reason", NULL));
+            if (!reason)
+                continue;
+            *ret_reason = reason;
+            CLEANUP_FREE char *image = redact_image(json_str(container, "image"));
+            if (image && kube_pull_error(reason))
+                return xasprintf("Pod %s cannot pull the image %.200s (%s).", name, image, reason);
+            return xasprintf("Pod %s cannot start a container (%s).", name, reason);
+        }
+    }
+    return NULL;
 }

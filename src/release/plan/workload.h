@@ -29,6 +29,10 @@ const char *workload_failure_reason(const cJSON *live);
 /* Says that a Job or Pod failed, and how to read its log. The caller frees it. */
 char *workload_failure(const struct kube_ref *ref, const cJSON *live);
 
+/* NULL unless the pod cannot be scheduled or one of its containers cannot start. Then a sentence that the
+ * caller frees, and *ret_reason is Kubernetes' reason, as a static string. */
+char *workload_why_pod_waits(const cJSON *pod, const char **ret_reason);
+
 struct replica_counts {
     int64_t desired, ready, available, updated, total;
 };

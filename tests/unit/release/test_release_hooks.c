@@ -119,6 +119,32 @@ SCENARIO(a_hook_has_ten_minutes)
     assert_contains(message_of("Initialized"), "did not finish in 10 minutes");
 }
 
+/* kubesim has no Job controller. */
+static void create_pod_of_hook(const char *name, const char *job_uid, const char *image)
+{
+    create(V1 "/pods",
+           TEXT("{metadata: {name: %s, labels: {job-name: gitlab-shared-secrets}, ownerReferences: "
+                "[{apiVersion: batch/v1, kind: Job, name: gitlab-shared-secrets, uid: '%s', "
+                "controller: true}]}, spec: {containers: [{name: c, image: '%s'}]}}",
+                name, job_uid, image));
+}
+
+SCENARIO(a_hook_that_cannot_pull_its_image_says_so)
+{
+    begin_held_hook();
+    create_pod_of_hook("hook-pod", uid_of(HOOK), "bob:Marker@registry.example/tools:none");
+    run_for(60);
+    assert_reason("Initialized", "RunningHooks");
+    assert_contains(message_of("Initialized"),
+                    "Pod hook-pod cannot pull the image [redacted]@registry.example/tools:none (");
+    assert_true(entries("action = 'trouble' AND reason = 'ImagePullBackOff' AND operation NOTNULL") == 1);
+    run_for(555);
+    assert_contains(message_of("Initialized"), "did not finish in 10 minutes");
+    assert_contains(message_of("Initialized"), "cannot pull the image");
+    assert_int_equal(entries("kind = 'end' AND instr(reason, 'cannot pull the image')"), 1);
+    assert_int_equal(entries("instr(reason, 'Marker') OR instr(detail, 'Marker')"), 0);
+}
+
 SCENARIO(a_deleted_hook_fails_the_run)
 {
     begin_held_hook();
@@ -234,6 +260,7 @@ int main(int argc, char **argv)
         release_test(a_failing_hook_stops_the_install_and_backs_off),
         release_test(only_a_known_reason_of_a_job_is_repeated),
         release_test(a_hook_has_ten_minutes),
+        release_test(a_hook_that_cannot_pull_its_image_says_so),
         release_test(a_deleted_hook_fails_the_run),
         release_test(a_spec_change_lets_the_running_hook_finish),
         release_test(a_hook_does_not_replace_an_unrelated_object),

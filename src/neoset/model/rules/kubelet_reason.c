@@ -3,30 +3,16 @@
 
 #include "base/redact.h"
 #include "base/utf8.h"
+#include "kube/container_error.h"
 
 enum { PULL_MESSAGE_MAX = 200, NAME_MAX_BYTES = 253 };
 
-enum reason_class { REASON_OTHER, REASON_PULL, REASON_WAITING_ERROR, REASON_DISRUPTION };
+enum reason_class { REASON_OTHER, REASON_DISRUPTION };
 
 static const struct known_reason {
     const char *text;
     enum reason_class class;
 } reasons[] = {
-    {"ErrImagePull", REASON_PULL},
-    {"ImagePullBackOff", REASON_PULL},
-    {"ErrImageNeverPull", REASON_PULL},
-    {"InvalidImageName", REASON_PULL},
-    {"ImageInspectError", REASON_PULL},
-    {"RegistryUnavailable", REASON_PULL},
-    {"SignatureValidationFailed", REASON_PULL},
-    {"CrashLoopBackOff", REASON_WAITING_ERROR},
-    {"CreateContainerConfigError", REASON_WAITING_ERROR},
-    {"CreateContainerError", REASON_WAITING_ERROR},
-    {"RunContainerError", REASON_WAITING_ERROR},
-    {"PostStartHookError", REASON_WAITING_ERROR},
-    {"PreStartHookError", REASON_WAITING_ERROR},
-    {"StartError", REASON_WAITING_ERROR},
-    {"ContainerCannotRun", REASON_WAITING_ERROR},
     {"Evicted", REASON_DISRUPTION},
     {"EvictionByEvictionAPI", REASON_DISRUPTION},
     {"PreemptionByScheduler", REASON_DISRUPTION},
@@ -75,13 +61,12 @@ static const struct known_reason *find(const char *reason)
 
 bool kubelet_reason_is_pull(const char *reason)
 {
-    return find(reason)->class == REASON_PULL;
+    return kube_pull_error(reason) != NULL;
 }
 
 bool kubelet_reason_is_error(const char *reason)
 {
-    enum reason_class class = find(reason)->class;
-    return class == REASON_PULL || class == REASON_WAITING_ERROR;
+    return kube_container_error(reason) != NULL;
 }
 
 bool kubelet_reason_is_disruption(const char *reason)
@@ -91,7 +76,10 @@ bool kubelet_reason_is_disruption(const char *reason)
 
 const char *kubelet_reason_known(const char *reason)
 {
-    return reason && *reason ? find(reason)->text : NULL;
+    if (!reason || !*reason)
+        return NULL;
+    const char *error = kube_container_error(reason);
+    return error ? error : find(reason)->text;
 }
 
 /* A * in pattern stands for the name of an object or of a key. */
