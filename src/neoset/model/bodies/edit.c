@@ -2,6 +2,7 @@
 #include "neoset/model/bodies/edit.h"
 
 #include "base/json_make.h"
+#include "base/redact.h"
 #include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object.h"
@@ -22,8 +23,27 @@ static void move_member(cJSON *to, cJSON *from, const char *key)
     json_remove(from, key);
 }
 
-/* A hook's command and environment may hold secrets, so its template becomes a hash. One that is a hash
- * already stays. */
+/* {"containers[hook]": "tools:1"} */
+static cJSON *images_of(const cJSON *template)
+{
+    static const char *const lists[] = {"initContainers", "containers"};
+    cJSON *images = json_new_object();
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL)) {
+            const char *name = json_str(container, "name");
+            CLEANUP_FREE char *image = redact_image(json_str(container, "image"));
+            if (!name || !image)
+                continue;
+            CLEANUP_FREE char *key = xasprintf("%s[%.*s]", lists[i], (int)strcspn(name, "=: \t\n"), name);
+            json_set_str(images, key, image);
+        }
+    }
+    return images;
+}
+
+/* A hook's command and environment may hold secrets, so its template becomes a hash and its images. One that
+ * is a hash already stays. */
 static void copy_hooks(cJSON *settings, const cJSON *spec)
 {
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
@@ -35,6 +55,10 @@ static void copy_hooks(cJSON *settings, const cJSON *spec)
         CLEANUP_FREE char *text = json_print_sorted(template);
         CLEANUP_FREE char *hash = xasprintf("%08x", (uint32_t)text_hash64(text));
         json_add_str(copy, "template", cJSON_IsString(template) ? template->valuestring : hash);
+        if (cJSON_IsString(template))
+            copy_member(copy, hook, "images");
+        else
+            json_add_item(copy, "images", images_of(template));
         copy_member(copy, hook, "timeoutSeconds");
         copy_member(copy, hook, "afterReplacement");
         copy_member(copy, hook, "primaryOnly");
@@ -139,6 +163,41 @@ static bool was_scaled_without_manager(const struct change *change, const char *
     return change->has_managed_fields && before != after && (after != 1 || before == 0);
 }
 
+static void add_image_change(cJSON *detail, const char *hook, const char *container, const char *from,
+                             const char *to)
+{
+    CLEANUP_FREE char *path = xasprintf("spec.hooks.%s.template.spec.%s.image", hook, container);
+    if (!str_equal(from, to))
+        change_add_path(detail, path, from, to);
+}
+
+/* A hook is in no revision, so only this record has its former image. */
+static void add_hook_images(cJSON *detail, const cJSON *before, const cJSON *after)
+{
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
+        const char *hook = hook_kind_text(kind);
+        const cJSON *old_hook = json_path(before, "hooks", hook, NULL);
+        const cJSON *old = json_get(old_hook, "images"),
+                    *new = json_path(after, "hooks", hook, "images", NULL);
+        if (old_hook && !old)
+            continue; /* releases up to 0.4 stored none */
+        const cJSON *image = NULL;
+        cJSON_ArrayForEach (image, new)
+            add_image_change(detail, hook, image->string, json_str(old, image->string), image->valuestring);
+        cJSON_ArrayForEach (image, old)
+            if (!json_get(new, image->string))
+                add_image_change(detail, hook, image->string, image->valuestring, NULL);
+    }
+}
+
+/* They are no field of the spec. */
+static void remove_hook_images(cJSON *settings)
+{
+    cJSON *hook = NULL;
+    cJSON_ArrayForEach (hook, json_get(settings, "hooks"))
+        json_remove(hook, "images");
+}
+
 cJSON *edit_describe_settings(const struct change *change, const cJSON *before, const cJSON *after)
 {
     bool is_paused = json_bool_or(json_get(after, "updateStrategy"), "pause", false);
@@ -169,9 +228,13 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
         json_add_str(detail, HISTORY_TO, to);
         json_add_item(details, parts[i].kind, detail);
     }
+    remove_hook_images(old_rest);
+    remove_hook_images(new_rest);
     cJSON *other = change_describe(change, old_rest, new_rest);
-    if (other)
+    if (other) {
+        add_hook_images(other, before, after);
         json_add_item(details, HISTORY_KIND_SETTINGS, other);
+    }
     return details;
 }
 
