@@ -35,6 +35,12 @@ struct rollout_status {
 #undef X
 };
 
+/* The rollout has selected the pod, which has yet to become available on the update revision. */
+static inline bool rollout_status_is_updating(const struct rollout_status *rollout, int ordinal)
+{
+    return ordinals_has(&rollout->selected, ordinal) && !ordinals_has(&rollout->done, ordinal);
+}
+
 void rollout_status_read(struct rollout_status *ret, const cJSON *status);
 void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from);
 /* The key of the first field that b changes, or NULL. Of the optional fields, only an ordinal that leaves

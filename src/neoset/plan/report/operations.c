@@ -42,9 +42,31 @@ static void add_unfinished(struct plan *plan, const char *kind)
            plan_request(plan, STEP_ADVANCE, KUBE_NEOSET, plan->set->name, NULL, NULL, kind));
 }
 
+/* Whatever revisions the pods have: a rollout can rest at its partition for weeks. */
 static bool is_scaled(const struct plan *plan)
 {
-    return (plan->complete || plan->spec->replicas == 0) && !has_extra_pods(plan);
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (plan->slots[i].is_desired && !plan->slots[i].available)
+            return false;
+    return (plan->next.present || plan->spec->replicas == 0) && !has_extra_pods(plan);
+}
+
+/* A pod that the rollout is updating, or that has failed since it started, is not waiting for a repair. */
+static bool awaits_repair(const struct plan *plan, const struct slot *slot)
+{
+    if (!slot->is_desired || plan_replacement_hook(plan, slot))
+        return slot->is_desired;
+    bool has_failed_since = slot_is_live(slot) && slot->pod->was_ready;
+    return !slot->available && !has_failed_since &&
+           !(plan->active && rollout_status_is_updating(&plan->stored, slot->ordinal));
+}
+
+static bool is_repaired(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (awaits_repair(plan, &plan->slots[i]))
+            return false;
+    return true;
 }
 
 static bool is_resized(const struct plan *plan)
@@ -81,10 +103,10 @@ void plan_end_operations(struct plan *plan)
     if (!rollout_status_equal(stored, next) || plan->pod_write_open || plan->snapshot->journal_is_full)
         return;
     end_rollout(plan);
-    if (is_scaled(plan)) {
+    if (is_scaled(plan))
         end_operation(plan, "scale", "completed", "all desired replicas are available");
-        end_operation(plan, "repair", "completed", "every pod is available");
-    }
+    if (is_repaired(plan))
+        end_operation(plan, "repair", "completed", "every lost pod is back");
     end_operation(plan, "cleanup", "completed", "nothing is left to clean up");
     end_operation(plan, "adopt", "completed", "all matching pods and revisions are adopted");
     if (is_resized(plan))
