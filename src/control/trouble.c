@@ -141,6 +141,13 @@ void trouble_record(struct trouble_log *log, const struct trouble *trouble)
         journal_note(log->journal, note, detail);
 }
 
+int64_t trouble_operation(const struct trouble_log *log, const char *object, const char *namespace,
+                          const char *name)
+{
+    const struct troubled *found = find(log, hash_of(object, namespace, name));
+    return found ? found->operation : 0;
+}
+
 void trouble_forget(struct trouble_log *log, const char *object, const char *namespace, const char *name)
 {
     struct troubled *found = log->objects ? find(log, hash_of(object, namespace, name)) : NULL;

@@ -31,5 +31,8 @@ void trouble_log_free(struct trouble_log *log);
 /* Only the leader calls this. Records at most TROUBLES_PER_OBJECT different troubles until the object's uid
  * or scope changes. Does nothing while the journal is unhealthy. */
 void trouble_record(struct trouble_log *log, const struct trouble *trouble);
+/* The operation in which the object's current failure began, or 0. */
+int64_t trouble_operation(const struct trouble_log *log, const char *object, const char *namespace,
+                          const char *name);
 /* Call when the object has recovered, so that its next failure is recorded again. */
 void trouble_forget(struct trouble_log *log, const char *object, const char *namespace, const char *name);

@@ -54,7 +54,13 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_REASON_DELETED "Deleted"
 #define HISTORY_REASON_NOT_READY "NotReady"
 #define HISTORY_REASON_DEMOTED "Demoted" /* the primary stayed Ready and lost its label */
+/* The pod was evicted while its PVCs were terminating, as by `neosetctl replace`. */
+#define HISTORY_REASON_REPLACED "Replaced"
+#define HISTORY_REASONS_WITHOUT_TROUBLE                                                                      \
+    HISTORY_REASON_UPDATING, HISTORY_REASON_DELETED, HISTORY_REASON_NOT_READY, HISTORY_REASON_DEMOTED,       \
+        HISTORY_REASON_REPLACED
 /* Troubles that the controller names itself. */
+#define HISTORY_REASON_HOOK_FAILED "HookFailed"
 #define HISTORY_REASON_NO_LEADER                                                                             \
     "NoLeader" /* the pod waited for the controller while no replica was the leader */
 #define HISTORY_REASON_NODE_LOST "NodeLost"

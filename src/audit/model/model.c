@@ -314,17 +314,22 @@ void model_operation_done(struct model_operation *operation)
     *operation = (struct model_operation){0};
 }
 
+/* A new or replaced replica is normally Unschedulable until its volume or its node is provisioned. */
+static bool only_awaited_volumes(const struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->notes.outage_count; i++)
+        if (!str_equal(operation->notes.outages[i].reason, HISTORY_REASON_REPLACED))
+            return false;
+    return str_equal(operation->reason, "Unschedulable") && str_equal(operation->record.outcome, "completed");
+}
+
 bool model_is_troubled(const struct model_operation *operation)
 {
     const struct model_outage *failover = model_failover_of(operation);
     if (failover)
-        return failover->up_us - failover->down_us >= MODEL_LONG_FAILOVER_US ||
-               model_outage_has_trouble(failover);
-    /* A new replica is normally Unschedulable until its volume or its node is provisioned. */
-    bool is_routine = str_equal(operation->reason, "Unschedulable") && operation->notes.outage_count == 0 &&
-                      str_equal(operation->record.outcome, "completed");
-    return operation->is_unplanned || (operation->reason && !is_routine) || operation->failures > 0 ||
-           operation->recreations > 0;
+        return model_failover_may_be_long(failover) || model_outage_has_trouble(failover);
+    return operation->is_unplanned || (operation->reason && !only_awaited_volumes(operation)) ||
+           operation->failures > 0 || operation->recreations > 0;
 }
 
 static bool copy_record(void *context, const struct journal_operation_record *record)

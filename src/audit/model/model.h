@@ -65,6 +65,14 @@ struct model_outage {
 
 /* A switchover is shorter, and clients that retry do not notice it. */
 #define MODEL_LONG_FAILOVER_US (5 * US_PER_S)
+/* It lasted that long, or no controller observed all of it. */
+static inline bool model_failover_may_be_long(const struct model_outage *failover)
+{
+    return failover->bound != BOUND_EXACT || failover->up_us - failover->down_us >= MODEL_LONG_FAILOVER_US;
+}
+/* Goes wherever a time without a primary is shown. A sentence, without a full stop. */
+#define MODEL_FAILOVER_CAVEAT                                                                                \
+    "Times without a primary follow the pods' labels. Writes can have stopped for longer"
 /* MODEL_KIND_FAILOVER if another pod became the primary, else MODEL_KIND_NO_PRIMARY. */
 const char *model_failover_kind(const struct model_outage *failover);
 /* "db-2 -> db-0" with this arrow, "db-2 -> none" or "db-2 again". The caller frees it. */

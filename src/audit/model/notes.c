@@ -38,10 +38,11 @@ const char *model_outage_text(int64_t duration_us, enum model_bound bound,
 
 bool model_outage_has_trouble(const struct model_outage *outage)
 {
-    return outage->reason && !str_equal(outage->reason, HISTORY_REASON_UPDATING) &&
-           !str_equal(outage->reason, HISTORY_REASON_DELETED) &&
-           !str_equal(outage->reason, HISTORY_REASON_NOT_READY) &&
-           !str_equal(outage->reason, HISTORY_REASON_DEMOTED);
+    static const char *const harmless[] = {HISTORY_REASONS_WITHOUT_TROUBLE};
+    for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
+        if (str_equal(outage->reason, harmless[i]))
+            return false;
+    return outage->reason != NULL;
 }
 
 const char *model_failover_kind(const struct model_outage *failover)
@@ -498,7 +499,8 @@ static void link_troubles(struct model_notes *notes)
         const struct model_trouble *trouble = &notes->troubles[i];
         struct model_outage *outage =
             trouble->outage ? &notes->outages[trouble->outage - notes->outages] : NULL;
-        if (outage && !model_outage_has_trouble(outage)) {
+        if (outage && !model_outage_has_trouble(outage) &&
+            !str_equal(outage->reason, HISTORY_REASON_REPLACED)) {
             outage->reason = trouble->reason;
             outage->exit_code = trouble->exit_code;
         }

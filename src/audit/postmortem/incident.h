@@ -34,6 +34,7 @@ struct problem {
 };
 
 #define PROBLEM_LONG_WAIT "long wait"
+#define PROBLEM_HOOK_FAILED "hook failed"
 
 /* The time that one NeoSet lacked pods or a primary, within the range. */
 struct downtime {

@@ -20,6 +20,8 @@ static void add_trouble(struct incident *incident, const struct model_trouble *t
     const struct model_operation *operation = incident_find_operation(incident, trouble->operation);
     if (trouble->message && operation && operation->failure)
         return; /* the failure says the same */
+    if (operation && str_equal(trouble->reason, HISTORY_REASON_HOOK_FAILED))
+        return; /* add_failed_hook() says more */
     CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
     if (trouble->message)
         buf_add_text(&text, trouble->message);
@@ -102,7 +104,7 @@ static void add_failed_hook(struct incident *incident, const struct activity *ac
 {
     if (!activity->step->has_outcome || activity->step->outcome.kind != JOURNAL_APPLIED)
         return;
-    struct problem problem = problem_of(activity, "hook failed", TONE_BAD);
+    struct problem problem = problem_of(activity, PROBLEM_HOOK_FAILED, TONE_BAD);
     problem.object = "Pod";
     problem.name = incident_failed_hook_target(incident, activity->begin);
     if (problem.name)

@@ -183,6 +183,8 @@ static void answer_why(struct answer *answer, const struct incident *incident)
     const char *lost_node = is_troubled ? find_lost_node(&focus->notes) : NULL;
     if (lost_node)
         say(answer, "Node %s stopped responding", lost_node);
+    if (is_troubled && first && str_equal(first->label, PROBLEM_HOOK_FAILED))
+        say(answer, "%s", first->text);
     if (first)
         say(answer, "On %s/%s, first seen at %s", first->object, first->name,
             phrase_time(incident, first->at_us).text);
@@ -239,6 +241,19 @@ static void say_failovers(struct answer *answer, const struct model_notes *notes
         say(answer, "This omits the time that Kubernetes took to notice the lost node, usually 40 to 50 s");
     if (notes->failovers[notes->failover_count - 1].is_open)
         say(answer, "No new primary recorded");
+    say(answer, MODEL_FAILOVER_CAVEAT);
+}
+
+static void say_start(struct answer *answer, const struct incident *incident)
+{
+    const struct model_outage *failover = model_failover_of(incident->focus);
+    struct phrase begun = phrase_time(incident, incident->focus->record.begun_us);
+    if (failover && failover->bound == BOUND_AT_MOST)
+        say(answer, "Happened between %s and %s; no controller saw when the new primary got its label",
+            begun.text, phrase_time(incident, failover->up_us).text);
+    else
+        say(answer, "Began at %s%s", begun.text,
+            failover && failover->bound != BOUND_EXACT ? " or earlier" : "");
 }
 
 static void answer_how_long(struct answer *answer, const struct incident *incident)
@@ -252,7 +267,7 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
     if (focus && focus->absent_us)
         say(answer, "%s without a working StatefulSet", phrase_duration(focus->absent_us, BOUND_EXACT).text);
     if (focus && focus->is_unplanned)
-        say(answer, "Began at %s", phrase_time(incident, focus->record.begun_us).text);
+        say_start(answer, incident);
     else if (focus && focus->is_edit)
         say(answer, "Recorded at %s", phrase_time(incident, focus->record.begun_us).text);
     else if (focus)

@@ -83,6 +83,8 @@ void postmortem_downtime(struct document *document, const struct incident *incid
         document_cell(document, "%s", downtime->reasons);
     }
     end_table(document, WORKLOADS_SHOWN, incident->downtime_count, "the worst", "downtime.csv");
+    if (has_failovers)
+        document_note(document, MODEL_FAILOVER_CAVEAT ".");
 }
 
 static int worst_first(const void *a, const void *b)
@@ -301,6 +303,7 @@ static void add_failovers(struct document *document, const struct incident *inci
         reason_cell(document, failover);
     }
     end_table(document, OUTAGES_SHOWN, notes->failover_count, "the longest", "failovers.csv");
+    document_note(document, MODEL_FAILOVER_CAVEAT ".");
 }
 
 /* The journal says "dropped" of any wait that ended for another reason than its own goal. */

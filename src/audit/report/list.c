@@ -9,6 +9,7 @@ struct printing {
     struct audit *audit;
     struct sheet *sheet;
     struct audit_row row;
+    bool has_failovers;
 };
 
 static struct printing begin(struct audit *audit, const struct audit_sheet *sheet)
@@ -26,7 +27,10 @@ static int finish(struct printing *printing, int result, const char *nothing_tex
         return result;
     if (rows == 0 && nothing_text)
         audit_say(printing->audit, "%s", nothing_text);
-    return out_flush(printing->audit->out, err);
+    result = out_flush(printing->audit->out, err);
+    if (printing->has_failovers && printing->audit->look.format != SHEET_NAME)
+        audit_say(printing->audit, MODEL_FAILOVER_CAVEAT);
+    return result;
 }
 
 static bool print_record(void *context, const struct record *record)
@@ -44,6 +48,7 @@ static bool print_record(void *context, const struct record *record)
 static bool print_operation(void *context, struct model_operation *operation)
 {
     struct printing *printing = context;
+    printing->has_failovers |= model_failover_of(operation) != NULL;
     audit_row_of_operation(printing->audit, operation, &printing->row);
     return sheet_row(printing->sheet, printing->row.cells);
 }
@@ -129,6 +134,7 @@ static int export_downtime(struct audit *audit, const struct audit_filter *filte
     if (r == 0)
         r = model_each_gap(audit, filter->since_us, filter->until_us, say_gap, audit, err);
     struct printing printing = begin(audit, is_failovers ? &audit_failover_sheet : &audit_outage_sheet);
+    printing.has_failovers = is_failovers && notes.failover_count > 0;
     bool more = r == 0;
     for (size_t i = 0; more && i < (is_failovers ? notes.failover_count : notes.outage_count); i++) {
         if (is_failovers)

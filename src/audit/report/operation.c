@@ -115,6 +115,8 @@ void stories_add_summary(const struct stories *stories)
                         model_failover_of(operation) ? " without a primary" : ", summed over pods");
     else if (str_equal(operation->record.kind, "rollout"))
         story_add_field(out, "outage", "not recorded; the waits below are not pod downtime");
+    if (operation->notes.failover_count > 0)
+        story_add_field(out, "note", MODEL_FAILOVER_CAVEAT);
 }
 
 char *story_edit_text(const struct model_operation *edit)

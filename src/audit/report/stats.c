@@ -80,6 +80,7 @@ struct stats {
     bool by_week;
     struct group *groups;
     int64_t pruned_before_us;
+    bool has_failovers;
     bool is_journal_missing;
 };
 
@@ -141,6 +142,7 @@ static bool count_operation(void *context, struct model_operation *operation)
     if (stats->kind && !str_equal(stats->kind, record->kind))
         return true;
     struct group *group = group_of(stats, record);
+    stats->has_failovers |= model_failover_of(operation) != NULL;
     group->counts[STAT_OPERATIONS]++;
     group->counts[STAT_TROUBLED] += model_is_troubled(operation);
     if (operation->is_edit)
@@ -224,6 +226,8 @@ static void print_groups(struct stats *stats)
         print_group(stats, sheet, group);
     if (sheet_end(sheet) == 0)
         audit_say(stats->audit, "no operations");
+    if (stats->has_failovers)
+        audit_say(stats->audit, MODEL_FAILOVER_CAVEAT);
 }
 
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err)

@@ -260,3 +260,8 @@ int64_t manager_leaderless_us(const struct manager *manager)
 {
     return manager->lease ? lease_vacancy_us(manager->lease) : 0;
 }
+
+int64_t manager_last_leader_us(const struct manager *manager)
+{
+    return manager->lease ? lease_last_renewal_us(manager->lease) : 0;
+}

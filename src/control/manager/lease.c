@@ -59,6 +59,7 @@ struct lease {
     int64_t renew_time_us;        /* by its holder's clock, or 0 */
     int64_t taking_epoch;
     int64_t vacancy_us;
+    int64_t last_renewal_us;
 
     env_callback *given_back;
     void *given_back_context;
@@ -364,8 +365,8 @@ static void write_lease(struct lease *lease, const cJSON *body, int64_t timeout_
 static void take(struct lease *lease)
 {
     lease->state = TAKING;
-    lease->vacancy_us =
-        lease->version && lease->renew_time_us ? env_wall_us(lease->options.env) - lease->renew_time_us : 0;
+    lease->last_renewal_us = lease->version ? lease->renew_time_us : 0;
+    lease->vacancy_us = lease->last_renewal_us ? env_wall_us(lease->options.env) - lease->last_renewal_us : 0;
     lease->taking_epoch = MAX(journal_epoch(lease->options.journal), lease->transitions) + 1;
     CLEANUP_JSON cJSON *body = lease_body(lease, true);
     write_lease(lease, body, REQUEST_TIMEOUT_US, taken);
@@ -520,6 +521,11 @@ bool lease_is_ours(const struct lease *lease)
 int64_t lease_vacancy_us(const struct lease *lease)
 {
     return lease->vacancy_us;
+}
+
+int64_t lease_last_renewal_us(const struct lease *lease)
+{
+    return lease->last_renewal_us;
 }
 
 int64_t lease_left_us(const struct lease *lease)

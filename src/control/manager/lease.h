@@ -45,6 +45,8 @@ bool lease_is_ours(const struct lease *lease);
 bool lease_has_waited(const struct lease *lease);
 /* How long the Lease had gone without a renewal when this process acquired it; 0 if it did not exist. */
 int64_t lease_vacancy_us(const struct lease *lease);
+/* The wall time of that last renewal, or 0. */
+int64_t lease_last_renewal_us(const struct lease *lease);
 /* How long no other controller can acquire the Lease; 0 if it is not held. */
 int64_t lease_left_us(const struct lease *lease);
 /* Releases the Lease, as when the disk hangs, and does not acquire it again before lease_resume(). */

@@ -96,6 +96,8 @@ const struct manager_services *manager_services(const struct manager *manager);
 bool manager_may_reconcile(const struct manager *manager);
 /* How long there had been no leader when this process became it. 0 without a Lease. */
 int64_t manager_leaderless_us(const struct manager *manager);
+/* The wall time at which the leader before it last renewed the Lease, or 0. */
+int64_t manager_last_leader_us(const struct manager *manager);
 /* The Lease showed that this journal is an older or forked copy. */
 bool manager_journal_went_back(const struct manager *manager);
 /* Call when the result of `is_quiet` or `trouble` may have changed. */

@@ -14,6 +14,12 @@ void journal_on_step_carried(struct journal *journal, journal_step_carried *carr
     journal->retention.on_step_carried_context = context;
 }
 
+void journal_on_pruning(struct journal *journal, journal_pruning *pruning, void *context)
+{
+    journal->retention.on_pruning = pruning;
+    journal->retention.on_pruning_context = context;
+}
+
 /* Moving such a step would record a doubt that nobody has. */
 static bool is_in_flight(const struct journal *journal, const struct journal_open_step *step)
 {
@@ -189,4 +195,6 @@ void carry_forward(struct journal *journal, int64_t through_seq)
         else
             wait_carry(journal, seq, open_set_wait(journal->open, seq)->operation);
     }
+    if (journal->retention.on_pruning)
+        journal->retention.on_pruning(journal->retention.on_pruning_context, through_seq);
 }

@@ -12,16 +12,17 @@ static void commit_notes(void *context)
     journal_commit(journal);
 }
 
-void journal_note(struct journal *journal, struct journal_entry entry, const cJSON *detail)
+int64_t journal_note(struct journal *journal, struct journal_entry entry, const cJSON *detail)
 {
     CLEANUP_FREE char *text = json_print(detail);
     entry.kind = JOURNAL_NOTE;
     entry.detail = text;
-    journal_append(journal, &entry);
+    int64_t seq = journal_append(journal, &entry);
     journal->pending_notes++;
     if (!journal->notes_timer)
         journal->notes_timer =
             env_timer_start(journal->env, JOURNAL_NOTE_DELAY_S * US_PER_S, commit_notes, journal);
+    return seq;
 }
 
 void journal_commit_unless_notes(struct journal *journal)

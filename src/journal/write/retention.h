@@ -60,6 +60,8 @@ struct retention {
     struct retention_job job;
     journal_step_carried *on_step_carried;
     void *on_step_carried_context;
+    journal_pruning *on_pruning;
+    void *on_pruning_context;
 };
 
 /* Hands a piece of work to the worker when there is any: true. busy: commits are waiting too. */

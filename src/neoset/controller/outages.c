@@ -6,8 +6,10 @@
 
 #include "control/trouble.h"
 #include "journal/history.h"
+#include "journal/write/carry.h"
 #include "journal/write/notes.h"
 #include "neoset/controller/history.h"
+#include "neoset/model/rules/kubelet_reason.h"
 
 #include <utlist.h>
 
@@ -54,16 +56,21 @@ static bool is_watched(const struct controller *controller, const struct tracked
 }
 
 /* A new leader also writes outages that ended while it was the standby. They may predate what is open now. */
+static bool predates_rollout(const struct set_group *group, const struct outage *outage)
+{
+    const struct set_state *state = group->state;
+    return outage->has_ended && (!state || outage->up_us < history_rollout_changed_us(state->history));
+}
+
 static int64_t operation_of_outage(const struct controller *controller, const struct set_group *group,
                                    const struct outage *outage)
 {
     int64_t operation = tracking_operation_of_pod(controller, group, outage->ordinal, outage->reason, true);
-    if (!outage->has_ended || outage->down_recorded)
-        return operation;
-    const struct set_state *state = group->state;
-    bool is_of_rollout = state && operation == tracking_open_operation(controller, group, "rollout") &&
-                         outage->up_us >= history_rollout_changed_us(state->history);
-    return is_of_rollout ? operation : 0;
+    bool is_rollout = operation == tracking_open_operation(controller, group, "rollout");
+    /* A rollout that selects a pod which is down already has not caused that. */
+    if (outage->down_recorded)
+        return is_rollout && !outage->has_operation ? 0 : operation;
+    return !outage->has_ended || (is_rollout && !predates_rollout(group, outage)) ? operation : 0;
 }
 
 static cJSON *describe(const struct set_group *group, const struct tracked_set *tracked,
@@ -102,17 +109,24 @@ static void write_note(struct controller *controller, const struct set_group *gr
     CLEANUP_JSON cJSON *detail = describe(group, tracked, outage, is_up);
     json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
     int64_t operation = operation_of_outage(controller, group, outage);
+    /* A crash loop stays with the operation in which it began, so an undo is not blamed for it. */
+    int64_t first = operation && outage->has_exit_code
+                        ? trouble_operation(manager_services(controller->manager)->troubles, "Pod",
+                                            group->namespace, name)
+                        : 0;
+    operation = first ? first : operation;
     outage->has_operation |= operation != 0;
     /* A `down` note is repeated only to name its operation. */
-    if (!is_up && outage->down_recorded && !operation)
+    if (!is_up && outage->note_seq && !operation)
         return;
-    journal_note(controller->journal,
-                 (struct journal_entry){.operation = operation,
-                                        .action = is_up ? HISTORY_NOTE_UP : HISTORY_NOTE_DOWN,
-                                        .object = "Pod",
-                                        .namespace = group->namespace,
-                                        .name = name},
-                 detail);
+    outage->note_seq =
+        journal_note(controller->journal,
+                     (struct journal_entry){.operation = operation,
+                                            .action = is_up ? HISTORY_NOTE_UP : HISTORY_NOTE_DOWN,
+                                            .object = "Pod",
+                                            .namespace = group->namespace,
+                                            .name = name},
+                     detail);
 }
 
 static void add_pod(cJSON *detail, const char *key, const struct set_group *group, int ordinal)
@@ -122,7 +136,19 @@ static void add_pod(cJSON *detail, const char *key, const struct set_group *grou
         json_add_str(detail, key, name);
 }
 
-/* Only a rollout explains a failover. A repair follows from the same cause. */
+/* A label has no timestamp. This one moved after the last leader's last sign of life. */
+static void widen_to_last_leader(const struct controller *controller, struct outage *failover)
+{
+    int64_t since_us = manager_last_leader_us(controller->manager);
+    if (!since_us)
+        since_us = controller->previous_run_end_us;
+    if (since_us > 0 && since_us < failover->up_us) {
+        failover->down_us = since_us;
+        failover->bound = OUTAGE_AT_MOST;
+    }
+}
+
+/* Only a rollout that was updating the primary explains a failover. A repair follows from the same cause. */
 static void write_failover_note(struct controller *controller, const struct set_group *group,
                                 const struct tracked_set *tracked, struct outage *failover, bool is_up)
 {
@@ -130,16 +156,17 @@ static void write_failover_note(struct controller *controller, const struct set_
     add_pod(detail, HISTORY_FROM, group, failover->ordinal);
     add_pod(detail, HISTORY_TO, group, is_up ? failover->successor : FAILOVER_NO_POD);
     int64_t rollout = tracking_open_operation(controller, group, "rollout");
-    if (!is_up)
-        failover->has_operation = rollout && failover->ordinal != FAILOVER_NO_POD &&
-                                  operation_of_outage(controller, group, failover) == rollout;
-    journal_note(controller->journal,
-                 (struct journal_entry){.operation = failover->has_operation ? rollout : 0,
-                                        .action = is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN,
-                                        .object = "NeoSet",
-                                        .namespace = group->namespace,
-                                        .name = group->name},
-                 detail);
+    if (!is_up && !failover->down_recorded)
+        failover->has_operation = rollout && failover->was_updating && !predates_rollout(group, failover) &&
+                                  !kubelet_reason_is_disruption(failover->reason);
+    failover->note_seq = journal_note(
+        controller->journal,
+        (struct journal_entry){.operation = failover->has_operation ? rollout : 0,
+                               .action = is_up ? HISTORY_NOTE_PRIMARY_UP : HISTORY_NOTE_PRIMARY_DOWN,
+                               .object = "NeoSet",
+                               .namespace = group->namespace,
+                               .name = group->name},
+        detail);
 }
 
 void controller_record_outages(struct controller *controller, const struct set_group *group)
@@ -149,7 +176,7 @@ void controller_record_outages(struct controller *controller, const struct set_g
         return;
     while (tracked->outages.unrecorded) {
         struct outage *outage = tracked->outages.unrecorded;
-        if (!outage->down_recorded || !outage->has_ended)
+        if (!outage->note_seq || !outage->has_ended)
             write_note(controller, group, tracked, outage, false);
         if (outage->has_ended) {
             write_note(controller, group, tracked, outage, true);
@@ -161,11 +188,15 @@ void controller_record_outages(struct controller *controller, const struct set_g
     struct outages *failovers = &tracked->failovers.outages;
     while (failovers->unrecorded) {
         struct outage *failover = failovers->unrecorded;
-        if (!failover->down_recorded)
+        if (failover->predates_start)
+            widen_to_last_leader(controller, failover);
+        if (!failover->note_seq)
             write_failover_note(controller, group, tracked, failover, false);
         if (failover->has_ended)
             write_failover_note(controller, group, tracked, failover, true);
         outages_dequeue(failovers, failover);
+        /* Once the status names the new primary, a restarted controller cannot find the change again. */
+        journal_commit_soon(controller->journal);
     }
 }
 
@@ -268,6 +299,16 @@ void controller_track_outages(struct controller *controller, const struct set_gr
     trim_backlog(controller, tracked, now_us);
 }
 
+static void note_replacement(const struct controller *controller, const struct set_group *group,
+                             struct outage *outage)
+{
+    if (!outage || outage->down_recorded || !str_equal(outage->reason, "EvictionByEvictionAPI") ||
+        !tracking_has_terminating_claim(controller, group, outage->ordinal))
+        return;
+    outage->reason = HISTORY_REASON_REPLACED;
+    outage->has_trouble = false;
+}
+
 static void pod_changing(void *context, const struct set_group *group, struct pod_slot *slot,
                          const struct cached_pod *after)
 {
@@ -282,6 +323,8 @@ static void pod_changing(void *context, const struct set_group *group, struct po
         trouble_forget(manager_services(controller->manager)->troubles, "Pod", group->namespace,
                        before->name);
     outages_observe(&tracked->outages, group->set, slot, after, now_us);
+    if (after)
+        note_replacement(controller, group, outages_find(&tracked->outages, after->ordinal));
     failovers_observe(&tracked->failovers, &tracked->outages, group, before, after, now_us);
     if (!after || !after->trouble)
         return;
@@ -306,6 +349,21 @@ static void restore_stall(struct controller *controller, const struct journal_en
     tracked->uid = xstrndup(scope, strcspn(scope, "/"));
 }
 
+static void restore_reason(struct outage *outage, const cJSON *detail)
+{
+    static const char *const harmless[] = {HISTORY_REASONS_WITHOUT_TROUBLE};
+    const char *reason = json_str(detail, HISTORY_REASON);
+    for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
+        if (str_equal(reason, harmless[i]))
+            outage->reason = harmless[i];
+    if (outage->reason || !reason)
+        return;
+    outage->reason = kubelet_reason_known(reason);
+    outage->has_trouble = true;
+    outage->has_exit_code = json_get(detail, HISTORY_EXIT_CODE) != NULL;
+    outage->exit_code = (int)json_int64_or(detail, HISTORY_EXIT_CODE, 0);
+}
+
 static void restore_outage(struct tracked_set *tracked, struct outages *outages, int ordinal,
                            const struct journal_entry *note, const cJSON *detail)
 {
@@ -320,6 +378,7 @@ static void restore_outage(struct tracked_set *tracked, struct outages *outages,
     outages_restore(outages, ordinal,
                     &(struct outage){.down_us = json_int64_or(detail, HISTORY_DOWN_US, note->at_us),
                                      .seen_us = note->at_us,
+                                     .note_seq = note->seq,
                                      .node = node,
                                      .successor = FAILOVER_NO_POD,
                                      .bound = !bound                                    ? OUTAGE_EXACT
@@ -327,6 +386,7 @@ static void restore_outage(struct tracked_set *tracked, struct outages *outages,
                                                                                         : OUTAGE_AT_LEAST,
                                      .is_flapping = json_bool_or(detail, HISTORY_FLAPPING, false),
                                      .has_operation = note->operation != 0});
+    restore_reason(outages_find(outages, ordinal), detail);
 }
 
 static void restore_failover(struct controller *controller, const struct journal_entry *note)
@@ -367,15 +427,30 @@ static void restore(void *context, const struct journal_entry *note)
     restore_outage(tracked, &tracked->outages, ordinal, note, detail);
 }
 
+/* An outage that still lasts must not vanish with its note. */
+static void repeat_pruned_notes(void *context, int64_t through_seq)
+{
+    struct controller *controller = context;
+    for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next) {
+        outages_requeue_pruned(&tracked->outages, through_seq);
+        outages_requeue_pruned(&tracked->failovers.outages, through_seq);
+        const struct set_group *group = cache_find_key(controller->store, tracked->key);
+        if (group && is_watched(controller, tracked))
+            controller_record_outages(controller, group);
+    }
+}
+
 void controller_start_tracking(struct controller *controller)
 {
     controller->previous_run_end_us = journal_previous_run_end_us(controller->journal);
     journal_recent_notes_each(controller->journal, restore, controller);
+    journal_on_pruning(controller->journal, repeat_pruned_notes, controller);
     controller->store->pod_changing = pod_changing;
 }
 
 void controller_stop_tracking(struct controller *controller)
 {
+    journal_on_pruning(controller->journal, NULL, NULL);
     struct tracked_set *tracked = controller->tracked;
     HASH_CLEAR(hh, controller->tracked);
     while (tracked) {

@@ -19,7 +19,8 @@ struct tracked_set {
     uint32_t mark; /* of the list of pods that `outages` has caught up with */
     int replicas;
     uint64_t stall_hash; /* of the scope of the last `stalled` note; 0: the NeoSet is not stalled */
-    int64_t outage_us;   /* of the outages whose end this run recorded */
+    int64_t expected_stall_boot_us; /* since when adopt or replace may explain its stall; 0: they do not */
+    int64_t outage_us;              /* of the outages whose end this run recorded */
     bool is_deleting;
     bool was_standby; /* at the previous reconcile */
     bool has_unrecorded_troubles;
@@ -31,6 +32,9 @@ bool tracking_may_record(const struct controller *controller);
 /* The id of the NeoSet's open operation of this kind, or 0. */
 int64_t tracking_open_operation(const struct controller *controller, const struct set_group *group,
                                 const char *kind);
+/* Whether a PVC of this ordinal is terminating; with a negative one, of any ordinal. */
+bool tracking_has_terminating_claim(const struct controller *controller, const struct set_group *group,
+                                    int ordinal);
 int64_t tracking_operation_of_pod(const struct controller *controller, const struct set_group *group,
                                   int ordinal, const char *reason, bool was_ready);
 /* Before each reconcile, on a standby too. */

@@ -24,18 +24,51 @@ int64_t tracking_open_operation(const struct controller *controller, const struc
     return operation ? operation->seq : 0;
 }
 
-/* The operation that can explain the problem of a pod; ordinal is -1 for a prefetch pod. A rollout explains
- * only the pods that it selected, and a scale only new replicas. */
+bool tracking_has_terminating_claim(const struct controller *controller, const struct set_group *group,
+                                    int ordinal)
+{
+    const struct claimant_slot *claims = cache_find_claims(controller->store, group->namespace, group->name);
+    for (size_t i = 0; claims && i < claims->count; i++) {
+        const struct cached_claim *claim = claims->items[i]->cached;
+        int user = -1;
+        if (claim->deleting && cached_set_claim_template(group->set, claim->name, &user) &&
+            (ordinal < 0 || user == ordinal))
+            return true;
+    }
+    return false;
+}
+
+/* It is paused, or has reached its partition. */
+static bool rollout_rests(const struct cached_set *set)
+{
+    const struct neoset_spec *spec = &set->spec;
+    size_t done = ordinals_count(&set->rollout.done, spec->start, spec->start + spec->replicas);
+    return spec->pause || (int64_t)done >= (int64_t)spec->replicas - spec->partition;
+}
+
+/* A rollout explains a pod while it updates that pod. A container that fails on the new revision holds up a
+ * rollout that is still moving, so that counts too. */
+static bool rollout_explains(const struct cached_set *set, int ordinal, const char *reason)
+{
+    if (ordinal < 0 || str_equal(reason, HISTORY_REASON_UPDATING))
+        return true;
+    if (!set || !ordinals_has(&set->rollout.selected, ordinal))
+        return false;
+    bool has_failed =
+        kubelet_reason_is_error(reason) || str_equal(reason, "Error") || str_equal(reason, "OOMKilled");
+    return rollout_status_is_updating(&set->rollout, ordinal) || (has_failed && !rollout_rests(set));
+}
+
+/* The operation that can explain the problem of a pod; ordinal is -1 for a prefetch pod. A scale explains
+ * only new replicas. */
 int64_t tracking_operation_of_pod(const struct controller *controller, const struct set_group *group,
                                   int ordinal, const char *reason, bool was_ready)
 {
     int64_t rollout = tracking_open_operation(controller, group, "rollout");
     int64_t repair = tracking_open_operation(controller, group, "repair");
-    if (kubelet_reason_is_disruption(reason))
+    if (kubelet_reason_is_disruption(reason) || str_equal(reason, HISTORY_REASON_REPLACED))
         return repair;
-    bool is_selected = ordinal < 0 || str_equal(reason, HISTORY_REASON_UPDATING) ||
-                       (group->set && ordinals_has(&group->set->rollout.selected, ordinal));
-    if (rollout && is_selected)
+    if (rollout && rollout_explains(group->set, ordinal, reason))
         return rollout;
     if (repair || was_ready)
         return repair;
@@ -62,6 +95,9 @@ void tracking_record_pod_trouble(const struct controller *controller, const stru
                                  const struct cached_pod *pod)
 {
     if (!pod->trouble || !str_equal(pod->owner_uid, group->set->uid))
+        return;
+    const struct tracked_set *tracked = tracking_find(controller, group->key);
+    if (pod->deleting && outage_expects_trouble(outages_find(&tracked->outages, pod->ordinal), pod))
         return;
     struct trouble trouble = {.operation = tracking_operation_of_pod(controller, group, pod->ordinal,
                                                                      pod->trouble->cause, pod->was_ready),
@@ -173,6 +209,25 @@ static void record_silent_nodes(const struct controller *controller, const struc
     }
 }
 
+/* `neosetctl adopt` and `neosetctl replace` block a NeoSet for a moment. That is trouble only if it lasts. */
+static bool is_expected_stall(const struct controller *controller, const struct set_group *group,
+                              struct tracked_set *tracked, const char *reason)
+{
+    enum { GRACE_US = 60 * US_PER_S };
+    if (!str_equal(reason, "Blocked") ||
+        !(group->set->waits_for_pods || tracking_has_terminating_claim(controller, group, -1))) {
+        tracked->expected_stall_boot_us = 0;
+        return false;
+    }
+    int64_t now_us = env_boot_us(controller->env);
+    if (!tracked->expected_stall_boot_us)
+        tracked->expected_stall_boot_us = now_us;
+    int64_t due_us = tracked->expected_stall_boot_us + GRACE_US;
+    if (now_us < due_us)
+        loop_wake_at(controller->loop, group->key, due_us);
+    return now_us < due_us;
+}
+
 /* The status forgets a stall when it ends. */
 static void record_stall(const struct controller *controller, const struct set_group *group,
                          struct tracked_set *tracked, const cJSON *status)
@@ -185,8 +240,11 @@ static void record_stall(const struct controller *controller, const struct set_g
     const char *reason = json_str(stalled, "reason"), *message = json_str(stalled, "message");
     if (!reason || !str_equal(json_str(stalled, "status"), "True")) {
         tracked->stall_hash = stalled ? 0 : tracked->stall_hash;
+        tracked->expected_stall_boot_us = stalled ? 0 : tracked->expected_stall_boot_us;
         return;
     }
+    if (is_expected_stall(controller, group, tracked, reason))
+        return;
     CLEANUP_FREE char *scope =
         xasprintf("%s/%lld/%s", group->set->uid, (long long)group->set->generation, reason);
     if (text_hash64(scope) == tracked->stall_hash)
@@ -207,6 +265,26 @@ static void record_stall(const struct controller *controller, const struct set_g
                  detail);
 }
 
+static const char *operation_of_hook(const struct hook_run *run)
+{
+    return run->is_replacement ? "repair" : run->kind == HOOK_BEFORE_SCALE_DOWN ? "scale" : "rollout";
+}
+
+static void record_failed_hooks(const struct controller *controller, const struct set_group *group)
+{
+    const struct hook_runs *runs = &group->set->rollout.hooks;
+    for (size_t i = 0; i < runs->count; i++) {
+        const struct hook_run *run = &runs->items[i];
+        if (run->state == HOOK_FAILED && run->pod)
+            record_trouble(controller, group,
+                           (struct trouble){.operation = tracking_open_operation(controller, group,
+                                                                                 operation_of_hook(run)),
+                                            .object = "Pod",
+                                            .name = run->pod,
+                                            .reason = HISTORY_REASON_HOOK_FAILED});
+    }
+}
+
 void controller_record_troubles(struct controller *controller, const struct set_group *group,
                                 const struct neoset_decision *decision)
 {
@@ -218,8 +296,9 @@ void controller_record_troubles(struct controller *controller, const struct set_
     tracked->has_unrecorded_troubles = false;
     record_silent_nodes(controller, group, tracked);
     record_stall(controller, group, tracked, decision->status);
-    /* A prefetch pod's containers never start and a hook's result is in the status, so only a failed pull is
-     * trouble. */
+    record_failed_hooks(controller, group);
+    /* A prefetch pod's containers never start and a hook's result is in the status, so of these pods only a
+     * failed pull is trouble. */
     for (size_t i = 0; i < group->helper_count; i++) {
         const struct cached_pod *pod = group->helpers[i].cached;
         if (pod->trouble && kubelet_reason_is_pull(pod->trouble->reason))

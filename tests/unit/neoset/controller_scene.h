@@ -43,6 +43,7 @@ struct scene {
     struct sim_server *server;
     struct program program;
     const char *own_namespace;
+    int64_t retention_us;
     bool with_lease;
     bool once;
     bool server_is_away; /* for a route that a test makes */
@@ -79,7 +80,10 @@ static inline void make_program(struct scene *scene, struct program *program, co
     program->client = kube_client_make(program->env, config);
     CLEANUP_ERROR struct error *err = NULL;
     if (journal_open(program->env,
-                     &(struct journal_options){.path = journal_path, .identity = identity, .version = "test"},
+                     &(struct journal_options){.path = journal_path,
+                                               .identity = identity,
+                                               .version = "test",
+                                               .retention_us = scene->retention_us},
                      &program->journal, &err) < 0)
         fail_msg("%s", error_text(err));
     program->manager = manager_make(&(struct manager_options){

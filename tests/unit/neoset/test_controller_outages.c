@@ -199,6 +199,21 @@ static void a_crash_loop_stops_adding_records_and_the_undo_is_not_blamed(void **
     assert_string_equal(notes(scene, "up", "detail ->> 'down_us'"), downs);
 }
 
+static void a_rollout_is_not_blamed_for_a_pod_that_was_down_before(void **state)
+{
+    struct scene *scene = running_with_gate(state);
+    gate_for(scene, "False", 20);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 30 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE action = 'update-in-place' AND name = "
+                                   "'mysql-2' AND kind = 'intent'"),
+                        "1");
+    gate_for(scene, "True", 8);
+    assert_string_equal(sql(scene, "SELECT group_concat(action || ' ' || (operation NOTNULL)) FROM entry"
+                                   " WHERE kind = 'note' AND name = 'mysql-2'"),
+                        "down 0,up 0");
+}
+
 static void a_failed_prefetch_is_trouble_without_an_outage(void **state)
 {
     fetch_in_vain(*state);
@@ -393,6 +408,7 @@ int main(void)
         scene_test(scaling_and_deleting_end_an_outage),
         scene_test(an_outage_spans_a_restart_and_an_undo),
         scene_test(a_crash_loop_stops_adding_records_and_the_undo_is_not_blamed),
+        scene_test(a_rollout_is_not_blamed_for_a_pod_that_was_down_before),
         scene_test(a_failed_prefetch_is_trouble_without_an_outage),
         scene_test(a_refused_expansion_is_recorded_once),
         scene_test(flapping_is_merged_until_the_pod_recovers),

@@ -6,6 +6,7 @@
 
 #include "../audit/history.h"
 
+#include "audit/model/model.h"
 #include "audit/postmortem/postmortem.h"
 
 #define POD(ordinal) PODS_PATH "/mysql-" #ordinal
@@ -13,6 +14,12 @@
     "{\"spec\":{\"updateStrategy\":{\"primary\":{\"selector\":{\"matchLabels\":{\"role\":\"primary\"}}" more \
     "}}}}"
 
+#define HOOK(image)                                                                                          \
+    "{\"spec\":{\"hooks\":{\"beforeUpdate\":{\"timeoutSeconds\":100,\"template\":{\"spec\":{\"containers\":" \
+    "[{\"name\":\"hook\",\"image\":\"" image "\"}]}}}}}}"
+#define CLAIM "/api/v1/namespaces/default/persistentvolumeclaims/data-mysql-2"
+
+static const struct audit_filter only_troubled = {.is_troubled = true};
 static const struct audit_filter whole_set = {.object = "NeoSet", .name = "mysql"};
 
 static void seconds(struct scene *scene, int count)
@@ -186,8 +193,10 @@ static void a_lost_primary_is_the_worst_event(void **state)
     EXPECT_ROWS("mysql-2 mysql-0", audit_list, of_kind("failover"), "from", "to");
     EXPECT(postmortem(), "**What:** change of primary: mysql-2 → mysql-0",
            "**Why:** mysql-2 went down: Deleted", "On node ", "s without a primary",
-           "| No primary | Failovers |", "| Primary, down 5", "Changes of primary");
-    EXPECT(timeline(), "no primary", "primary: mysql-2 -> mysql-0");
+           "| No primary | Failovers |", "| Primary, down 5", "Changes of primary",
+           "  - Times without a primary follow");
+    EXPECT(timeline(), "no primary", "primary: mysql-2 -> mysql-0", MODEL_FAILOVER_CAVEAT);
+    assert_non_null(strstr(reader.notices, MODEL_FAILOVER_CAVEAT));
 }
 
 static void each_change_is_recorded_in_whatever_order_the_labels_move(void **state)
@@ -255,15 +264,103 @@ static void a_failover_spans_a_restart(void **state)
     seconds(scene, 40);
     promote(scene, POD(0));
     seconds(scene, 10);
-    /* This one is not observed at all. */
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 mysql-0 50 exact Demoted", audit_export_failovers, whole_set, "from", "to",
+                "duration_s", "bound", "reason");
+}
+
+static int64_t first_failover_us(const char *column)
+{
+    CLEANUP_FREE char *text = rows(audit_export_failovers, whole_set, (const char *const[]){column, NULL});
+    int64_t at_us = 0;
+    assert_int_equal(time_parse_rfc3339(text, &at_us, NULL), 0);
+    return at_us;
+}
+
+static void an_unobserved_failover_lies_between_two_leaders(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    seconds(scene, 3600); /* an idle controller writes nothing, but renews its Lease */
     kill_program(&scene->program);
-    demote(scene, POD(0));
+    int64_t killed_us = env_wall_us(scene->world);
+    seconds(scene, 20);
+    demote(scene, POD(2));
     promote(scene, POD(1));
+    seconds(scene, 100);
+    int64_t started_us = env_wall_us(scene->world);
     start(scene);
     seconds(scene, 30);
     read_journals(scene);
-    EXPECT_ROWS("mysql-2 mysql-0 50 exact; mysql-0 mysql-1 0 at_least", audit_export_failovers, whole_set,
-                "from", "to", "duration_s", "bound");
+    assert_in_range(first_failover_us("down"), killed_us - 6 * US_PER_S, killed_us);
+    assert_in_range(first_failover_us("up"), started_us, started_us + 5 * US_PER_S);
+    EXPECT_ROWS("failover mysql-2 mysql-1 at_most", audit_list, only_troubled, "kind", "from", "to",
+                "outage_bound");
+    EXPECT(postmortem(), "**How long:** at most 2m", "Happened between ", "!Began at");
+}
+
+static void a_kill_loses_no_failover_that_the_status_shows(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(1));
+    demote(scene, POD(2));
+    seconds(scene, 2);
+    kill_program(&scene->program);
+    start(scene);
+    seconds(scene, 30);
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 mysql-1 exact", audit_export_failovers, whole_set, "from", "to", "bound");
+}
+
+static void a_time_without_a_primary_outlasts_retention(void **state)
+{
+    enum { HOUR_S = 3600 };
+    ((struct scene *)*state)->retention_us = HOUR_S * US_PER_S;
+    struct scene *scene = *state;
+    start_idle_set(scene, 3, 1);
+    patch_set(scene, PRIMARY(""));
+    promote(scene, POD(2));
+    seconds(scene, 30);
+    demote(scene, POD(2));
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    start(scene);
+    CLEANUP_FREE char *note = xstrdup(sql(scene, "SELECT seq FROM entry WHERE action = 'primary-down'"));
+    /* Retention cuts at a checkpoint, which the first entry after a day brings. */
+    seconds(scene, 25 * HOUR_S);
+    patch_set(scene, "{\"spec\":{\"revisionHistoryLimit\":5}}");
+    seconds(scene, 2 * HOUR_S);
+    assert_true(strtoll(sql(scene, "SELECT pruned_seq FROM meta"), NULL, 10) > strtoll(note, NULL, 10));
+    read_journals(scene);
+    EXPECT_ROWS("no-primary mysql-2 open Demoted", audit_list, only_troubled, "kind", "from", "outcome",
+                "reason");
+    EXPECT(postmortem(), "**How long:** at least 1d2h", "No new primary recorded");
+}
+
+static void a_rollout_that_rests_causes_nothing(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(0));
+    demote(scene, POD(2));
+    patch_set(scene, "{\"spec\":{\"updateStrategy\":{\"partition\":2}}}");
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 120);
+    promote(scene, POD(2));
+    demote(scene, POD(0));
+    seconds(scene, 10);
+    demote(scene, POD(2));
+    seconds(scene, 8);
+    promote(scene, POD(1));
+    delete_pod(scene, POD(2));
+    seconds(scene, 60);
+    patch_set(scene, "{\"spec\":{\"replicas\":4,\"updateStrategy\":{\"partition\":3}}}");
+    seconds(scene, 60);
+    read_journals(scene);
+    EXPECT_ROWS("mysql-0 -; mysql-2 -; mysql-1 -", audit_export_failovers, whole_set, "to", "operation");
+    EXPECT(postmortem(), "**Who:** No change to the primary was under way", "!During rollout");
+    CLEANUP_FREE char *rollout = rows(audit_list, of_kind("rollout"), (const char *const[]){"id", NULL});
+    CLEANUP_FREE char *wanted = xasprintf("Updating %s; Deleted -", rollout);
+    EXPECT_ROWS(wanted, audit_export_outages, whole_set, "reason", "operation");
+    EXPECT_ROWS("4 completed; 3 completed", audit_list, of_kind("scale"), "to", "outcome");
 }
 
 static void two_leaders_record_a_failover_once(void **state)
@@ -294,7 +391,7 @@ static void a_rollout_shows_the_restart_of_its_primary(void **state)
     EXPECT_ROWS(wanted, audit_export_failovers, whole_set, "kind", "from", "to", "reason", "operation");
     EXPECT_ROWS("no-primary 1", stats, of_kind("no-primary"), "kind", "operations");
     EXPECT_ROWS("edit 1; no-primary 1; rollout 1; scale 1", stats, whole_set, "kind", "operations");
-    EXPECT(timeline(), "primary: mysql-2 again", "!no-primary of");
+    EXPECT(timeline(), MODEL_FAILOVER_CAVEAT, "primary: mysql-2 again", "!no-primary of");
     EXPECT(postmortem(), "mysql:8.0 → mysql:8.1", "s without a primary", "!outside any operation");
 }
 
@@ -391,8 +488,8 @@ static void a_dead_leader_is_the_reason_of_an_outage(void **state)
     evict(scene, POD(0));
     seconds(scene, 60);
     read_journals(scene);
-    const struct audit_filter troubled = {.is_troubled = true};
-    EXPECT_ROWS("repair EvictionByEvictionAPI; rollout NoLeader", audit_list, troubled, "kind", "reason");
+    EXPECT_ROWS("repair EvictionByEvictionAPI; rollout NoLeader", audit_list, only_troubled, "kind",
+                "reason");
     EXPECT(postmortem(), "**Why:** NoLeader", "because the controller had no leader", "On Pod/mysql-2");
 }
 
@@ -431,8 +528,81 @@ static void an_open_repair_has_the_outage_of_its_pod(void **state)
         rows(audit_list, of_kind("repair"), (const char *const[]){"id", "outage_s", NULL});
     assert_true(strtol(strchr(repair, ' '), NULL, 10) >= 30);
     EXPECT_ROWS(repair, audit_export_outages, whole_set, "operation", "duration_s");
-    const struct audit_filter troubled = {.is_troubled = true};
-    EXPECT_ROWS("repair open at_least", audit_list, troubled, "kind", "outcome", "outage_bound");
+    EXPECT_ROWS("repair open at_least", audit_list, only_troubled, "kind", "outcome", "outage_bound");
+}
+
+static void a_repair_ends_while_a_hook_hangs(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene, HOOK("tools:run"));
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 20);
+    evict(scene, POD(0));
+    seconds(scene, 40);
+    delete_pod(scene, POD(1));
+    seconds(scene, 70);
+    read_journals(scene);
+    EXPECT_ROWS("completed -; completed EvictionByEvictionAPI", audit_list, of_kind("repair"), "outcome",
+                "reason");
+    EXPECT_ROWS("open HookFailed 0", audit_list, of_kind("rollout"), "outcome", "reason", "outage_s");
+    EXPECT(postmortem(), "**Why:** HookFailed", "did not finish within 100 s", "On Pod/mysql-2");
+}
+
+static void an_edit_of_a_hook_shows_its_images(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene, HOOK("tools:1"));
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    patch_set(scene, HOOK("bob:Secret@registry.example/tools:2"));
+    start(scene);
+    seconds(scene, 30);
+    assert_string_equal(
+        sql(scene, "SELECT count(*) FROM body WHERE instr(CAST(bytes AS TEXT), 'bob:Secret')"), "0");
+    CLEANUP_FREE char *stored = status_text(scene, "observedSpec");
+    assert_null(strstr(stored, "Secret"));
+    read_journals(scene);
+    EXPECT(rows(audit_list, of_kind("edit"), (const char *const[]){"changes", NULL}),
+           "spec.hooks.beforeUpdate.template.spec.containers[hook].image: (none) -> tools:1",
+           "containers[hook].image: tools:1 -> [redacted]@registry.example/tools:2", "!images");
+}
+
+/* As the first step of `neosetctl replace`. */
+static struct scene *with_a_terminating_claim(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 1, "mysql:8.0");
+    patch_set(scene,
+              "{\"spec\":{\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"},\"spec\":{"
+              "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}]}}");
+    start(scene);
+    seconds(scene, 60);
+    merge(scene, CLAIM, "{\"metadata\":{\"finalizers\":[\"example.com/hold\"]}}");
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", CLAIM, NULL, NULL, NULL), 200);
+    seconds(scene, 2);
+    assert_true(set_condition_is(scene, "Stalled", "True"));
+    return scene;
+}
+
+static void a_replacement_is_no_trouble(void **state)
+{
+    struct scene *scene = with_a_terminating_claim(state);
+    evict(scene, POD(2));
+    seconds(scene, 10);
+    merge(scene, CLAIM, "{\"metadata\":{\"finalizers\":null}}");
+    seconds(scene, 120);
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 Replaced ready", audit_export_outages, whole_set, "pod", "reason", "end");
+    EXPECT_ROWS("", audit_list, only_troubled, "kind", "reason");
+}
+
+static void a_replacement_that_stops_halfway_is_trouble(void **state)
+{
+    struct scene *scene = with_a_terminating_claim(state);
+    seconds(scene, 60);
+    read_journals(scene);
+    EXPECT(rows(audit_list, only_troubled, (const char *const[]){"reason", NULL}), "Stalled",
+           "data-mysql-2 is being deleted");
 }
 
 static void a_change_of_cpu_and_memory_shows_its_values(void **state)
@@ -458,6 +628,10 @@ int main(void)
         report_test(each_change_is_recorded_in_whatever_order_the_labels_move),
         report_test(a_missing_primary_is_flagged_unless_it_is_optional),
         report_test(a_failover_spans_a_restart),
+        report_test(an_unobserved_failover_lies_between_two_leaders),
+        report_test(a_kill_loses_no_failover_that_the_status_shows),
+        report_test(a_time_without_a_primary_outlasts_retention),
+        report_test(a_rollout_that_rests_causes_nothing),
         report_test(two_leaders_record_a_failover_once),
         report_test(a_rollout_shows_the_restart_of_its_primary),
         report_test(a_long_switchover_is_the_reason_and_ends_well),
@@ -466,6 +640,10 @@ int main(void)
         report_test(a_dead_leader_is_the_reason_of_an_outage),
         report_test(a_drain_does_not_outrank_a_longer_outage),
         report_test(an_open_repair_has_the_outage_of_its_pod),
+        report_test(a_repair_ends_while_a_hook_hangs),
+        report_test(an_edit_of_a_hook_shows_its_images),
+        report_test(a_replacement_is_no_trouble),
+        report_test(a_replacement_that_stops_halfway_is_trouble),
         report_test(a_change_of_cpu_and_memory_shows_its_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

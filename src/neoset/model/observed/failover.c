@@ -57,6 +57,7 @@ static struct outage *begin(struct failovers *failovers, const struct pods_now *
     struct outage *failover = outages_begin(&failovers->outages, failovers->holder, now->at_us,
                                             now->is_watched ? OUTAGE_EXACT : OUTAGE_AT_LEAST, now->at_us);
     failover->successor = FAILOVER_NO_POD;
+    failover->was_updating = rollout_status_is_updating(&now->group->set->rollout, failovers->holder);
     failover->node = xstrdup_or_null(cause ? cause->node : pod ? pod->node : NULL);
     if (cause)
         take_reason(failover, now->outages);
@@ -167,7 +168,11 @@ void failovers_resync(struct failovers *failovers, const struct outages *pods, c
         failovers->holder = group->set->primary ? last_primary(group->set) : FAILOVER_NO_POD;
     if (!take_spec(failovers, &now))
         return;
+    bool was_open = failovers->outages.open != NULL;
     update(failovers, &now);
+    struct outage *found = failovers->outages.unrecorded;
+    if (is_first && !was_open && found && found->has_ended)
+        found->predates_start = true;
     /* It was lost before this controller started. */
     if (is_first && !failovers->outages.open && failovers_lack_primary(failovers, pods, group->set))
         (void)begin(failovers, &now);

@@ -58,6 +58,16 @@ void outages_requeue(struct outages *outages, int ordinal)
         enqueue(outages, outage);
 }
 
+void outages_requeue_pruned(struct outages *outages, int64_t through_seq)
+{
+    for (struct outage *outage = outages->open; outage; outage = outage->hh.next) {
+        if (!outage->note_seq || outage->note_seq > through_seq)
+            continue;
+        outage->note_seq = 0;
+        enqueue(outages, outage);
+    }
+}
+
 void outages_dequeue(struct outages *outages, struct outage *outage)
 {
     DL_DELETE(outages->unrecorded, outage);
@@ -82,21 +92,25 @@ struct outage *outages_begin(struct outages *outages, int ordinal, int64_t down_
     return outage;
 }
 
+bool outage_expects_trouble(const struct outage *outage, const struct cached_pod *pod)
+{
+    return outage && str_equal(outage->reason, HISTORY_REASON_REPLACED) &&
+           (pod->deleting || str_equal(pod->trouble->cause, "Unschedulable"));
+}
+
 /* pod is down, or NULL after its deletion. */
 static void take_reason(struct outage *outage, const struct cached_set *set, const struct cached_pod *pod)
 {
     if (!outage || outage->has_trouble)
         return;
-    if (pod && pod->trouble) {
+    if (pod && pod->trouble && !outage_expects_trouble(outage, pod)) {
         outage->has_trouble = true;
         outage->reason = pod->trouble->cause;
         outage->has_exit_code = pod->trouble->has_exit_code;
         outage->exit_code = pod->trouble->exit_code;
     } else if (!outage->reason && !outage->down_recorded) {
-        const struct rollout_status *rollout = &set->rollout;
         bool is_updating =
-            (pod && pod->gate == IS_FALSE) || (ordinals_has(&rollout->selected, outage->ordinal) &&
-                                               !ordinals_has(&rollout->done, outage->ordinal));
+            (pod && pod->gate == IS_FALSE) || rollout_status_is_updating(&set->rollout, outage->ordinal);
         outage->reason = is_updating             ? HISTORY_REASON_UPDATING
                          : !pod || pod->deleting ? HISTORY_REASON_DELETED
                                                  : HISTORY_REASON_NOT_READY;

@@ -25,6 +25,7 @@ struct outage {
     int64_t down_us;
     int64_t up_us;      /* 0 while the pod is down */
     int64_t seen_us;    /* the last observation */
+    int64_t note_seq;   /* of its last `down` note; 0: the journal has none */
     const char *reason; /* static: the first trouble, or else one of HISTORY_REASON_*; NULL: unknown */
     char *node;         /* on which the pod went down; NULL: unknown */
     int exit_code;
@@ -41,6 +42,9 @@ struct outage {
     bool was_removed; /* it ended because the pod is no longer desired */
     bool down_recorded;
     bool has_operation; /* a note ties it to one */
+    /* Only of a failover. */
+    bool was_updating;   /* when it began, the rollout was updating the primary */
+    bool predates_start; /* it was over when this controller started */
 };
 
 struct outages {
@@ -71,5 +75,10 @@ struct outage *outages_begin(struct outages *outages, int ordinal, int64_t down_
 void outages_end(struct outages *outages, struct outage *outage);
 /* Queues the pod's open outage for another `down` note, if none has tied it to an operation. */
 void outages_requeue(struct outages *outages, int ordinal);
+/* The same for each open outage whose note is among the entries up to through_seq. */
+void outages_requeue_pruned(struct outages *outages, int64_t through_seq);
+/* The pod's trouble is a normal part of HISTORY_REASON_REPLACED: the old pod is evicted, and the new one
+ * waits for its volumes. outage may be NULL. */
+bool outage_expects_trouble(const struct outage *outage, const struct cached_pod *pod);
 /* Takes an outage out of `unrecorded`, and frees it if it has ended. */
 void outages_dequeue(struct outages *outages, struct outage *outage);
