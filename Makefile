@@ -64,7 +64,7 @@ VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_
                    $(if $(filter crash,$(VARIANT)),src/control/%)
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
 GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(BASE)/gen/postmortem_style.h \
-             $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
+             $(BASE)/gen/crds.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
 LIBRARY := $(BUILD)/libneoset.a
 KUBESIM_LIBRARY := $(BUILD)/libkubesim.a
 TEST_LIBRARY := $(BUILD)/libtest.a
@@ -164,6 +164,11 @@ $(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.
 $(BASE)/gen/resize_script.h: tools/embed-script src/volume/job/resize.sh src/volume/job/resize.jq
 	@mkdir -p $(@D)
 	@tools/embed-script --header resize_script src/volume/job/resize.sh > $@.new && mv $@.new $@
+
+# One YAML stream, with the NeoSet's CRD first.
+$(BASE)/gen/crds.h: tools/embed-script deploy/crd.yaml deploy/gitlabcore/crd.yaml
+	@mkdir -p $(@D)
+	@sed -s '1i---' $(filter %.yaml,$^) | tools/embed-script --header crds /dev/stdin > $@.new && mv $@.new $@
 
 $(BASE)/gen/bridge_page.h: tools/embed-page $(wildcard $(addprefix src/bridge/page/*.,html css js svg))
 $(BASE)/gen/postmortem_style.h: tools/embed-page src/audit/postmortem/style.css
@@ -322,6 +327,11 @@ e2e-charts: chart-programs ## (real) pull, verify and render charts with real He
 	@NEOSET_BUILD=$(BUILD) tests/release/versions || [ $$? = 77 ]
 bench-charts: chart-programs ## (measure) event-loop stalls and memory while rendering a chart and reading a 4 MB index
 	@NEOSET_BUILD=$(BUILD) tests/bench/charts
+
+.PHONY: bench-convert
+bench-convert: ## (measure) check that the CPU time of neosetctl convert grows in proportion to its input
+	$(call with_deps,build,$(BUILD)/neosetctl)
+	@NEOSET_BUILD=$(BUILD) tests/bench/convert
 
 .PHONY: bench-failover
 bench-failover: ## (measure) time the standby's first write after SIGTERM, SIGKILL and SIGSTOP (ROUNDS=3)

@@ -7,6 +7,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -194,16 +195,24 @@ static char *source_of(const cJSON *object, struct cursor *cursor, int line)
     return is_same ? STEAL(source) : NULL;
 }
 
-static bool is_helm_progress(const char *line)
+static bool is_helm_progress(const char *at)
 {
-    static const char *const starts[] = {"Pulled: ",          "Digest: ",
-                                         "Pulling ",          "Getting updates for ",
-                                         "Hang tight while ", "...Successfully got ",
-                                         "Update Complete. ", "Saving ",
-                                         "Downloading ",      "Already downloaded ",
-                                         "Dependency ",       "Deleting outdated charts"};
-    for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
-        if (str_starts_with(line, starts[i]))
+    static const char *const patterns[] = {
+        /* a pull */
+        "Pulled: *", "Digest: *", "Pulling *", "Warning: chart media type *",
+        "WARNING: Verification not found *",
+        /* a version with a plus sign */
+        "* contains an underscore.", "OCI artifact references *", "storing semantic versions, *",
+        "an underscore (_) in *", "a plus (+) when *",
+        /* an update of the repositories */
+        "Getting updates for *", "Hang tight while *", "...Successfully got *",
+        "...Unable to get an update *", "Update Complete. *",
+        /* dependencies */
+        "Saving *", "Downloading *", "Already downloaded *", "Dependency *", "Archiving *",
+        "Repository from local path: *", "Could not verify * (Skipping)*", "Deleting outdated charts*"};
+    CLEANUP_FREE char *line = xstrndup(at, strcspn(at, "\r\n"));
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (fnmatch(patterns[i], line, 0) == 0)
             return true;
     return false;
 }
@@ -213,7 +222,8 @@ static bool is_helm_progress(const char *line)
 static void blank_helm_progress(struct buf *text)
 {
     const char *start = buf_text(text), *at = start;
-    while (is_helm_progress(at) && strchr(at, '\n'))
+    /* A line may be followed by an empty one, or by its cause after a tab. */
+    while ((is_helm_progress(at) || (at > start && strspn(at, "\t\r\n") > 0)) && strchr(at, '\n'))
         at = strchr(at, '\n') + 1;
     for (size_t i = 0; str_starts_with(at, "---") && start + i < at; i++)
         text->data[i] = start[i] == '\n' ? '\n' : ' ';

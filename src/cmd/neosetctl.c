@@ -29,6 +29,7 @@
 #include "cmd/neosetctl/write.h"
 #include "neoset/client/undo.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -635,9 +636,20 @@ static int run(const struct option_program *table, const struct options *options
     return exit_of(&program, r);
 }
 
+/* Helm 4 discards the stderr of a post-renderer, so deploy/helm-plugin writes to the terminal if there is
+ * one. */
+static void use_terminal_under_helm(void)
+{
+    CLEANUP_CLOSE int terminal =
+        str_equal(getenv("HELM_PLUGIN_NAME"), "neoset") ? open("/dev/tty", O_WRONLY | O_CLOEXEC) : -1;
+    if (terminal >= 0)
+        (void)dup2(terminal, STDERR_FILENO);
+}
+
 int main(int argc, char **argv)
 {
     standard_files_ensure();
+    use_terminal_under_helm();
     umask(077);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* handle a file size limit like a full disk instead of dying */

@@ -85,6 +85,15 @@ is "JSON and Lists" "A NeoSet B" "$(convert <<<"$json" | values kind)"
 for lines in $'Pulled: registry.example/db:1.0.0\nDigest: sha256:0123' $'Saving 1 charts\nDeleting outdated charts'; do
     is "after ${lines%% *}" "$(set_of db | convert)" "$({ echo "$lines" && set_of db; } | convert)"
 done
+unreachable=$'...Unable to get an update from the "old" chart repository (http://localhost):\n\tfailed to fetch: 404 Not Found'
+plus=$'localhost/db:1_a contains an underscore.\n\nOCI artifact references (e.g. tags) do not support the plus sign (+).'
+for lines in "$unreachable" "$plus" 'Archiving lib from repo file://../lib' 'Warning: chart media type a/b is deprecated'; do
+    is "after ${lines:0:20}" "$(set_of db | convert)" "$({ printf 'Saving 1 charts\n%s\n' "$lines" && set_of db; } | convert)"
+done
+for break in '\r' '\xc2\x85' '\xe2\x80\xa8'; do
+    is "a comment that ends in $break" NeoSet "$(printf "# db$break%s$break" "$(set_of db | tail -n +2 | xargs)" | convert | values '.*kind')"
+done
+is "CR-only line ends" "NeoSet NeoSet" "$({ echo '# db' && set_of a && set_of b; } | tr '\n' '\r' | convert | values '.*kind')"
 is "an object that begins like that" 1 "$(convert <<<$'Digest: a\napiVersion: v1\nkind: A' | grep -c Digest)"
 refuses "Helm's lines in the middle" "line 5" "$(set_of db)"$'\n---\nPulled: db:1\n---'
 refuses "Helm's error" "has no kind" $'Pulled: db:1\nError: no chart\n'"$(set_of db)"
@@ -133,6 +142,24 @@ refuses "a JSON patch" "not a merge patch" "$(set_of db)" -p '[{op: remove, path
 refuses "an empty patch" "--patch is empty" "$(set_of db)" -p ' '
 refuses "a mistyped field" "spec.updateStratgy" "$(set_of db)" -p 'spec: {updateStratgy: {type: InPlace}}'
 refuses "a mistyped safeguard" "spec.updateStrategy.primry" "$(set_of db)" -p 'spec: {updateStrategy: {primry: {}}}'
+annotated=$(set_of db 'annotations: {owner: shop}')
+refuses "a missing space" "metadata.annotations must be an object, not a string" "$annotated" -p $'metadata:\n  annotations:\n    team:shop'
+refuses "also in braces" "annotations.team:shop has no value" "$annotated" -p 'metadata: {annotations: {team:shop}}'
+refuses "a number as a label" "labels.version must be a string, not a number: put the value in quotes" "$annotated" \
+    -p 'spec: {template: {metadata: {labels: {version: 1.5}}}}'
+refuses "a unit" "beforeUpdate.timeoutSeconds must be an integer, not a string" "$annotated" -p 'spec: {hooks: {beforeUpdate: {timeoutSeconds: 9s}}}'
+refuses "a quoted boolean" "pause must be a boolean" "$annotated" -p 'spec: {updateStrategy: {pause: "true"}}'
+refuses "a name for a list" "resize must be a list" "$annotated" -p 'spec: {updateStrategy: {inPlaceUpdateStrategy: {resize: cpu}}}'
+refuses "in a list" "containers[0].image must be a string" "$annotated" \
+    -p 'spec: {hooks: {afterUpdate: {template: {spec: {containers: [{name: a, image: 7}]}}}}}'
+refuses "a fraction" "must be an integer or a string" "$annotated" -p 'spec: {updateStrategy: {maxUnavailable: 0.5}}'
+refuses "a field that the CRD does not type" "all fields of spec.template.spec.nodeSelector" "$annotated" \
+    -p 'spec: {template: {spec: {nodeSelector: {zone: a}}}}' -p 'spec: {template: {spec: {nodeSelector: disk:ssd}}}'
+for value in 2 50%; do
+    is "maxUnavailable: $value" "$value" "$(set_of db | convert -p "spec: {updateStrategy: {maxUnavailable: $value}}" | values maxUnavailable)"
+done
+is "a patched key keeps its place" "1 4 5" "$(set_of db 'labels: {x1: "1", x2: "2", x3: "3"}' |
+    convert -p 'metadata: {labels: {x4: "5", x2: "4", x3: null}}' | values 'x[0-9]')"
 hook='{timeoutSeconds: 9, template: {spec: {containers: [{name: hook, image: "tools:1"}]}}}'
 hooks="hooks: {beforeUpdate: $hook, afterUpdate: $hook, beforeScaleDown: $hook}"
 is "a patch adds hooks" "tools:1 tools:1 tools:1" "$(set_of db | convert -p "spec: {$hooks}" | values image)"
@@ -141,6 +168,20 @@ is "also a second time" "$(set_of db | convert -p "spec: {$hooks}")" \
 refuses "a mistyped hook" "spec.hooks.beforeUpgrade" "$(set_of db)" -p "spec: {hooks: {beforeUpgrade: $hook}}"
 refuses "also in the input" "spec.hooks.beforeUpgrade" "$(set_of db '' "hooks: {beforeUpgrade: $hook}")"
 is "a chart's stray fields" NeoSet "$(set_of db '' 'strategy: {}, updateStrategy: {rollingUpdate: {maxSurge: 1}}' | convert | values kind)"
+
+# Helm 4 discards the stderr of its plugin. script(1) provides a terminal.
+mistyped="'$build/neosetctl' convert -f '$scratch/db.yaml' -p 'spec: {replica: 1}' 2>/dev/null"
+is "an error under Helm 4" 1 "$(HELM_PLUGIN_NAME=neoset script -qc "$mistyped" /dev/null </dev/null | grep -c spec.replica)"
+is "not under another plugin" 0 "$(HELM_PLUGIN_NAME=other script -qc "$mistyped" /dev/null </dev/null | grep -c spec.replica)"
+is "without a terminal" 1 "$(HELM_PLUGIN_NAME=neoset setsid -w sh -c "${mistyped% *}" 2>&1 | grep -c spec.replica)"
+
+labelled() { set_of "$1" "$2" | sed "s/template: {/&metadata: {labels: {app: db, instance: $1}}, /"; } # name metadata
+service() { printf -- '---\n{apiVersion: v1, kind: Service, metadata: {name: %s, %s}, spec: {selector: {app: db, instance: %s}}}\n' "$1" "$2" "$1"; }
+{
+    labelled a '' && service a 'namespace: prod' && labelled b 'namespace: prod' && service b '' && labelled c 'namespace: prod' &&
+        service c 'namespace: prod' && labelled d 'namespace: prod' && service d 'namespace: test' && labelled e ''
+} | convert >/dev/null
+is "each set finds its own Service" "d e" "$(sed -n 's/.*no Service selects the pods of NeoSet \(.\),.*/\1/p' "$scratch/errors" | xargs)"
 
 refuses "a name that no NeoSet may have" "has a dot" "$(set_of a && set_of b.c)"
 refuses "a set without a name" "metadata.name is missing" '{apiVersion: apps/v1, kind: StatefulSet}'

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/convert/convert.h"
 
+#include "base/json_index.h"
+#include "base/yaml.h"
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/other_tools/other_tools.h"
@@ -17,12 +19,8 @@ struct conversion {
     const struct options *options;
     struct manifests manifests;
     cJSON *patches;
-    bool *is_changed; /* for each manifest */
-    struct converted {
-        const char *name, *namespace;
-        const cJSON *object;
-    } * sets; /* borrowed from the manifests */
-    size_t set_count;
+    bool *is_changed;       /* for each manifest */
+    struct json_index sets; /* the converted ones, as "NAME" and as "NAME/NAMESPACE" */
 };
 
 static void conversion_done(struct conversion *conversion)
@@ -30,7 +28,7 @@ static void conversion_done(struct conversion *conversion)
     manifests_done(&conversion->manifests);
     json_delete(conversion->patches);
     free(conversion->is_changed);
-    free(conversion->sets);
+    json_index_done(&conversion->sets);
 }
 
 /* Also for a reference, such as a scaleTargetRef. */
@@ -179,9 +177,10 @@ static int convert_sets(struct conversion *conversion, struct error **err)
         if (r < 0)
             return error_wrap(err, r, "cannot convert %s", text);
         conversion->is_changed[i] = true;
-        APPEND(conversion->sets, conversion->set_count,
-               (struct converted){kube_object_name(manifest->object), kube_object_namespace(manifest->object),
-                                  manifest->object});
+        const char *name = kube_object_name(manifest->object);
+        const char *namespace = kube_object_namespace(manifest->object);
+        json_index_add(&conversion->sets, manifest->object, "%s", name);
+        json_index_add(&conversion->sets, manifest->object, "%s/%s", name, namespace ? namespace : "");
     }
     return 0;
 }
@@ -189,13 +188,11 @@ static int convert_sets(struct conversion *conversion, struct error **err)
 /* A chart may give the namespace in some objects only, so a missing one matches any. */
 static bool is_converted(const struct conversion *conversion, const char *name, const char *namespace)
 {
-    for (size_t i = 0; i < conversion->set_count; i++) {
-        const struct converted *set = &conversion->sets[i];
-        if (str_equal(set->name, name) &&
-            (!set->namespace || !namespace || str_equal(set->namespace, namespace)))
-            return true;
-    }
-    return false;
+    const struct json_index *sets = &conversion->sets;
+    if (!name || !namespace)
+        return name && json_index_find(sets, "%s", name).count > 0;
+    return json_index_find(sets, "%s/%s", name, namespace).count > 0 ||
+           json_index_find(sets, "%s/", name).count > 0;
 }
 
 /* With a mistyped name, the next deployment would create a StatefulSet beside the NeoSet. */
@@ -247,13 +244,18 @@ static void repoint_autoscalers(struct conversion *conversion)
 
 /* --- output --------------------------------------------------------------------------------------------- */
 
-/* Such as Helm's "# Source:" line. */
+/* Such as Helm's "# Source:" line. A comment also ends at a CR or a Unicode line break, so the parser must
+ * confirm that these lines hold nothing else. */
 static size_t leading_comments_length(const char *source)
 {
     const char *at = source;
     while (*at == '#')
         at += strcspn(at, "\n") + 1;
-    return (size_t)(at - source);
+    struct yaml_documents documents = {0};
+    bool has_no_value =
+        yaml_parse(source, (size_t)(at - source), "", &documents, NULL) == 0 && documents.count == 0;
+    yaml_documents_done(&documents);
+    return has_no_value ? (size_t)(at - source) : 0;
 }
 
 static void print(struct buf *text, const struct manifest *manifest, bool is_changed)
@@ -284,12 +286,13 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
         r = check_names(&conversion, err);
     if (r < 0)
         return r;
-    if (conversion.set_count == 0)
+    if (!conversion.sets.entries)
         warn(context, "warning: the input has no StatefulSet to convert");
     repoint_autoscalers(&conversion);
     CLEANUP_OTHER_TOOLS struct other_tools tools = {.manifests = &conversion.manifests};
-    for (size_t i = 0; i < conversion.set_count; i++)
-        other_tools_warn(&tools, conversion.sets[i].object);
+    for (size_t i = 0; i < conversion.manifests.count; i++)
+        if (conversion.is_changed[i] && !autoscaler_target(conversion.manifests.items[i].object))
+            other_tools_warn(&tools, conversion.manifests.items[i].object);
     for (size_t i = 0; r == 0 && i < conversion.manifests.count; i++) {
         print(&out->text, &conversion.manifests.items[i], conversion.is_changed[i]);
         r = out_flush(out, err);

@@ -2,7 +2,9 @@
 #include "cmd/neosetctl/convert/patch.h"
 
 #include "base/documents.h"
+#include "base/json_index.h"
 #include "cli/warnings.h"
+#include "cmd/neosetctl/crd.h"
 #include "env/file.h"
 #include "neoset/model/cache/spec.h"
 
@@ -43,7 +45,8 @@ static int check(const cJSON *patch, const char *name, struct error **err)
             "%s sets %s, which a NeoSet does not have: `kubectl explain neoset.spec --recursive` "
             "lists the fields",
             name, unknown);
-    return 0;
+    int r = ctl_crd_check_patch(patch, err);
+    return r < 0 ? error_wrap(err, r, "%s", name) : 0;
 }
 
 static int add_text(cJSON *patches, const char *text, size_t length, const char *name, struct error **err)
@@ -79,26 +82,56 @@ int convert_patches_read(const struct options *options, cJSON *patches, struct e
     return r == -ERROR_TOO_LARGE ? -ERROR_INVALID : r;
 }
 
-/* The parser has bounded the depth of patch. */
+/* Also guards the fields of a pod that the CRD does not type. */
+static int check_replacement(const cJSON *old, const cJSON *new, const char *path, struct error **err)
+{
+    if (!old || !old->child)
+        return 0;
+    if (cJSON_IsArray(old) && !json_equal(old, new))
+        return error_set(err, ERROR_INVALID,
+                         "the patch would replace the whole list %s: change the list in the chart's values "
+                         "or with Kustomize, before convert",
+                         path);
+    if (cJSON_IsObject(old) && !cJSON_IsObject(new))
+        return error_set(err, ERROR_INVALID,
+                         "the patch would replace all fields of %s with one value: write each field as "
+                         "`key: value`, with a space after the colon",
+                         path);
+    return 0;
+}
+
+/* As json_set_item(), without its search: old is the member of that key, or NULL. */
+static cJSON *set_member(cJSON *object, cJSON *old, const char *key, cJSON *value)
+{
+    ENSURE(cJSON_AddItemToObject(object, key, value));
+    if (old)
+        ENSURE(cJSON_ReplaceItemViaPointer(object, old, cJSON_DetachItemViaPointer(object, value)));
+    return value;
+}
+
+/* The parser has bounded the depth of patch, and made its keys unique. */
 static int merge(cJSON *object, const cJSON *patch, const char *parent, struct error **err)
 {
+    CLEANUP_JSON_INDEX struct json_index members = {0};
     const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, object)
+        json_index_add(&members, member, "%s", member->string);
     cJSON_ArrayForEach (member, patch) {
         const char *key = member->string;
-        const cJSON *old = json_get(object, key);
+        struct json_nodes found = json_index_find(&members, "%s", key);
+        cJSON *old = found.count > 0 ? found.items[0] : NULL;
+        if (cJSON_IsNull(member)) {
+            if (old)
+                json_delete(cJSON_DetachItemViaPointer(object, old));
+            continue;
+        }
         CLEANUP_FREE char *path = xasprintf("%s%s%s", parent, *parent ? "." : "", key);
-        int r = 0;
-        if (cJSON_IsNull(member))
-            json_remove(object, key);
-        else if (cJSON_IsArray(old) && old->child && !json_equal(old, member))
-            r = error_set(err, ERROR_INVALID,
-                          "the patch would replace the whole list %s: change the list in the chart's values "
-                          "or with Kustomize, before convert",
-                          path);
-        else if (cJSON_IsObject(member))
-            r = merge(json_ensure_object(object, key), member, path, err);
-        else
-            json_set_item(object, key, json_copy(member));
+        int r = check_replacement(old, member, path, err);
+        if (r == 0 && cJSON_IsObject(member))
+            r = merge(cJSON_IsObject(old) ? old : set_member(object, old, key, json_new_object()), member,
+                      path, err);
+        else if (r == 0)
+            set_member(object, old, key, json_copy(member));
         if (r < 0)
             return r;
     }

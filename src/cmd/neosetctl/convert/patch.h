@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The patches of `convert`: JSON merge patches (RFC 7386) that cannot replace a list. A replaced list of
- * containers would lose their volume mounts. */
+ * containers would lose their volume mounts. Their types are checked against the CRD. */
 #pragma once
 
 #include "base/json.h"

@@ -16,6 +16,10 @@ cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_
  * A NULL namespace, also in a manifest, matches any. */
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
                                  const char *namespace);
+/* One of those in the set's namespace for which `refers` is true, or NULL. Only the objects whose selector or
+ * targetRef may fit the set are tried. */
+const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
+                              const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set));
 /* A live ConfigMap, which tools owns, or NULL. */
 const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name);
 

@@ -1,10 +1,18 @@
-/* SPDX-License-Identifier: Apache-2.0 */
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * One input may have thousands of sets, so no search here visits all objects. The keys of tools->index:
+ *
+ *     manifests/KIND/NAMESPACE   the manifests; the namespace "" has those without one, and "*" has all
+ *     list/KIND/NAMESPACE        the result of other_tools_objects()
+ *     term/KIND/NAMESPACE/TERM   the items of that list, each under one term that a set must have to match it
+ */
 #include "cmd/neosetctl/other_tools/internal.h"
 
 void other_tools_done(struct other_tools *tools)
 {
     warnings_done(&tools->warnings);
     json_delete(STEAL(tools->cache));
+    json_index_done(&tools->index);
 }
 
 cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
@@ -28,6 +36,25 @@ static bool is_of_kind(const cJSON *object, const struct kube_resource_info *kin
            str_starts_with(version, kind->group);
 }
 
+static void index_manifests(struct other_tools *tools)
+{
+    for (size_t i = 0; tools->manifests && i < tools->manifests->count; i++) {
+        const cJSON *object = tools->manifests->items[i].object;
+        const char *kind = json_str(object, "kind"), *namespace = kube_object_namespace(object);
+        json_index_add(&tools->index, object, "manifests/%s/%s", kind, namespace ? namespace : "");
+        json_index_add(&tools->index, object, "manifests/%s/*", kind);
+    }
+}
+
+static void add_manifests(const struct other_tools *tools, const struct kube_resource_info *kind,
+                          const char *namespace, cJSON *items)
+{
+    struct json_nodes found = json_index_find(&tools->index, "manifests/%s/%s", kind->kind, namespace);
+    for (size_t i = 0; i < found.count; i++)
+        if (is_of_kind(found.items[i], kind))
+            json_append_item(items, json_copy(found.items[i]));
+}
+
 static cJSON *collect(const struct other_tools *tools, const struct kube_resource_info *kind,
                       const char *namespace)
 {
@@ -35,12 +62,9 @@ static cJSON *collect(const struct other_tools *tools, const struct kube_resourc
     if (!live)
         return cJSON_CreateNull();
     cJSON *items = json_new_array();
-    for (size_t i = 0; tools->manifests && i < tools->manifests->count; i++) {
-        const cJSON *object = tools->manifests->items[i].object;
-        const char *own = kube_object_namespace(object);
-        if (is_of_kind(object, kind) && (!own || !namespace || str_equal(own, namespace)))
-            json_append_item(items, json_copy(object));
-    }
+    add_manifests(tools, kind, namespace ? namespace : "*", items);
+    if (namespace)
+        add_manifests(tools, kind, "", items);
     const cJSON *object = NULL;
     cJSON_ArrayForEach (object, live)
         if (!kube_object_find(items, kube_object_name(object)))
@@ -48,14 +72,76 @@ static cJSON *collect(const struct other_tools *tools, const struct kube_resourc
     return items;
 }
 
+static char *place_of(const struct kube_resource_info *kind, const char *namespace)
+{
+    return xasprintf("%s/%s", kind->kind, namespace ? namespace : "");
+}
+
+/* The term is the name of its target, or the label "KEY=VALUE" of its selector that the fewest objects have
+ * so far, or "" if it has neither. */
+static void index_by_term(struct json_index *index, const char *place, const cJSON *object)
+{
+    const cJSON *selector = json_path(object, "spec", "selector", NULL), *label = NULL;
+    const cJSON *labels = json_get(selector, "matchLabels") ? json_get(selector, "matchLabels") : selector;
+    const char *target = json_path_str(object, "spec", "targetRef", "name", NULL);
+    CLEANUP_FREE char *term = xstrdup(target ? target : "");
+    size_t fewest = SIZE_MAX;
+    cJSON_ArrayForEach (label, labels) {
+        if (target || !label->string || !cJSON_IsString(label))
+            continue;
+        CLEANUP_FREE char *pair = xasprintf("%s=%s", label->string, label->valuestring);
+        size_t count = json_index_find(index, "term/%s/%s", place, pair).count;
+        if (count < fewest)
+            str_replace(&term, pair);
+        fewest = MIN(fewest, count);
+    }
+    json_index_add(index, object, "term/%s/%s", place, term);
+}
+
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
                                  const char *namespace)
 {
-    CLEANUP_FREE char *key = xasprintf("%s/%s", kind->kind, namespace ? namespace : "");
-    if (!json_get(tools->cache, key))
-        json_add_item(tools->cache, key, collect(tools, kind, namespace));
-    const cJSON *items = json_get(tools->cache, key);
+    if (!json_get(tools->cache, "lists")) {
+        json_add_array(tools->cache, "lists");
+        index_manifests(tools);
+    }
+    CLEANUP_FREE char *place = place_of(kind, namespace);
+    struct json_nodes known = json_index_find(&tools->index, "list/%s", place);
+    cJSON *items = known.count > 0 ? known.items[0] : collect(tools, kind, namespace), *object = NULL;
+    if (known.count == 0) {
+        json_append_item(json_get(tools->cache, "lists"), items);
+        json_index_add(&tools->index, items, "list/%s", place);
+        cJSON_ArrayForEach (object, items)
+            index_by_term(&tools->index, place, object);
+    }
     return cJSON_IsArray(items) ? items : NULL;
+}
+
+static const cJSON *first_referring(struct json_nodes objects, const cJSON *set,
+                                    bool (*refers)(const cJSON *object, const cJSON *set))
+{
+    for (size_t i = 0; i < objects.count; i++)
+        if (refers(objects.items[i], set))
+            return objects.items[i];
+    return NULL;
+}
+
+const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
+                              const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set))
+{
+    if (!other_tools_objects(tools, kind, kube_object_namespace(set)))
+        return NULL;
+    const struct json_index *index = &tools->index;
+    CLEANUP_FREE char *place = place_of(kind, kube_object_namespace(set));
+    const cJSON *label = NULL;
+    const cJSON *found =
+        first_referring(json_index_find(index, "term/%s/%s", place, kube_object_name(set)), set, refers);
+    cJSON_ArrayForEach (label, json_path(set, "spec", "template", "metadata", "labels", NULL))
+        if (!found && label->string && cJSON_IsString(label))
+            found = first_referring(
+                json_index_find(index, "term/%s/%s=%s", place, label->string, label->valuestring), set,
+                refers);
+    return found ? found : first_referring(json_index_find(index, "term/%s/", place), set, refers);
 }
 
 const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name)

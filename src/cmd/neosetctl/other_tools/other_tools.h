@@ -5,6 +5,7 @@
  * read that fails drops the warning that needs it. */
 #pragma once
 
+#include "base/json_index.h"
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/server.h"
 
@@ -14,6 +15,7 @@ struct other_tools {
     const struct manifests *manifests; /* borrowed; or NULL */
     struct warnings warnings;
     cJSON *cache;
+    struct json_index index; /* of the manifests and the cached lists; see objects.c */
 };
 void other_tools_done(struct other_tools *tools);
 #define CLEANUP_OTHER_TOOLS __attribute__((cleanup(other_tools_done)))

@@ -38,8 +38,8 @@ static const char *reloader_annotation(const cJSON *object)
 {
     const cJSON *annotation = NULL;
     cJSON_ArrayForEach (annotation, json_path(object, "metadata", "annotations", NULL)) {
-        const char *key = annotation->string, *value = kube_object_annotation(object, key);
-        if (value && !str_equal(value, "false") && strstr(key, "reloader.stakater.com/") &&
+        const char *key = annotation->string, *value = cJSON_GetStringValue(annotation);
+        if (key && value && !str_equal(value, "false") && strstr(key, "reloader.stakater.com/") &&
             (str_ends_with(key, "/auto") || str_ends_with(key, "/search") || str_ends_with(key, "/reload")))
             return key;
     }
@@ -125,37 +125,30 @@ static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
     const cJSON *target = json_path(autoscaler, "spec", "targetRef", NULL);
     const char *kind = json_str(target, "kind");
     const char *mode = json_path_str(autoscaler, "spec", "updatePolicy", "updateMode", NULL);
-    return (str_equal(kind, "NeoSet") || str_equal(kind, "StatefulSet")) &&
+    return kube_object_name(autoscaler) && (str_equal(kind, "NeoSet") || str_equal(kind, "StatefulSet")) &&
            str_equal(json_str(target, "name"), kube_object_name(set)) && !str_equal(mode, "Off") &&
            !str_equal(mode, "Initial");
 }
 
-static bool lacks_budget(struct other_tools *tools, const cJSON *set)
+static bool budget_selects(const cJSON *budget, const cJSON *set)
 {
-    const cJSON *budgets =
-        other_tools_objects(tools, kube_resource_info(KUBE_BUDGET), kube_object_namespace(set));
-    const cJSON *budget = NULL;
-    cJSON_ArrayForEach (budget, budgets) {
-        const cJSON *selector = json_path(budget, "spec", "selector", NULL);
-        CLEANUP_FREE char *text = cJSON_IsObject(selector) ? selector_print(selector) : NULL;
-        /* An empty selector selects every pod. */
-        if (str_equal(text, "") || selector_matches(selector, pod_labels(set)))
-            return false;
-    }
-    return budgets != NULL;
+    const cJSON *selector = json_path(budget, "spec", "selector", NULL);
+    CLEANUP_FREE char *text = cJSON_IsObject(selector) ? selector_print(selector) : NULL;
+    /* An empty selector selects every pod. */
+    return str_equal(text, "") || selector_matches(selector, pod_labels(set));
 }
 
 static char *check_vertical_autoscaler(struct other_tools *tools, const cJSON *set)
 {
-    if (!may_have_several_pods(set))
+    const struct kube_resource_info *budgets = kube_resource_info(KUBE_BUDGET);
+    const cJSON *autoscaler = may_have_several_pods(set)
+                                  ? other_tools_find(tools, &vertical_autoscalers, set, evicts_pods_of)
+                                  : NULL;
+    if (!autoscaler || !other_tools_objects(tools, budgets, kube_object_namespace(set)) ||
+        other_tools_find(tools, budgets, set, budget_selects))
         return NULL;
-    const cJSON *all = other_tools_objects(tools, &vertical_autoscalers, kube_object_namespace(set));
-    const cJSON *autoscaler = NULL;
-    cJSON_ArrayForEach (autoscaler, all)
-        if (kube_object_name(autoscaler) && evicts_pods_of(autoscaler, set) && lacks_budget(tools, set))
-            return xasprintf("VerticalPodAutoscaler %s may evict all pods of NeoSet %s at once",
-                             kube_object_name(autoscaler), kube_object_name(set));
-    return NULL;
+    return xasprintf("VerticalPodAutoscaler %s may evict all pods of NeoSet %s at once",
+                     kube_object_name(autoscaler), kube_object_name(set));
 }
 
 static char *check_folded_values(struct other_tools *tools, const cJSON *set)
@@ -222,13 +215,10 @@ static char *check_spreading(struct other_tools *tools, const cJSON *set)
     if (!may_have_several_pods(set) || has_members(json_get(pod, "topologySpreadConstraints")) ||
         has_members(json_path(pod, "affinity", "podAntiAffinity", NULL)))
         return NULL;
-    const cJSON *all = other_tools_objects(tools, &services, kube_object_namespace(set)), *service = NULL;
+    const cJSON *all = other_tools_objects(tools, &services, kube_object_namespace(set));
     /* Manifests without any Service may be only a part of the application. */
-    if (!all || (!tools->server && !all->child))
+    if (!all || (!tools->server && !all->child) || other_tools_find(tools, &services, set, service_selects))
         return NULL;
-    cJSON_ArrayForEach (service, all)
-        if (service_selects(service, set))
-            return NULL;
     return xasprintf(
         "no Service selects the pods of NeoSet %s, so the scheduler may put them all on one node",
         kube_object_name(set));
