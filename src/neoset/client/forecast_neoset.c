@@ -323,6 +323,18 @@ static struct pod_change classify_templates(struct updates *updates)
                                                       .diff = current ? &updates->diff : NULL});
 }
 
+/* Then the pod could be kept only with keepInitResults, which would leave it with outdated files. */
+static bool must_rerun_init(const struct plan *plan, const struct template_diff *patch)
+{
+    for (size_t i = 0; i < patch->image_count; i++) {
+        const char *name = patch->images[i].container;
+        if (patch->images[i].role == ROLE_INIT && !in_place_keeps_init(&plan->spec->in_place, name) &&
+            template_init_may_write_config(patch->to, name))
+            return true;
+    }
+    return false;
+}
+
 /* False if the update is refused. */
 static bool add_update(struct updates *updates, const struct slot *slot)
 {
@@ -340,7 +352,8 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     struct forecast_row *row = add_change(updates->forecast, name, change);
     if (slot_is_live(slot) && change->method != CHANGE_NONE && change->method != CHANGE_RECREATE)
         note_injected(slot, row);
-    if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE)
+    if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE &&
+        !must_rerun_init(plan, &change->patch))
         row->hint = plan_advice(plan, like);
     bool takes_room = change->method > CHANGE_METADATA || change->leaves_service;
     CLEANUP_FREE char *lost_node = node_obstacle(plan, slot, takes_room);

@@ -106,6 +106,18 @@ write PATCH merge-patch+json $pdb '{"spec": {"selector": {"matchExpressions":
     [{"key": "apps.kubernetes.io/pod-index", "operator": "NotIn", "values": ["0"]}]}}}'
 is "a PDB that leaves the last pod out" "db-4|db-3|db-2|db-1|db-0: * does not select *|" "$(waits "$guarded")"
 
+with_init() { # name mounts
+    local set=".metadata.name = \"$1\" | .spec.replicas = 1 | (.spec.selector.matchLabels, .spec.template.metadata.labels).app = \"$1\" |
+        pod.volumes = [{name: \"config\", configMap: {name: \"db\"}}, {name: \"shared\", emptyDir: {}}] |
+        pod.initContainers[0].volumeMounts = ($2 | map(.mountPath = \"/\" + .name))"
+    manifest "$set" | "$build/neosetctl" apply -f - >/dev/null
+    "$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/said"
+    first "$set"' | pod.initContainers[0].image = "db:2"'
+}
+is "an init container that writes configuration is not kept" "recreate: *image changes; canary" "$(with_init a '[{name: "config"}, {name: "data"}]')"
+is "nor one that fills an emptyDir" "recreate: *image changes; canary" "$(with_init b '[{name: "shared"}]')"
+is "but one that only reads it" "recreate: * => keepInitResults: *" "$(with_init c '[{name: "data"}, {name: "shared", readOnly: true}]')"
+
 is "the table" "OBJECT     BATCH  TARGET  ACTION   WHY                         DOWN
 neoset/db      1  db-4    restart  image db:1 -> db:2; canary  unknown
 *" "$(plan v2 --journal "$scratch/journal.db")"

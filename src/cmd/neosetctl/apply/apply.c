@@ -450,6 +450,7 @@ void apply_done(struct apply *apply)
         json_delete(apply->items[i].tried_on);
         json_delete(apply->items[i].tool);
         free(apply->items[i].problem);
+        free(apply->items[i].rejection);
     }
     free(apply->items);
     json_delete(apply->groups);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply/internal.h"
+#include "cmd/neosetctl/crd.h"
 #include "cmd/neosetctl/managers.h"
 #include "kube/object.h"
 #include "kube/response.h"
@@ -106,6 +107,12 @@ bool apply_is_about_the_object(const struct kube_answer *answer)
             kube_answer_is_unreadable(answer));
 }
 
+char *apply_rejection_summary(const struct kube_answer *answer)
+{
+    CLEANUP_FREE char *rules = ctl_crd_rule_messages(answer->body);
+    return xasprintf("%s%s", answer->summary, rules);
+}
+
 bool apply_lacks_permission(const struct kube_answer *answer)
 {
     return answer->http == 403 && strstr(answer->message, " is forbidden: User \"") &&
@@ -206,7 +213,8 @@ static void tried(void *context, const struct kube_answer *answer)
     } else if (says_immutable(item, answer)) {
         item->result = APPLY_GROWS;
     } else if (apply_is_about_the_object(answer)) {
-        refuse(item, is_plan ? xstrdup(answer->summary) : refusal_text(item, answer));
+        refuse(item, is_plan ? apply_rejection_summary(answer) : refusal_text(item, answer));
+        str_replace(&item->rejection, is_plan ? answer->message : NULL);
     } else {
         give_up(trial, answer);
         return;

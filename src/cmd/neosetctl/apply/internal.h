@@ -32,6 +32,7 @@ struct apply_item {
     cJSON *tried_on; /* what apply_step_make() needs of the object that the dry run saw; NULL: not found */
     cJSON *tool;     /* managers_other_tool() before the first write, or NULL */
     char *problem;   /* the message that says why it is refused */
+    char *rejection; /* for a plan: the API server's own message, which may quote values */
     bool is_written;
     bool is_unchecked; /* for a plan: the user may not dry-run it, or even read it */
 };
@@ -79,6 +80,8 @@ int apply_try_one(struct apply *apply, struct apply_item *item, struct error **e
 
 /* The API server refused this request, and not every request. */
 bool apply_is_about_the_object(const struct kube_answer *answer);
+/* Why it was refused, without any value of the object. The caller frees it. */
+char *apply_rejection_summary(const struct kube_answer *answer);
 /* RBAC refused it, and not admission or a quota. */
 bool apply_lacks_permission(const struct kube_answer *answer);
 

@@ -18,30 +18,57 @@ static void keep(cJSON *object, const cJSON *live, const char *key)
         json_set_item(object, key, json_copy(json_get(live, key)));
 }
 
-/* The spec fields of the tools that deploy the object. Every full manifest has the selector. */
+/* For an entry of managedFields. Every full manifest has the selector. */
+static bool is_deployment_tool(const cJSON *entry)
+{
+    return json_path(entry, "fieldsV1", "f:spec", "f:selector", NULL) != NULL;
+}
+
+/* The spec fields of the tools that deploy the object. */
 static cJSON *deployed_fields(const cJSON *live)
 {
     cJSON *fields = json_new_object();
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
-        if (json_path(entry, "fieldsV1", "f:spec", "f:selector", NULL))
+        if (is_deployment_tool(entry))
             kube_fields_add(fields, json_path(entry, "fieldsV1", "f:spec", NULL));
     return fields;
 }
 
-/* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. */
-static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed, const char *key)
+/* Client-side kubectl and Helm 3 send a merge patch, in which a dropped object is null. */
+static bool is_deployed_client_side(const cJSON *live)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
+        if (is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"))
+            return false;
+    return true;
+}
+
+/* A client-side tool also owns the defaults, which its manifest never had. */
+static bool has_default(const char *key)
+{
+    return str_equal(key, "updateStrategy") || str_equal(key, "inPlaceUpdateStrategy") ||
+           str_equal(key, "rollingUpdate");
+}
+
+/* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. If the manifest
+ * drops a whole object, such as a hook, only a server-side apply keeps other managers' fields in it. */
+static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed, const char *key,
+                         bool is_client_side)
 {
     CLEANUP_FREE char *field = xasprintf("f:%s", key);
     const cJSON *own = json_get(deployed, field), *value = json_get(live, key), *member = NULL;
     bool is_omitted = !is_given(object, key);
+    if (own && is_omitted && is_client_side && !has_default(key))
+        return;
     if (!own && is_omitted) {
         keep(object, live, key);
     } else if (cJSON_IsObject(value) && (!own || own->child) &&
                (is_omitted || cJSON_IsObject(json_get(object, key)))) {
         cJSON *merged = json_ensure_object(object, key);
         cJSON_ArrayForEach (member, value)
-            keep_foreign(merged, value, own, member->string);
+            keep_foreign(merged, value, own, member->string, is_client_side);
         if (is_omitted && !merged->child)
             json_remove(object, key);
     }
@@ -85,10 +112,9 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
     add_metadata(object, manifest, "annotations");
     CLEANUP_JSON cJSON *deployed = deployed_fields(live);
     keep(spec, old, "replicas");
-    keep_foreign(spec, old, deployed, "updateStrategy");
-    keep_foreign(spec, old, deployed, "hooks");
-    keep_foreign(spec, old, deployed, "newVolumesMayBeSmaller");
-    keep_foreign(spec, old, deployed, "paused");
+    static const char *const shared[] = {"updateStrategy", "hooks", "newVolumesMayBeSmaller", "paused"};
+    for (size_t i = 0; i < ARRAY_SIZE(shared); i++)
+        keep_foreign(spec, old, deployed, shared[i], is_deployed_client_side(live));
     keep_template_metadata(spec, live, deployed, "labels");
     keep_template_metadata(spec, live, deployed, "annotations");
     if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))

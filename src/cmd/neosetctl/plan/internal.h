@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Shared by the files of `neosetctl plan`. plan.c reads the manifests and prints the rows, workload.c asks
- * the API server about a workload, deployed.c merges a manifest with the live object, and
- * downtime.c reads the journal. */
+ * the API server about a workload, deployed.c merges a manifest with the live object, prerequisites.c finds
+ * the rejections that the deployment may lift, and downtime.c reads the journal. */
 #pragma once
 
 #include "cmd/neosetctl/apply/internal.h"
@@ -21,6 +21,16 @@ int plan_workload(struct plan_shared *shared, const struct apply_item *item, str
 /* For a Deployment or DaemonSet that exists and has had its dry run. Adds rows only if its pods change. */
 int plan_deployment(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                     struct error **err);
+
+/* Of a dry run for an item, or for one of its pods or PVCs. */
+struct rejection {
+    const struct apply_item *item;
+    enum kube_resource resource; /* of the dry run */
+    const char *message;
+    const char *storage_class; /* of the PVC; NULL: unknown */
+};
+/* True, with a warning, if another object of the deployment may lift the rejection. */
+bool plan_awaits_prerequisite(struct plan_shared *shared, const struct rejection *rejection);
 
 /* The live object after the manifest is deployed, without the API server's defaults. The caller frees it. */
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live);

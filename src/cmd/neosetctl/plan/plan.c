@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/time_text.h"
 #include "cmd/neosetctl/plan/internal.h"
+#include "volume/decide/decide.h"
 
 /* Bounds the checks of one StatefulSet's resize. */
 #define LIMIT_US (300 * US_PER_S)
@@ -91,6 +92,13 @@ static bool may_roll_out(const struct apply_item *item)
            (str_equal(info->kind, "Deployment") || str_equal(info->kind, "DaemonSet"));
 }
 
+static bool awaits_prerequisite(struct plan_shared *shared, const struct apply_item *item)
+{
+    struct rejection rejection = {item, item->resource, item->rejection,
+                                  volume_class_of(item->manifest->object)};
+    return item->rejection && plan_awaits_prerequisite(shared, &rejection);
+}
+
 static void add_other_kind(const struct apply_item *item, struct forecast *forecast)
 {
     forecast->is_unchecked |= item->is_unchecked || item->is_untried;
@@ -114,6 +122,13 @@ static int plan_all(struct apply *apply, struct audit *journals, struct planned 
         if (is_workload(&apply->items[i]))
             apply->items[i].result = APPLY_CHANGED; /* so that it gets no server-side apply */
     int r = apply_try_all(apply, err);
+    for (size_t i = 0; r == 0 && i < apply->count; i++) {
+        struct apply_item *item = &apply->items[i];
+        if (awaits_prerequisite(&shared, item)) {
+            item->result = item->tried_on ? APPLY_CHANGED : APPLY_CREATED;
+            item->is_unchecked = true;
+        }
+    }
     for (size_t i = 0; r == 0 && i < apply->count; i++) {
         const struct apply_item *item = &apply->items[i];
         if (!is_workload(item)) {
@@ -195,12 +210,12 @@ static void show_hints(struct out *out, const struct planned *planned)
         const char *hint = planned->forecast.rows[i].hint;
         if (!hint || str_equal(hint, last))
             continue;
-        CLEANUP_FREE char *line = xasprintf(
-            "%s would keep its pods with spec.updateStrategy.inPlaceUpdateStrategy: {%s}%s", planned->object,
-            hint,
-            strstr(hint, "keepInitResults")
-                ? ". Those init containers would not run again: list none that copies or installs files"
-                : "");
+        CLEANUP_FREE char *line =
+            xasprintf("%s would keep its pods with spec.updateStrategy.inPlaceUpdateStrategy: {%s}%s",
+                      planned->object, hint,
+                      strstr(hint, "keepInitResults") ? ". Those init containers would not run again: list "
+                                                        "none that writes configuration or installs files"
+                                                      : "");
         out_say(out, line);
         last = hint;
     }

@@ -20,7 +20,7 @@ struct workload {
     const struct apply_item *item;
     const cJSON *manifest;
     struct forecast *forecast;
-    cJSON *lists;
+    struct plan_shared *shared;
     cJSON *live;   /* or NULL */
     cJSON *object; /* as it would be stored */
     cJSON *pods;
@@ -70,9 +70,9 @@ static cJSON *list(struct workload *workload, enum kube_resource resource, const
 static const cJSON *list_once(struct workload *workload, enum kube_resource resource)
 {
     CLEANUP_FREE char *key = xasprintf("%s/%s", workload->item->namespace, kube_resource_id(resource));
-    cJSON *items = json_get(workload->lists, key);
+    cJSON *items = json_get(workload->shared->lists, key);
     if (!items && (items = list(workload, resource, NULL)) != NULL)
-        json_add_item(workload->lists, key, items);
+        json_add_item(workload->shared->lists, key, items);
     return items;
 }
 
@@ -112,35 +112,16 @@ static struct budget *read_budget(struct workload *workload)
 
 /* --- dry runs ------------------------------------------------------------------------------------------- */
 
-/* The deployment changes what admission allows in the pod's namespace, and a dry run meets the old rules. */
-static bool changes_rules(const struct apply_item *item, const char *namespace, const char *rejection)
+static bool awaits_prerequisite(const struct workload *workload, const struct unjournaled_request *request,
+                                const struct kube_answer *answer)
 {
-    const char *kind = json_str(item->manifest->object, "kind");
-    if (item->result != APPLY_CHANGED)
-        return false;
-    if (str_equal(kind, "Namespace"))
-        return str_equal(item->name, namespace) && strstr(rejection, "violates PodSecurity");
-    return str_equal(kind, "ResourceQuota") && str_equal(item->namespace, namespace) &&
-           strstr(rejection, " quota: ");
-}
-
-/* The pod needs an object that the same deployment creates or changes first. */
-static bool awaits_object(const struct workload *workload, const cJSON *pod, const char *rejection)
-{
-    static const char *const references[][2] = {{"ServiceAccount", "serviceAccountName"},
-                                                {"ServiceAccount", "serviceAccount"},
-                                                {"PriorityClass", "priorityClassName"},
-                                                {"RuntimeClass", "runtimeClassName"}};
-    for (size_t i = 0; i < workload->apply->count; i++) {
-        const struct apply_item *item = &workload->apply->items[i];
-        if (changes_rules(item, workload->item->namespace, rejection))
-            return true;
-        for (size_t k = 0; item->result == APPLY_CREATED && k < ARRAY_SIZE(references); k++)
-            if (str_equal(json_str(item->manifest->object, "kind"), references[k][0]) &&
-                str_equal(item->name, json_path_str(pod, "spec", references[k][1], NULL)))
-                return true;
-    }
-    return false;
+    const cJSON *claim =
+        request->resource == KUBE_CLAIM ? kube_object_find(workload->input.claims, request->name) : NULL;
+    struct rejection rejection = {workload->item, request->resource, answer->message,
+                                  claim ? volume_class_of(claim) : NULL};
+    /* A pod's name is checked after admission. */
+    return answer->outcome != KUBE_OK && answer->http != 409 &&
+           plan_awaits_prerequisite(workload->shared, &rejection);
 }
 
 struct question {
@@ -161,8 +142,7 @@ static void answered(void *context, const struct kube_answer *answer)
             "the dry run of a %s for %s", kube_resource_info(request->resource)->kind, workload->item->name);
         CLEANUP_FREE char *sentence = kube_answer_sentence(answer, what);
         fail(workload, sentence);
-    } else if (!apply_lacks_permission(answer) &&
-               !(answer->http == 403 && awaits_object(workload, request->body, answer->message))) {
+    } else if (!apply_lacks_permission(answer) && !awaits_prerequisite(workload, request, answer)) {
         question->is_answered = true;
         question->done(question->context, answer);
     }
@@ -210,11 +190,12 @@ static void add_rejection(struct forecast *forecast, const struct kube_answer *a
     bool is_undecoded = kube_answer_has_cause_field(answer, "patch");
     const char *unknown = is_undecoded ? after_last(answer->message, ": strict decoding error: ") : NULL;
     const char *mistyped = is_undecoded ? after_last(answer->message, " into Go struct field ") : NULL;
+    CLEANUP_FREE char *summary = apply_rejection_summary(answer);
     if (unknown || mistyped)
         forecast_add(forecast, FORECAST_REFUSED, NULL, "%s%.200s",
                      unknown ? "" : "a value of the wrong type for ", unknown ? unknown : mistyped);
     else
-        forecast_add(forecast, FORECAST_REFUSED, NULL, "%s", answer->summary);
+        forecast_add(forecast, FORECAST_REFUSED, NULL, "%s", summary);
 }
 
 static void object_answered(void *context, const struct kube_answer *answer)
@@ -289,8 +270,18 @@ static void check_object(struct workload *workload)
 
 /* --- a StatefulSet's volumes ---------------------------------------------------------------------------- */
 
+static bool resize_awaits_prerequisite(const struct workload *workload, const struct volume_items *claims,
+                                       const char *message)
+{
+    for (size_t i = 0; i < claims->count; i++)
+        if (plan_awaits_prerequisite(workload->shared, &(struct rejection){workload->item, KUBE_CLAIM,
+                                                                           message, claims->items[i].class}))
+            return true;
+    return false;
+}
+
 /* The dry runs of `resize plan`. False, with a row, if one fails. */
-static bool check_resize(struct workload *workload)
+static bool check_resize(struct workload *workload, const struct volume_items *claims)
 {
     CLEANUP_JSON cJSON *desired = json_copy(workload->manifest);
     /* The rest of the spec has had its dry run. */
@@ -310,14 +301,16 @@ static bool check_resize(struct workload *workload)
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_converge_check(&resize, &own);
     out_done(&unused);
-    if (r == -ERROR_REFUSED || r == -ERROR_INVALID) {
+    /* For a resize, a PVC that a quota or LimitRange rejects is a failure. */
+    bool is_rejected = r == -ERROR_FAILED && strstr(error_text(own), ": 403 Forbidden");
+    if (r == -ERROR_FORBIDDEN || (r < 0 && resize_awaits_prerequisite(workload, claims, error_text(own)))) {
+        workload->forecast->is_unchecked = true;
+    } else if (r == -ERROR_REFUSED || r == -ERROR_INVALID || is_rejected) {
         forecast_add(workload->forecast, FORECAST_REFUSED, NULL, "%s", error_text(own));
         return false;
-    }
-    if (r == -ERROR_FORBIDDEN)
-        workload->forecast->is_unchecked = true;
-    else if (r < 0)
+    } else if (r < 0) {
         fail(workload, error_text(own));
+    }
     return true;
 }
 
@@ -347,7 +340,8 @@ static void add_statefulset_volumes(struct workload *workload)
     }
     if (decision.refused.count > 0)
         add_volume_refusal(workload->forecast, &decision);
-    if (decision.outcome != VOLUME_GROW || (workload->input.dry_run && !check_resize(workload)))
+    if (decision.outcome != VOLUME_GROW ||
+        (workload->input.dry_run && !check_resize(workload, &decision.claims)))
         return;
     const struct volume_items *items = decision.claims.count > 0 ? &decision.claims : &decision.grown;
     struct forecast_row *row = NULL;
@@ -471,7 +465,7 @@ static void workload_begin(struct workload *workload, struct plan_shared *shared
                                   .item = item,
                                   .manifest = item->manifest->object,
                                   .forecast = forecast,
-                                  .lists = shared->lists,
+                                  .shared = shared,
                                   .input.context = workload,
                                   .err = err};
     workload->live = get(workload, item->resource, true);

@@ -283,6 +283,20 @@ const char *template_init_reading_config(const cJSON *template)
     return NULL;
 }
 
+bool template_init_may_write_config(const cJSON *template, const char *name)
+{
+    const cJSON *volumes = json_path(template, "spec", "volumes", NULL), *mount = NULL;
+    const cJSON *container =
+        object_find_item(json_path(template, "spec", "initContainers", NULL), "name", name);
+    cJSON_ArrayForEach (mount, json_get(container, "volumeMounts")) {
+        const cJSON *volume = object_find_item(volumes, "name", json_str(mount, "name"));
+        if (!json_bool_or(mount, "readOnly", false) && !is_config_volume(volume) &&
+            (json_get(volume, "emptyDir") || reads_config(container, volumes)))
+            return true;
+    }
+    return false;
+}
+
 void template_diff_done(struct template_diff *diff)
 {
     for (size_t i = 0; i < diff->image_count; i++) {

@@ -43,6 +43,9 @@ const char *template_diff_field(const struct template_diff *diff);
 bool template_is_checksum(const char *annotation);
 /* The name of an ordinary init container that mounts or reads a ConfigMap or Secret, or NULL. */
 const char *template_init_reading_config(const cJSON *template);
+/* The init container may write configuration or programs for the others: it can write to an emptyDir, or it
+ * reads a ConfigMap or Secret and can write to any volume. */
+bool template_init_may_write_config(const cJSON *template, const char *name);
 /* Whether a container or init container of the template, which is compact JSON, uses the volume. */
 bool template_mounts(const char *template_text, const char *volume);
 /* The path of the first field that differs, or NULL. The caller frees it. */
