@@ -250,7 +250,7 @@ quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded 
 	@$(BUILD)/quantity $(or $(TSV),tests/volume/quantity.tsv)
 
 .PHONY: lint
-lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck, shellcheck, ESLint and tsc
+lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck, shellcheck, flake8, ESLint and tsc
 	$(call with_deps,lint,lint-now)
 lint-now: $(GENERATED)
 	@tools/lint/all
