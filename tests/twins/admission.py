@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Admission policies that refuse a named pod, or make it crash as a damaged volume would.
+
+The marks are annotations of the namespace, because a policy sees a change of a ConfigMap parameter unreliably."""
+from observed import BEHAVIOUR
+
+POLICIES = "/apis/admissionregistration.k8s.io/v1"
+MARK = 'namespaceObject.metadata.?annotations[?object.metadata.?name.orValue("")].orValue("")'
+CRASH_PATCH = f'JSONPatch{{op: "add", path: "/metadata/annotations/{BEHAVIOUR.replace("/", "~1")}", value: "crash"}}'
+
+
+def install_policies(api):
+    def install(kind, policy, binding):
+        pods = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
+        metadata = {"name": "twins"}
+        api.call("POST", f"{POLICIES}/{kind}admissionpolicies",
+                 {"metadata": metadata, "spec": {"matchConstraints": {"resourceRules": [pods]}, **policy}})
+        api.call("POST", f"{POLICIES}/{kind}admissionpolicybindings",
+                 {"metadata": metadata, "spec": {"policyName": "twins", **binding}})
+
+    refusal = {"expression": f'{MARK} != "refuse"', "reason": "Forbidden", "message": "no room"}
+    install("validating", {"validations": [refusal]}, {"validationActions": ["Deny"]})
+    crash = {"patchType": "JSONPatch", "jsonPatch": {"expression": f'{MARK} == "crash" ? [{CRASH_PATCH}] : []'}}
+    install("mutating", {"mutations": [crash], "reinvocationPolicy": "Never"}, {})
+
+
+def mark_pod(namespace, name, mark):
+    """Sets the mark "refuse" or "crash", or removes it with None. Returns once a dry run shows the effect."""
+    stand_in = f"{name}-dry-run"
+    namespace.api.call("PATCH", namespace.path, {"metadata": {"annotations": {name: mark, stand_in: mark}}})
+    pod = {"metadata": {"name": stand_in, "annotations": {"note": ""}},
+           "spec": {"containers": [{"name": "db", "image": "db"}]}}
+
+    def mark_in_force():
+        response = namespace.api.call("POST", f"{namespace.path}/pods?dryRun=All", pod, allow=(403,))
+        return "refuse" if response.get("code") == 403 else response["metadata"]["annotations"].get(BEHAVIOUR)
+
+    namespace.wait_for(f"admission to follow the mark of {name}", lambda: mark_in_force() == mark)

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The intended differences: the rows of "Differences from a StatefulSet" in deploy/docs/migrating.md, in their order.
+
+A row's function says whether it explains a finding. A row that twins cannot show has None, and explains nothing."""
+from compare import Harm
+
+
+def scale_down_does_not_wait(comparison, finding):
+    old, new, settings = comparison.statefulset.after, comparison.neoset.after, comparison.settings
+    if settings.policy != "OrderedReady":
+        return False
+    is_rightly_removed = {ordinal for ordinal in old.live - new.live - settings.desired
+                          if not new.broken or old.pods[ordinal].uid in comparison.removed_early}
+    if finding.harm is Harm.FEWER_READY:
+        still_missing = {ordinal for ordinal in old.ready - new.ready if old.pods[ordinal].uid in comparison.removed_early}
+        return len(new.ready) >= len(old.ready - is_rightly_removed - still_missing)
+    if finding.harm is Harm.LOST_CLAIM and settings.whenScaled != "Delete":
+        return False
+    return finding.harm in (Harm.LOST_POD, Harm.LOST_CLAIM, Harm.EXTRA_STOP) and finding.ordinal in is_rightly_removed
+
+
+def new_pod_starts_on_current_revision(comparison, finding):
+    """Its update is then one more stop. And where a StatefulSet halts at a new pod that fails, the canary fails instead."""
+    old, new, ordinal = comparison.statefulset, comparison.neoset, finding.ordinal
+    if finding.harm is not Harm.EXTRA_STOP or ordinal not in new.after.updated:
+        return False
+    if any(run.began_outdated for run in new.stopped_runs(ordinal)):
+        return comparison.extra_stops(ordinal) == 1
+    is_spared = any(run.began_outdated for other in old.after.broken & old.after.updated for run in new.new_runs(other))
+    stopped = new.stopped_runs(ordinal)
+    return is_spared and len(stopped) == 1 and stopped[0].template != comparison.settings.template
+
+
+def fix_reaches_failing_pods(comparison, finding):
+    """Where the StatefulSet is stuck, each template that is due may stop a pod of another template once."""
+    old, new, ordinal = comparison.statefulset, comparison.neoset, finding.ordinal
+    if finding.harm is not Harm.EXTRA_STOP or not old.after.broken or ordinal not in new.after.live:
+        return False
+    if not old.before.broken and len(comparison.history) == 1:
+        return False  # nothing had failed when the template came
+    due = {settings.template for settings in comparison.history if ordinal in settings.due}
+    reached = {run.template for run in new.new_runs(ordinal)} | {new.after.pods[ordinal].template}
+    had = {view.pods[ordinal].template for view in (old.after, new.before) if ordinal in view.pods}
+    return comparison.extra_stops(ordinal) <= len(due & reached - had)
+
+
+def annotation_restarts_nothing(comparison, finding):
+    if finding.harm is not Harm.NOT_UPDATED or all(settings.strategy != "unset" for settings in comparison.history):
+        return False
+    return comparison.neoset.after.pods[finding.ordinal].template.program == comparison.settings.template.program
+
+
+def broken_pod_holds_healthy_ones(comparison, finding):
+    new = comparison.neoset.after
+    return (finding.harm is Harm.NOT_UPDATED and comparison.settings.policy == "Parallel"
+            and finding.ordinal in new.ready and bool(new.broken) and not new.reports_success)
+
+
+SCALE_DOWN = "A scale-down under `OrderedReady` waits only for the pods that stay."
+NEW_POD = "During a rollout, a new pod starts on the current revision."
+FIX = "A fix reaches failing pods where a StatefulSet is stuck, and without a prefetch."
+ANNOTATION = "Under `InPlace`, a changed annotation restarts nothing."
+BROKEN_POD = "Under `Parallel`, one broken pod holds the update of healthy ones."
+
+DIFFERENCES = {
+    NEW_POD: new_pod_starts_on_current_revision,
+    FIX: fix_reaches_failing_pods,
+    BROKEN_POD: broken_pod_holds_healthy_ones,
+    SCALE_DOWN: scale_down_does_not_wait,
+    ANNOTATION: annotation_restarts_nothing,
+    "Labels that an application sets on its pod outlive an update in place.": None,
+    "An injected mesh proxy keeps its version in an update in place.": None,
+    "`minReadySeconds` counts on the controller's clock.": None,
+    "Owner references on PVCs set neither `controller` nor `blockOwnerDeletion`.": None,
+    "`kubectl rollout`, `set image`, `logs`, `exec` and `port-forward` do not take the kind.": None,
+}
+
+
+def explain(comparison, finding):
+    """Returns the row that explains the finding, or None for a fault."""
+    return next((row for row, explains in DIFFERENCES.items() if explains and explains(comparison, finding)), None)

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One StatefulSet or NeoSet: its manifest, and the edits and mishaps that a step applies to it."""
+import time
+
+from admission import mark_pod
+from observed import BEHAVIOUR, Observed
+
+API_VERSIONS = {"StatefulSet": "apps/v1", "NeoSet": "apps.neo.io/v1alpha1"}
+ENDS_IN_A_ROW = 4
+
+
+def editable_spec(kind, name, settings):
+    strategy = {}
+    if settings.strategy != "unset":
+        rolling_update = {"partition": settings.partition} if settings.strategy == "RollingUpdate" else None
+        strategy = {"type": settings.strategy, "rollingUpdate": rolling_update}
+    if kind == "NeoSet":
+        strategy["inPlaceUpdateStrategy"] = {"readinessTimeoutSeconds": settings.deadline}
+    database = {
+        "name": "db",
+        "image": f"example/db:{settings.image}",
+        "env": [{"name": "SERIAL", "value": settings.env}],
+        # Without the delay a crashing image is Ready for a moment, and a StatefulSet may roll on.
+        "readinessProbe": {"tcpSocket": {"port": 1}, "initialDelaySeconds": 2},
+        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+    }
+    # In kubesim, only a container without a probe can turn a running pod unready.
+    side = {"name": "side", "image": "example/side:1"}
+    return {
+        "replicas": settings.replicas,
+        "minReadySeconds": settings.minReady,
+        "ordinals": {"start": settings.start},
+        "updateStrategy": strategy,
+        "persistentVolumeClaimRetentionPolicy": {"whenScaled": settings.whenScaled, "whenDeleted": settings.whenDeleted},
+        "template": {
+            "metadata": {"labels": {"app": name}, "annotations": {"note": settings.note}},
+            "spec": {"terminationGracePeriodSeconds": 1, "containers": [database, side]},
+        },
+    }
+
+
+def manifest(kind, name, settings):
+    claim = {"metadata": {"name": "data"},
+             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+    spec = {"serviceName": "db", "selector": {"matchLabels": {"app": name}}, "podManagementPolicy": settings.policy,
+            "volumeClaimTemplates": [claim], **editable_spec(kind, name, settings)}
+    return {"apiVersion": API_VERSIONS[kind], "kind": kind, "metadata": {"name": name, "labels": {"app": name}},
+            "spec": spec}
+
+
+class Twin:
+    def __init__(self, namespace, kind, name):
+        self.namespace, self.api, self.kind, self.name = namespace, namespace.api, kind, name
+        self.collection = f"/apis/{API_VERSIONS[kind]}/namespaces/{namespace.name}/{kind.lower()}s"
+        self.path = f"{self.collection}/{name}"
+        self.observed = Observed(kind, name, lambda: namespace.cluster.now)
+        self.view = self.observed.view
+        self.hung = {}  # ordinal: the container that `unready` has hit
+        self.stuck = set()
+        self.refused_since = {}
+        self.backs_off_until = 0
+
+    def write(self, settings):
+        self.observed.history.append(settings)
+        if len(self.observed.history) == 1:
+            written = self.api.call("POST", self.collection, manifest(self.kind, self.name, settings))
+        else:
+            written = self.api.call("PATCH", self.path, {"spec": editable_spec(self.kind, self.name, settings)})
+        self.observed.generation = written["metadata"]["generation"]
+
+    def apply(self, step):
+        """Applies the actions and then the edits, without the step's `meanwhile` part."""
+        for verb, ordinal in step.actions:
+            action = getattr(self, verb.replace("-", "_"))
+            action(*([] if ordinal is None else [ordinal]))
+        if step.edits or step.reverts:
+            self.write(step.edit(self.observed.history))
+        self.observed.changed_at = self.namespace.cluster.now
+
+    def pod_path(self, ordinal):
+        return f"{self.namespace.path}/pods/{self.name}-{ordinal}"
+
+    def patch_pod(self, ordinal, patch):
+        self.api.call("PATCH", self.pod_path(ordinal), patch, allow=(404,))
+
+    def set_behaviour(self, ordinal, behaviour):
+        self.patch_pod(ordinal, {"metadata": {"annotations": {BEHAVIOUR: behaviour}}})
+
+    def await_change(self, ordinal, pod):
+        """Until the watch shows an action's effect, the old state would pass for rest."""
+        self.namespace.wait_for(f"a change of pod {ordinal}", lambda: self.observed.pods.get(ordinal) != pod)
+
+    def cure_restarted_pods(self):
+        """A restart cures a hung program, in place as in a new pod."""
+        for ordinal, container in list(self.hung.items()):
+            pod = self.observed.pods.get(ordinal)
+            if pod and pod.container not in (container, None):
+                del self.hung[ordinal]
+                self.set_behaviour(ordinal, None)
+
+    def clean_up(self):
+        """Crash loops would slow down the other pairs."""
+        self.heal()
+        self.api.call("DELETE", self.path, allow=(404,))
+        self.api.call("DELETE", f"{self.namespace.path}/persistentvolumeclaims?labelSelector=app%3D{self.name}")
+
+    # The actions, under their names in a situation.
+
+    def delete(self, ordinal):
+        if pod := self.observed.pods.get(ordinal):
+            self.observed.stopped_by_test.add(pod.container)
+            self.api.call("DELETE", self.pod_path(ordinal), allow=(404,))
+            self.await_change(ordinal, pod)
+
+    def stick(self, ordinal):
+        self.stuck.add(ordinal)
+        self.patch_pod(ordinal, {"metadata": {"finalizers": ["example.com/stuck"]}})
+        self.delete(ordinal)
+
+    def unready(self, ordinal):
+        if pod := self.observed.pods.get(ordinal):
+            self.hung[ordinal] = pod.container
+            self.set_behaviour(ordinal, "never-ready")
+            self.await_change(ordinal, pod)
+
+    def end(self, ordinal):
+        if pod := self.observed.pods.get(ordinal):
+            self.observed.stopped_by_test.add(pod.container)
+            # Silence the kubelet first, or it posts Running again.
+            self.set_behaviour(ordinal, "node-lost")
+            self.namespace.wait_for_whole_tick()
+            # The kubelet also posts one last status, which can overwrite ours.
+            while (now := self.observed.pods.get(ordinal)) and now.uid == pod.uid and not now.has_ended:
+                failed = {"metadata": {"uid": pod.uid}, "status": {"phase": "Failed", "reason": "NodeShutdown"}}
+                self.api.call("PATCH", f"{self.pod_path(ordinal)}/status", failed, allow=(404, 409, 422))
+                self.namespace.wait_for_whole_tick()
+
+    def end_often(self, ordinal):
+        for _ in range(ENDS_IN_A_ROW - 1):
+            self.end(ordinal)
+            self.namespace.wait_for(f"the replacement of pod {ordinal}", lambda: ordinal in self.view().ready)
+        self.end(ordinal)
+
+    def crash(self, ordinal):
+        mark_pod(self.namespace, f"{self.name}-{ordinal}", "crash")
+        self.delete(ordinal)
+
+    def refuse(self, ordinal):
+        self.refused_since.setdefault(ordinal, time.monotonic())
+        mark_pod(self.namespace, f"{self.name}-{ordinal}", "refuse")
+
+    def lift(self, ordinal):
+        """Both controllers double their delay after each refusal, so either may need as long again as it has lasted.
+        That makes the StatefulSet's timing a matter of chance, so an annotation makes it retry now."""
+        mark_pod(self.namespace, f"{self.name}-{ordinal}", None)
+        now = time.monotonic()
+        if self.kind == "StatefulSet":
+            self.api.call("PATCH", self.path, {"metadata": {"annotations": {"lifted": str(now)}}})
+        else:
+            self.backs_off_until = now + (now - self.refused_since.pop(ordinal, now))
+
+    def heal(self):
+        while self.stuck:
+            self.patch_pod(self.stuck.pop(), {"metadata": {"finalizers": None}})
+        while self.hung:
+            self.set_behaviour(self.hung.popitem()[0], None)
+
+    def restart(self):
+        if self.kind == "NeoSet":
+            self.namespace.controller.kill()
+            self.namespace.controller.start()
+
+    def drop(self):
+        self.api.call("DELETE", self.path)
+        self.observed.generation = 0
+        self.namespace.wait_for("the deletion", lambda: not self.observed.workload)
