@@ -85,6 +85,14 @@ pods_are() { [ "$(in_network kubectl get pods -l app=mysql -o name | wc -l)" = "
 images() { in_network kubectl get pods -l app=mysql -o jsonpath='{range .items[*]}{.spec.containers[0].image}{"\n"}{end}' | sort -u; }
 pod_image_is() { [ "$(in_network kubectl get pod "$1" -o jsonpath='{.spec.containers[0].image}')" = "$2" ]; }
 uids() { in_network kubectl get pods -l app=mysql -o jsonpath='{range .items[*]}{.metadata.name} {.metadata.uid}{"\n"}{end}' | sort; }
+# `neosetctl plan` has COUNT rows of pods whose action and reason match the pattern.
+check_plan_rows() { # manifest count pattern
+    local rows
+    XDG_STATE_HOME=$state in_network "$build/neosetctl" plan -f "$1" >"$state/plan" 2>&1 || true
+    rows=$(grep -cE "mysql-[0-9]+ +$3" "$state/plan" || true)
+    check "rows of the plan with '$3'" "$2" "$rows"
+    [ "$rows" = "$2" ] || indented <"$state/plan"
+}
 # Writes of the controller that the server saw, without the Lease's renewals.
 writes() { jq -r 'select(.objectRef.resource != "leases") | .auditID' "$E2E_AUDIT_LOG" | wc -l; }
 set_image() {
