@@ -155,7 +155,7 @@ $(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBR
 	$(link)
 
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
-$(BUILD)/tests/sim/test_look_back: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
+$(BUILD)/tests/sim/test_look_back $(BUILD)/tests/sim/test_settings: $(call object,$(filter-out tests/sim/test_%.c %/main.c,$(wildcard tests/sim/*.c)))
 
 $(BASE)/gen/journal_sql.h: tools/embed-sql $(wildcard migrations/*.sql schema/*.sql)
 	@mkdir -p $(@D)

@@ -122,12 +122,16 @@ void database_add_fields(const struct world *world, cJSON *spec)
         cJSON *primary = json_add_object(strategy, "primary");
         json_add_str(json_add_object(json_add_object(primary, "selector"), "matchLabels"), "role", "primary");
         json_add_str(primary, "update", database->after_switchover ? "AfterSwitchover" : "Last");
+        if (database->primary_is_optional)
+            json_add_bool(primary, "optional", true);
     }
     if (database->has_budget)
         json_add_str(strategy, "podDisruptionBudget", DATABASE_BUDGET);
     for (int i = 0; i < HOOK_KIND_COUNT; i++)
         if (database->has_hook[i])
             json_add_item(json_ensure_object(spec, "hooks"), hook_kind_name(i), make_hook(HOOK_IMAGE));
+    if (database->primary_only)
+        json_add_bool(json_path(spec, "hooks", "beforeUpdate", NULL), "primaryOnly", true);
     if (database->after_replacement)
         json_add_bool(json_path(spec, "hooks", "afterUpdate", NULL), "afterReplacement", true);
 }

@@ -429,6 +429,10 @@ void draw_make(uint64_t seed, struct draw *ret)
         draw_slips(ret);
     if (draw_is_database(seed))
         draw_database(ret);
+    if (avoided[DO_SETTING])
+        return;
+    draw_settings(ret);
+    draw_scenario(ret);
 }
 
 void draw_keep(struct draw *draw, uint64_t bits)
@@ -520,6 +524,7 @@ static const char *const kind_names[OPERATION_KIND_COUNT] = {
     [DO_BAD_SETTING] = "bad-setting",
     [DO_REFUSED_SIZE] = "refused-size",
     [DO_FOREIGN_CLAIM] = "foreign-claim",
+    [DO_SETTING] = "setting",
 };
 
 const char *retention_text(int bits)
@@ -642,6 +647,8 @@ char *operation_tell(const struct operation *operation)
         return xasprintf("a person sets terminationGracePeriodSeconds of %s to %d", set, a);
     case DO_SLIP:
         return xasprintf("a person %s a field in the template of %s", a ? "corrects" : "misspells", set);
+    case DO_SETTING:
+        return xasprintf("a person patches %s: %s", set, operation->text);
     case DO_SNAPSHOT:
         return xstrdup("a copy of the server's storage is kept");
     case DO_REWIND:

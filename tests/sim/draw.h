@@ -8,7 +8,7 @@
 #include "base/alloc.h"
 #include "neoset/model/cache/hook_status.h"
 
-enum { SETS_MAX = 2, OPERATIONS_MAX = 48, TEXT_MAX = 160, POD_ORDINALS_MAX = 16 };
+enum { SETS_MAX = 2, OPERATIONS_MAX = 48, TEXT_MAX = 224, POD_ORDINALS_MAX = 16 };
 enum { TEMPLATES_MAX = 3, USERS_MAX = 2 };
 
 #define SLIP_FIELD "nodeSelecter"
@@ -88,6 +88,8 @@ enum operation_kind {
     DO_BAD_SETTING,       /* a hook, or else the primary's selector, is invalid; a: it is corrected */
     DO_REFUSED_SIZE,      /* the claim template asks for more than its PVCs can get */
     DO_FOREIGN_CLAIM,     /* another workload's PVC has one of the set's PVC names */
+    /* What draw_settings.c draws. */
+    DO_SETTING, /* text: a merge patch of the spec, or a JSON patch of the set */
     OPERATION_KIND_COUNT,
 };
 
@@ -106,7 +108,8 @@ struct set_draw {
     const char *strategy;
     const char *readiness;
     const char *prefetch;
-    bool claims, probes, startup, init;
+    const char *setting; /* a merge patch of the spec; NULL: none */
+    bool claims, probes, startup, init, resources;
     bool handed_over; /* it comes after a StatefulSet of its name that left its pods behind */
     bool shares;      /* its selector is that of the first set */
 };
@@ -132,6 +135,7 @@ struct database_draw {
     bool has_hook[HOOK_KIND_COUNT];
     bool has_budget;
     bool after_replacement;
+    bool primary_only, primary_is_optional;
 };
 
 enum world_kind { WORLDS_ALL, WORLDS_NEOSET, WORLDS_RESIZE, WORLDS_DATABASE };
@@ -148,8 +152,9 @@ struct draw {
     int64_t network_us;
     int disk_ms;
     bool with_lease;
-    bool standby; /* a second controller waits for the lease */
-    bool webhook; /* a mutating webhook changes every pod */
+    bool standby;           /* a second controller waits for the lease */
+    bool webhook;           /* a mutating webhook changes every pod */
+    bool match_expressions; /* every selector has some */
     int count;
     struct operation operations[OPERATIONS_MAX];
 };
@@ -188,6 +193,10 @@ char *resize_operation_tell(const struct operation *operation);
 bool draw_is_database(uint64_t seed);
 void draw_database(struct draw *draw);
 char *database_operation_tell(const struct operation *operation);
+/* Part of draw_make(): the less usual settings, in a third of the worlds of NeoSets. */
+void draw_settings(struct draw *draw);
+/* Part of draw_make(): a rare sequence, in an eighth of the worlds of NeoSets. */
+void draw_scenario(struct draw *draw);
 const char *hook_kind_name(enum hook_kind kind);
 /* Does nothing if the draw is full. */
 void draw_insert(struct draw *draw, int at, const struct operation *operation);

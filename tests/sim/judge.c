@@ -48,6 +48,11 @@ int64_t judge_since_us(const struct judge *judge, int64_t decided_us)
     return current_us - TOLD_WITHIN_US - 4 * judge->world->draw->network_us;
 }
 
+bool judge_may_misdate(const struct judge *judge, int64_t at_us)
+{
+    return judge->clock_jumped && MAX(judge->disturbed_us, judge->blind_until_us) >= at_us;
+}
+
 struct seen_set *judge_set_of(struct judge *judge, const char *name)
 {
     for (int i = 0; i < judge->world->draw->set_count; i++)
@@ -178,6 +183,7 @@ void judge_take_start(struct judge *judge, struct program *program)
     struct seen_run *run = &judge->runs[judge->run_count++];
     snprintf(run->nonce, sizeof(run->nonce), "%s", journal_nonce(program->journal));
     run->program = program->index;
+    run->started_us = program->started_us;
 }
 
 void judge_take_end(struct judge *judge, struct program *program)
@@ -189,12 +195,12 @@ void judge_take_end(struct judge *judge, struct program *program)
 void judge_take_lost_journal(struct judge *judge, struct program *program)
 {
     judge_close_reader(judge, program->index);
-    judge->journal_lost = true;
+    judge->journal_lost_us = judge_now_us(judge);
 }
 
 bool judge_has_lost_journal(const struct judge *judge)
 {
-    return judge->journal_lost;
+    return judge->journal_lost_us > 0;
 }
 
 static void note_watch_fault(struct judge *judge)

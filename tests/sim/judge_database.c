@@ -52,9 +52,13 @@ static bool is_stopped(const struct seen_spec *spec)
     return spec->replicas == 0 || !spec->there;
 }
 
-static bool is_partitioned(const struct seen_spec *spec)
+static int highest_partition(const struct seen_set *set, int64_t since_us)
 {
-    return spec->fence > 0;
+    int partition = 0;
+    unsigned at = 0;
+    for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
+        partition = MAX(partition, spec->fence);
+    return partition;
 }
 
 /* --- roles ---------------------------------------------------------------------------------------------- */
@@ -79,6 +83,7 @@ static void check_primary_is_last(struct judge *judge, const struct seen_set *se
                                   const struct seen_key *key, int64_t since_us)
 {
     const struct seen_status *status = seen_status_at(set, key->decided_us, since_us);
+    int outdated = 0; /* a partition holds back that many */
     for (int i = 0; status && i < POD_ORDINALS_MAX; i++) {
         const struct seen_pod *other = &set->pods[i];
         if (i == ordinal || !is_always_in_range(set, i, since_us))
@@ -87,7 +92,7 @@ static void check_primary_is_last(struct judge *judge, const struct seen_set *se
             judge_break(judge, 23, "the primary %s goes down while %s-%d is unavailable", key->name,
                         set_name(set->index), i);
         if (other->serving && other->served_us < since_us && !was_primary(other, since_us) &&
-            strcmp(other->revision, status->target) != 0 && !was_ever(set, since_us, is_partitioned))
+            strcmp(other->revision, status->target) != 0 && ++outdated > highest_partition(set, since_us))
             judge_break(judge, 23, "the primary %s goes down while the replica %s is outdated", key->name,
                         other->name);
     }
@@ -111,6 +116,9 @@ void judge_database_selection(struct judge *judge, const struct seen_set *set, c
         return;
     unsigned at = 0;
     int64_t since_us = judge_since_us(judge, key->decided_us);
+    /* Under OnDelete, the pods that a user has deleted are recorded, whatever the partition. */
+    if (judge_was_permitted(set, since_us, MAY_CREATE_UPDATED))
+        return;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;) {
         uint32_t range = ((1U << spec->replicas) - 1) << spec->start;
         if (__builtin_popcount(now->left & range) <= spec->replicas - spec->fence)
@@ -215,6 +223,8 @@ bool judge_take_hook_pod(struct judge *judge, const struct kubesim_change *chang
     if (goes && str_equal(hook->name, change->name) && !hook->ended_us) {
         hook->ended_us = judge_now_us(judge);
         hook->was_removed = key == NULL;
+        if (key && hook == &pod->member.hooks[HOOK_AFTER_UPDATE] && has_succeeded(change->before))
+            pod->member.caught_up_us = hook->succeeded_us;
     }
     return true;
 }
@@ -229,13 +239,13 @@ bool judge_reports_failed_hook(const struct seen_set *set, const cJSON *object)
     return false;
 }
 
-/* A restored storage may show a result again that was used since. */
+/* A restored storage may show a result again that was used before the restore. */
 static bool has_result(const struct judge *judge, const struct seen_pod *pod, enum hook_kind kind,
                        int64_t after_us)
 {
     int64_t succeeded_us = pod->member.hooks[kind].succeeded_us;
     return !database_of(judge)->has_hook[kind] ||
-           (succeeded_us > 0 && (succeeded_us > after_us || judge->rewound_us > succeeded_us));
+           (succeeded_us > 0 && (succeeded_us > after_us || judge->rewound_us >= after_us));
 }
 
 /* --- the PDB -------------------------------------------------------------------------------------------- */
@@ -259,13 +269,26 @@ static int count_healthy(const struct judge *judge, const cJSON *budget)
     return healthy;
 }
 
+/* The pod replaces a lost one, or its update has begun, and no afterUpdate has succeeded since. The
+ * controller deletes a hook's pod once it has stored the result. */
+static bool must_catch_up(const struct judge *judge, const struct seen_pod *pod, int64_t since_us)
+{
+    const struct seen_member *member = &pod->member;
+    int64_t owed_us =
+        MAX(MAX(member->joined_us, member->restarted_us), member->hooks[HOOK_BEFORE_UPDATE].decided_us);
+    return database_of(judge)->after_replacement && owed_us > 0 &&
+           (member->caught_up_us < MAX(owed_us, judge->rewound_us) ||
+            member->hooks[HOOK_AFTER_UPDATE].ended_us > since_us);
+}
+
 static void check_reservation(struct judge *judge, const struct seen_pod *pod,
                               const struct kubesim_change *change)
 {
     const cJSON *before = json_get(change->before, "status"), *after = json_get(change->after, "status");
     int64_t allowed = json_int64_or(before, "disruptionsAllowed", 0);
+    int64_t since_us = judge_since_us(judge, judge_key_of(judge, change->audit_id)->decided_us);
     /* A pod that has yet to catch up takes no allowance. */
-    if (database_of(judge)->after_replacement && json_int64_or(after, "disruptionsAllowed", 0) == allowed)
+    if (must_catch_up(judge, pod, since_us) && json_int64_or(after, "disruptionsAllowed", 0) == allowed)
         return;
     if (json_int64_or(after, "disruptionsAllowed", 0) != allowed - 1)
         judge_break(judge, 23, "%s is reserved without taking one of the %lld allowed disruptions", pod->name,
@@ -302,11 +325,16 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     int64_t now_us = judge_now_us(judge);
     if (before->there && !pod->there)
         member->replaced_us = before->done_generation != 0 ? now_us : 0;
+    /* During a rollout the controller may take the first pod of an ordinal for a replacement. */
+    const struct seen_status *status = seen_status_now(set);
+    if (!before->there && pod->there &&
+        (before->uid[0] || (status && strcmp(status->stable, status->target) != 0)))
+        member->joined_us = now_us;
     int64_t since_us = judge_since_us(judge, member->replaced_us);
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
         before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < GATE_WAITS_US &&
         seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us - GATE_WAITS_US &&
-        !judge->clock_jumped && !seen_spec_now(set)->has_bad_setting &&
+        !seen_spec_now(set)->has_bad_setting &&
         judge_find(judge, "policy", "poddisruptionbudgets", DATABASE_BUDGET))
         judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
@@ -328,14 +356,15 @@ void judge_database_update(struct judge *judge, struct seen_set *set, int ordina
     if (is_primary && database->after_switchover && (pod->serving || is_drained) &&
         !was_ever(set, since_us, is_alone))
         judge_break(judge, 23, "the primary %s goes down (%s) without a switchover", pod->name, key->action);
+    bool needs_hook = database->primary_only ? is_primary && (pod->serving || is_drained) : pod->serving;
+    if (needs_hook &&
+        !has_result(judge, pod, HOOK_BEFORE_UPDATE, MAX(pod->member.restarted_us, pod->created_us)))
+        judge_break(judge, 23, "%s goes down (%s) before beforeUpdate has succeeded", pod->name, key->action);
     if (pod->serving && since_us != NEVER_US) {
         if (is_primary)
             check_primary_is_last(judge, set, ordinal, key, since_us);
-        else if (database->has_primary)
+        else if (database->has_primary && !database->primary_is_optional)
             check_there_is_a_primary(judge, set, key, since_us);
-        if (!has_result(judge, pod, HOOK_BEFORE_UPDATE, MAX(pod->member.restarted_us, pod->created_us)))
-            judge_break(judge, 23, "%s goes down (%s) before beforeUpdate has succeeded", pod->name,
-                        key->action);
         if (database->has_budget && pod->member.reserved_until_us < key->decided_us)
             judge_break(judge, 23, "%s goes down (%s) without a reservation in the PDB", pod->name,
                         key->action);

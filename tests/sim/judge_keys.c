@@ -103,6 +103,15 @@ static int program_of(const struct judge *judge, const char *key)
     return 0;
 }
 
+/* NEVER_US if the checker did not see that run start. */
+static int64_t decided_us_of(const struct judge *judge, const char *key, int64_t mono_us)
+{
+    for (unsigned i = 0; i < judge->run_count; i++)
+        if (str_starts_with(key, judge->runs[i].nonce))
+            return judge->runs[i].started_us + mono_us;
+    return NEVER_US;
+}
+
 static struct seen_key *first_seen(struct judge *judge, const char *text, int64_t seq, const char *method,
                                    const char *path)
 {
@@ -113,10 +122,8 @@ static struct seen_key *first_seen(struct judge *judge, const char *text, int64_
         judge_break(judge, 11, "%s %s leaves without its intent on disk (step %s)", method, path, text);
     struct seen_key *key = xcalloc(1, sizeof(*key));
     snprintf(key->key, sizeof(key->key), "%s", text);
-    const struct program *program = &judge->world->programs[index];
     key->program = index;
-    bool this_run = program->journal && str_starts_with(text, journal_nonce(program->journal));
-    key->decided_us = this_run ? program->started_us + sqlite3_column_int64(reader->intent, 0) : NEVER_US;
+    key->decided_us = decided_us_of(judge, text, sqlite3_column_int64(reader->intent, 0));
     snprintf(key->action, sizeof(key->action), "%s", (const char *)sqlite3_column_text(reader->intent, 1));
     snprintf(key->name, sizeof(key->name), "%s", (const char *)sqlite3_column_text(reader->intent, 2));
     sqlite3_reset(reader->intent);

@@ -6,7 +6,8 @@
 
 #include <limits.h>
 
-enum move_kind { MOVE_CREATE, MOVE_DRAIN, MOVE_PATCH, MOVE_METADATA, MOVE_DELETE, MOVE_NONE };
+/* MOVE_PREPARE: an announcement or a resize. The pod keeps its revision and stays in service. */
+enum move_kind { MOVE_CREATE, MOVE_PREPARE, MOVE_DRAIN, MOVE_PATCH, MOVE_METADATA, MOVE_DELETE, MOVE_NONE };
 
 struct move {
     struct judge *judge;
@@ -74,13 +75,12 @@ static bool may_be_available(const struct move *move, int ordinal)
     struct bounds bounds = bounds_of(move->set, ordinal, move->since_us);
     /* Services go by Ready, also of one whose gate was opened again before its kubelet had seen it closed. */
     int64_t served_us = judge_now_us(judge) - pod->ready_since_us + US_PER_S;
-    if (served_us < bounds.min_ready_least_s * US_PER_S && !judge->clock_jumped && move->since_us != NEVER_US)
+    if (served_us < bounds.min_ready_least_s * US_PER_S && !judge_may_misdate(judge, pod->ready_since_us) &&
+        move->since_us != NEVER_US)
         return false;
     /* A restored pod is Ready until its kubelet has stopped the container of the lost history. */
     return pod->restored || judge_runs_its_spec(judge, pod, judge_pod_tree(judge, pod->name));
 }
-
-#define PROVEN_AGAIN_US (25 * US_PER_S)
 
 /* The set that has it now was made after it, a moment ago: what an earlier set had proven of it is lost. */
 static bool is_taken_over(const struct move *move)
@@ -101,7 +101,8 @@ static bool may_be_broken(const struct move *move)
     struct judge *judge = move->judge;
     if (pod->ready && pod->ready_since_us < move->since_us)
         return false;
-    if (pod->error_now || pod->error_us > move->since_us || pod->unfinished || judge->clock_jumped)
+    if (pod->error_now || pod->error_us > move->since_us || pod->unfinished ||
+        judge_may_misdate(judge, MIN(pod->unready_since_us, pod->ready_since_us)))
         return true;
     /* What an earlier run had proven of a target that was given up since is not in status: a new run has to
      * prove it again, and a startup probe holds that up; of one that is down all the time nothing can be
@@ -125,7 +126,8 @@ static bool may_be_past_proof(const struct move *move)
     const struct seen_pod *pod = move->pod;
     struct bounds bounds = bounds_of(move->set, move->ordinal, move->since_us);
     int64_t ready_us = judge_now_us(move->judge) - pod->ready_since_us + 2 * US_PER_S;
-    return pod->unfinished && (move->judge->clock_jumped || ready_us >= bounds.timeout_least_s * US_PER_S);
+    return pod->unfinished && (judge_may_misdate(move->judge, pod->ready_since_us) ||
+                               ready_us >= bounds.timeout_least_s * US_PER_S);
 }
 
 static const char *name_of(const struct move *move)
@@ -220,6 +222,11 @@ static const char *state_of(const cJSON *pod)
     return json_path_str(pod, "metadata", "annotations", "apps.neo.io/in-place-state", NULL);
 }
 
+static bool is_announced(const cJSON *pod)
+{
+    return state_of(pod) && strstr(state_of(pod), "\"announced\":true");
+}
+
 static void check_retry(const struct move *move)
 {
     const struct seen_pod *pod = move->pod;
@@ -227,8 +234,11 @@ static void check_retry(const struct move *move)
         return;
     const char *state = state_of(move->change->before);
     bool crashes_after_rollback = state && strstr(state, "\"rollback\":true") && !pod->ready;
+    if (!judge_was_permitted(move->set, move->since_us, MAY_UPDATE))
+        judge_break(move->judge, 9, "%s is retried under OnDelete", name_of(move));
     if (!pod->serving) {
         judge_retry(move->judge, move->set, move->key, move->since_us);
+        judge_start_is_left_alone(move->judge, pod, move->since_us);
         move->pod->retried_us = judge_now_us(move->judge);
     }
     if ((move->at->done & (1U << move->ordinal)) && !crashes_after_rollback)
@@ -256,6 +266,9 @@ static void check_fence(const struct move *move)
     if (is_below(move, bounds.fence_least))
         judge_break(move->judge, 4, "%s is touched (%s) below the fence, which is %d", name_of(move),
                     move->key->action, bounds.fence_least);
+    if (!judge_was_permitted(move->set, move->since_us, MAY_UPDATE))
+        judge_break(move->judge, 9, "an update of %s is started (%s) under OnDelete", name_of(move),
+                    move->key->action);
     if (bounds.always_paused)
         judge_break(move->judge, 9, "an update of %s is started (%s) while the set is paused", name_of(move),
                     move->key->action);
@@ -288,9 +301,9 @@ static void check_decision(const struct move *move)
     if (!(at->left & (1U << move->ordinal)))
         judge_break(move->judge, 10, "%s is moved (%s), and status did not say that it may leave stable",
                     name_of(move), move->key->action);
-    /* A new template cancels afterUpdate, and updates that pod first. */
+    /* A new template cancels afterUpdate, and updates that pod first. So it does after a resize has begun. */
     if (is_below(move, at->stage) && !(at->owed & (1U << move->ordinal)) && !may_be_broken(move) &&
-        !may_be_past_proof(move) && !was_prepared_in_turn(move))
+        !may_be_past_proof(move) && !was_prepared_in_turn(move) && !is_announced(move->change->before))
         judge_break(move->judge, 10, "%s is moved (%s) below the stage, which is %d", name_of(move),
                     move->key->action, at->stage);
 }
@@ -330,6 +343,14 @@ static bool had_node(const struct move *move)
     return json_path_str(move->change->before, "spec", "nodeName", NULL) != NULL;
 }
 
+/* Just after a change of replicas, a deletion could also be an update under the older spec. But a pod in
+ * service is updated only after it was selected. */
+static bool is_scale_down(const struct move *move, const struct bounds *bounds)
+{
+    return bounds->never_in_range || (!bounds->always_in_range && move->pod->serving && move->at &&
+                                      !is_of_lost_history(move) && !(move->at->left & (1U << move->ordinal)));
+}
+
 static void judge_delete(const struct move *move)
 {
     struct bounds bounds = bounds_of(move->set, move->ordinal, move->since_us);
@@ -344,12 +365,14 @@ static void judge_delete(const struct move *move)
     bool departs = !bounds.always_in_range || is_decommissioned;
     if (departs && move->pod->serving)
         move->pod->scaled_away_us = move->key->decided_us;
-    if (bounds.never_in_range && !is_decommissioned && move->pod->serving &&
-        move->pod->served_us < move->since_us) {
+    bool is_removal = is_scale_down(move, &bounds);
+    if (is_removal && !is_decommissioned && move->pod->serving && move->pod->served_us < move->since_us) {
         judge_healthy_pod_write(move->judge, move->set, move->key, move->since_us);
         judge_departure(move->judge, move->set, move->key, move->since_us);
     }
-    if ((bounds.never_in_range || is_decommissioned) && !move->pod->ended)
+    if (is_removal && !is_decommissioned && !move->pod->ended)
+        judge_removal_order(move->judge, move->set, move->ordinal, move->since_us);
+    if ((is_removal || is_decommissioned) && !move->pod->ended)
         judge_database_scale_down(move->judge, move->set, move->ordinal, move->change, move->since_us);
     if (departs || move->pod->ended)
         return;
@@ -359,15 +382,16 @@ static void judge_delete(const struct move *move)
         judge_update(move);
 }
 
-/* A fresh pod has our gate; one that was adopted need not. */
+/* A fresh pod has our gate unless readinessGate is Never; one that was adopted need not. */
 static void check_has_gate(const struct move *move)
 {
     const cJSON *gate = NULL;
-    cJSON_ArrayForEach (gate, json_path(move->change->after, "spec", "readinessGates", NULL)) {
-        if (str_equal(json_str(gate, "conditionType"), "apps.neo.io/in-place-ready"))
-            return;
-    }
-    judge_break(move->judge, 13, "%s is created without our gate", name_of(move));
+    bool has_gate = false;
+    cJSON_ArrayForEach (gate, json_path(move->change->after, "spec", "readinessGates", NULL))
+        has_gate |= str_equal(json_str(gate, "conditionType"), "apps.neo.io/in-place-ready");
+    if (!judge_was_permitted(move->set, move->since_us, has_gate ? MAY_USE_GATE : MAY_OMIT_GATE))
+        judge_break(move->judge, 13, "%s is created %s our gate", name_of(move),
+                    has_gate ? "with" : "without");
 }
 
 /* The garbage collector deletes such a PVC under the new pod. */
@@ -391,7 +415,14 @@ static void judge_create(const struct move *move)
     check_claims(move);
     judge_equals_template(move->judge, move->set, move->change->after, move->revision);
     const struct seen_status *at = move->at;
-    if (!at || strcmp(move->revision, at->stable) == 0)
+    if (!at)
+        return;
+    if (strcmp(move->revision, at->stable) == 0) {
+        judge_return_on_current(move->judge, move->set, move->ordinal, at, move->since_us);
+        return;
+    }
+    if (strcmp(move->revision, at->target) == 0 &&
+        judge_was_permitted(move->set, move->since_us, MAY_CREATE_UPDATED))
         return;
     /* The partition does not apply to a selected pod that awaits beforeScaleDown. */
     bool may_depart = !bounds.always_in_range && (at->left & (1U << move->ordinal)) &&
@@ -402,7 +433,10 @@ static void judge_create(const struct move *move)
     if (strcmp(move->revision, at->target) != 0)
         judge_break(move->judge, 10, "%s is created on %s, which is neither stable nor target", name_of(move),
                     move->revision);
-    if (at->proven && !(at->left & (1U << move->ordinal)))
+    /* A member that was scaled away in mid-rollout returns to its PVC. */
+    bool returns = move->judge->world->draw->sets[move->set->index].claims &&
+                   (move->set->left_ever & (1U << move->ordinal));
+    if (at->proven && !(at->left & (1U << move->ordinal)) && !returns)
         judge_break(move->judge, 4, "%s is created on the unproven target %s, and never left stable",
                     name_of(move), move->revision);
 }
@@ -464,7 +498,9 @@ static enum move_kind kind_of(const struct kubesim_change *change)
     if (strcmp(revision_of(before), revision_of(after)) != 0)
         return MOVE_METADATA;
     if (!str_equal(state_of(before), state_of(after)))
-        return MOVE_PATCH;
+        return is_announced(after) ? MOVE_PREPARE : is_announced(before) ? MOVE_METADATA : MOVE_PATCH;
+    if (judge_changes_request(change, "cpu") || judge_changes_request(change, "memory"))
+        return MOVE_PREPARE;
     return gate_of(after) == -1 && gate_of(before) != -1 ? MOVE_DRAIN : MOVE_NONE;
 }
 
@@ -501,7 +537,13 @@ void judge_move(struct judge *judge, struct seen_set *set, int ordinal, const st
     };
     if (move.kind == MOVE_METADATA && is_relabelled(judge, change))
         return;
+    if (change->before && change->after)
+        judge_change_in_place(judge, set, change, move.since_us);
     switch (move.kind) {
+    case MOVE_PREPARE:
+        check_fence(&move);
+        check_decision(&move);
+        break;
     case MOVE_CREATE:
         judge_create(&move);
         break;

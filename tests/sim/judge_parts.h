@@ -15,13 +15,28 @@
 
 enum { SPECS_MAX = 64, STATUSES_MAX = 256, NAME_MAX_HERE = 96, TRUTHS_MAX = 4 };
 
+/* What a NeoSet's update strategy lets the controller do. */
+enum permission {
+    MAY_UPDATE = 1 << 0,
+    MAY_CREATE_UPDATED = 1 << 1, /* whatever the rollout has reached: OnDelete */
+    MAY_PATCH = 1 << 2,
+    MAY_PATCH_ANNOTATION = 1 << 3,
+    MAY_PATCH_INIT = 1 << 4,
+    MAY_PATCH_CHECKSUM = 1 << 5,
+    MAY_RESIZE_CPU = 1 << 6,
+    MAY_RESIZE_MEMORY = 1 << 7,
+    MAY_USE_GATE = 1 << 8,
+    MAY_OMIT_GATE = 1 << 9,
+};
+
 /* Part of a NeoSet's spec from some moment on. */
 struct seen_spec {
     int64_t at_us;
     bool there; /* and not being deleted */
     int replicas, start, budget, fence, min_ready_s, timeout_s, grace_s, history;
-    bool pause, recreate, has_bad_setting;
+    bool pause, recreate, has_bad_setting, is_ordered;
     bool fixes_hung_pods; /* under Parallel, unless every pod needs beforeUpdate */
+    unsigned permissions;
     int64_t generation;
 };
 
@@ -57,7 +72,11 @@ struct seen_member {
     int64_t restarted_us; /* by our update */
     int restarted_epoch;
     int64_t scaled_down_us;
-    int64_t replaced_us; /* when a pod that was done went away */
+    int64_t replaced_us;     /* when a pod that was done went away */
+    int64_t joined_us;       /* when a replacement was created */
+    int64_t caught_up_us;    /* when we last deleted the pod of an afterUpdate that had succeeded */
+    int upgraded_epoch;      /* it has served on the update revision of this epoch, */
+    char upgraded_claim[48]; /* with the PVC of this UID */
     struct seen_hook hooks[HOOK_KIND_COUNT];
 };
 
@@ -81,8 +100,9 @@ struct seen_pod {
     int64_t error_us;       /* last time a container waited with an error; NEVER_US */
     bool error_now;
     int64_t unready_since_us;
-    bool unfinished; /* patched by us, and not called done since */
-    bool stacked;    /* patched by us once more while it was that */
+    int64_t starting_us; /* since when an updated container runs and is not ready; 0: none does */
+    bool unfinished;     /* patched by us, and not called done since */
+    bool stacked;        /* patched by us once more while it was that */
     int64_t gate_false_since_us;
     int64_t seen_since_us; /* the kubelet has seen its generation since; NEVER_US */
     /* Moves by us. */
@@ -108,6 +128,9 @@ struct seen_pod {
 #define NEVER_US (INT64_MIN / 4)
 #define ALWAYS_US (INT64_MAX / 4)
 
+/* A controller that has just started may need this long to verify a pod again. */
+#define PROVEN_AGAIN_US (25 * US_PER_S)
+
 enum { STABLE_NAMES_MAX = 64 };
 
 struct seen_set {
@@ -120,7 +143,9 @@ struct seen_set {
     struct seen_status statuses[STATUSES_MAX]; /* a ring */
     unsigned status_count;
     int epoch;
+    int64_t target_us;                                  /* since when it has this update revision */
     uint32_t done_ever;                                 /* in this epoch */
+    uint32_t left_ever;                                 /* since the current revision last changed */
     bool was_proven;                                    /* stable was complete once */
     bool proven_at_epoch;                               /* when this epoch began */
     char stable_names[STABLE_NAMES_MAX][NAME_MAX_HERE]; /* revisions that were stable and proven */
@@ -158,6 +183,7 @@ struct reader {
 enum { RUNS_MAX = 128 };
 struct seen_run {
     char nonce[24];
+    int64_t started_us;
     int program;
 };
 
@@ -201,13 +227,13 @@ struct judge {
     int64_t blind_until_us;                  /* watches may be silent or old up to then */
     int64_t watch_faults_us[OPERATIONS_MAX]; /* oldest first */
     int watch_fault_count;
-    int64_t disturbed_us; /* last time something was done to controllers or the network */
-    int64_t started_us;   /* the last start of a controller */
-    bool fault_pending;   /* one that was drawn may still hit */
-    cJSON *refused;       /* names of the revisions of which the server has refused a pod; NULL: none */
-    bool journal_lost;
-    int64_t rewound_us; /* since then the journal knows of what the server has forgotten; 0: never */
-    unsigned thefts;    /* of the lease */
+    int64_t disturbed_us;    /* last time something was done to controllers or the network */
+    int64_t started_us;      /* the last start of a controller */
+    bool fault_pending;      /* one that was drawn may still hit */
+    cJSON *refused;          /* names of the revisions of which the server has refused a pod; NULL: none */
+    int64_t journal_lost_us; /* 0: never */
+    int64_t rewound_us;      /* since then the journal knows of what the server has forgotten; 0: never */
+    unsigned thefts;         /* of the lease */
     int64_t pod_changed_us, budget_edited_us;
     bool clock_jumped;
     bool healed;
@@ -222,6 +248,8 @@ struct judge {
 int64_t judge_now_us(const struct judge *judge);
 /* A controller that decided then may have known no more than what was so at this moment. */
 int64_t judge_since_us(const struct judge *judge, int64_t decided_us);
+/* The clock has jumped, and a controller may know of that moment only by a timestamp: it did not watch. */
+bool judge_may_misdate(const struct judge *judge, int64_t at_us);
 struct seen_set *judge_set_of(struct judge *judge, const char *name);
 const struct seen_spec *seen_spec_now(const struct seen_set *set);
 const struct seen_status *seen_status_now(const struct seen_set *set);
@@ -309,6 +337,26 @@ void judge_departure(struct judge *judge, const struct seen_set *set, const stru
 /* We delete a pod that is on the update revision already. */
 void judge_retry(struct judge *judge, const struct seen_set *set, const struct seen_key *key,
                  int64_t since_us);
+
+/* judge_data.c */
+void judge_take_data(struct judge *judge, const struct seen_set *set, struct seen_pod *pod,
+                     const cJSON *tree);
+/* We scale the pod away. */
+void judge_removal_order(struct judge *judge, const struct seen_set *set, int ordinal, int64_t since_us);
+/* We delete a pod that is on the update revision already. */
+void judge_start_is_left_alone(struct judge *judge, const struct seen_pod *pod, int64_t since_us);
+/* We create the pod on the current revision. */
+void judge_return_on_current(struct judge *judge, const struct seen_set *set, int ordinal,
+                             const struct seen_status *at, int64_t since_us);
+
+/* judge_settings.c */
+unsigned judge_read_permissions(const cJSON *strategy);
+/* By any spec since then. */
+bool judge_was_permitted(const struct seen_set *set, int64_t since_us, enum permission permission);
+bool judge_changes_request(const struct kubesim_change *change, const char *resource);
+/* Our write changes a pod that stays. */
+void judge_change_in_place(struct judge *judge, const struct seen_set *set,
+                           const struct kubesim_change *change, int64_t since_us);
 
 /* judge_resize.c */
 void judge_take_statefulset(struct judge *judge, const struct kubesim_change *change);

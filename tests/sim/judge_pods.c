@@ -234,6 +234,7 @@ void judge_take_pod(struct judge *judge, const struct kubesim_change *change)
     if (change->user) /* a storage that is restored is no kubelet's doing */
         check_stays_done(judge, pod);
     note_times(judge, pod, &before, key != NULL);
+    judge_take_data(judge, set, pod, change->after);
     judge_take_role(judge, set, ordinal, change);
     judge_take_replacement(judge, set, ordinal, &before);
     tell_pod(judge, &before, pod);

@@ -285,15 +285,25 @@ static int ordinal_of(const char *name)
     return dash ? (int)strtol(dash + 1, NULL, 10) : -1;
 }
 
+/* Only `resize recover` lowers a request, or whoever continues it. */
+static bool may_recover(const struct judge *judge, const struct seen_key *key)
+{
+    const struct program *program = &judge->world->programs[key->program];
+    bool converges = program->wish && program->wish->kind == COMMAND_CONVERGE && program->journal &&
+                     str_starts_with(key->key, journal_nonce(program->journal));
+    return judge->statefulset.recovers && !converges;
+}
+
 /* Smaller, and not led back to something above what the volume has. */
-static bool is_shrunk(const struct judge *judge, const cJSON *claim, const cJSON *size)
+static bool is_shrunk(const struct judge *judge, const struct seen_key *key, const cJSON *claim,
+                      const cJSON *size)
 {
     struct quantity was, is, capacity;
     if (!read_size(request_of(claim), &was) || !read_size(size, &is) || quantity_compare(&is, &was) >= 0)
         return false;
     bool is_above = read_size(json_path(claim, "status", "capacity", "storage", NULL), &capacity) &&
                     quantity_compare(&is, &capacity) > 0;
-    return !(judge->statefulset.recovers && is_above);
+    return !(key && may_recover(judge, key) && is_above);
 }
 
 /* A run asks a claim for its size once; where an answer was lost it may have to ask again, but whoever wants
@@ -331,7 +341,8 @@ void judge_take_claim(struct judge *judge, const struct kubesim_change *change)
     if (goes && !is_persons && (by_us(change) || index < least_since(judge, since_us)))
         judge_break(judge, 16, "claim %s of a pod that is wanted is deleted by %s", change->name,
                     who(change));
-    if (after && by_us(change) && is_shrunk(judge, before, request_of(after)))
+    if (after && by_us(change) &&
+        is_shrunk(judge, judge_key_of(judge, change->audit_id), before, request_of(after)))
         judge_break(judge, 16, "claim %s asks for less by %s", change->name, change->audit_id);
 }
 
@@ -343,7 +354,7 @@ static void judge_claim_step(struct judge *judge, const struct seen_key *key, co
     const cJSON *claim = judge_find(judge, "", "persistentvolumeclaims", key->name);
     /* Of another version it is refused. */
     if (claim && str_equal(kube_object_version(body), kube_object_version(claim)) && request_of(body) &&
-        is_shrunk(judge, claim, request_of(body)))
+        is_shrunk(judge, key, claim, request_of(body)))
         judge_break(judge, 16, "step %s asks for less for claim %s", key->key, key->name);
 }
 

@@ -58,7 +58,8 @@ static bool is_down_for_update(const struct judge *judge, const struct seen_set 
 {
     return pod->there && !pod->deleting && !pod->ended && !pod->serving && pod->lost_by_us &&
            pod->moved_epoch == set->epoch && (pod->gate == -1 || pod->unfinished) &&
-           pod->served_us < decided_us && pod->error_us < pod->served_us && !judge->clock_jumped &&
+           pod->served_us < decided_us && pod->error_us < pod->served_us &&
+           !judge_may_misdate(judge, pod->served_us) &&
            decided_us - pod->served_us < (judge_least_timeout_s(set) - 2) * US_PER_S;
 }
 

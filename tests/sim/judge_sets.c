@@ -19,6 +19,13 @@ static void copy_text(char *to, size_t size, const char *text)
 
 /* --- spec ----------------------------------------------------------------------------------------------- */
 
+/* The object that has this setting: rollingUpdate wins. */
+static const cJSON *holder_of(const cJSON *strategy, const char *setting)
+{
+    const cJSON *rolling = json_get(strategy, "rollingUpdate");
+    return json_get(rolling, setting) ? rolling : strategy;
+}
+
 static int budget_of(const cJSON *strategy, int replicas)
 {
     const char *text = json_str(strategy, "maxUnavailable");
@@ -39,8 +46,8 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
         .there = object && !json_str(metadata, "deletionTimestamp"),
         .replicas = replicas,
         .start = (int)json_int64_or(json_get(spec, "ordinals"), "start", 0),
-        .budget = budget_of(strategy, replicas),
-        .fence = (int)json_int64_or(strategy, "partition", 0),
+        .budget = budget_of(holder_of(strategy, "maxUnavailable"), replicas),
+        .fence = (int)json_int64_or(holder_of(strategy, "partition"), "partition", 0),
         .min_ready_s = (int)json_int64_or(spec, "minReadySeconds", 0),
         .fixes_hung_pods = str_equal(json_str(spec, "podManagementPolicy"), "Parallel") &&
                            (!before_update || json_bool_or(before_update, "primaryOnly", false)),
@@ -50,6 +57,8 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
         .pause = json_bool_or(strategy, "pause", false),
         .recreate = str_equal(json_str(strategy, "type"), "Recreate"),
         .has_bad_setting = database_has_bad_setting(spec),
+        .is_ordered = !str_equal(json_str(spec, "podManagementPolicy"), "Parallel"),
+        .permissions = judge_read_permissions(strategy),
         .generation = json_int64_or(metadata, "generation", 0),
     };
     const struct seen_spec *last = seen_spec_now(set);
@@ -286,6 +295,7 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
     bool new_target = !old || strcmp(old->target, now.target) != 0;
     if (new_target) {
         set->epoch++;
+        set->target_us = now.at_us;
         set->done_ever = 0;
         set->proven_at_epoch = set->was_proven;
         judge->report->rollouts += old && old->present && now.present && old->proven;
@@ -295,6 +305,10 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
         now.owed = old->owed;
     now.by_us = by_us;
     set->done_ever |= now.done;
+    /* A restored storage may show an older current revision again. */
+    if (by_us && old && strcmp(old->stable, now.stable) != 0)
+        set->left_ever = 0;
+    set->left_ever |= now.left;
     /* Who removes the status makes the set a new one; pods that are there prove it again. */
     set->was_proven = (set->was_proven && by_us) || now.proven;
     report_tell(judge->report, "    status of %s: stable %s, target %s, stage %d, done %x, left %x",
@@ -436,8 +450,8 @@ static void check_failed(struct judge *judge, const struct seen_set *set)
     /* What is decided may take long to arrive: the clock began with the decision. */
     const struct world *world = judge->world;
     longest_us += 5 * US_PER_S + 3 * world->disk_us + (judge->fault_pending ? 15 * US_PER_S : 0);
-    if (longest_us < timeout_s * US_PER_S && !judge->clock_jumped && !judge->journal_lost &&
-        judge->rewound_us == 0)
+    if (longest_us < timeout_s * US_PER_S && !judge_may_misdate(judge, set->target_us) &&
+        MAX(judge->journal_lost_us, judge->rewound_us) < set->target_us)
         judge_break(
             judge, 9,
             "%s is Failed, and no pod has waited longer than %lld s outside of pauses (deadline %d s)",
@@ -498,7 +512,7 @@ static void begin_set(struct seen_set *set)
     memcpy(set->pods, pods, sizeof(set->pods));
     for (int i = 0; i < POD_ORDINALS_MAX; i++) {
         struct seen_pod *pod = &set->pods[i];
-        pod->moved_epoch = 0;
+        pod->moved_epoch = pod->member.upgraded_epoch = 0;
         pod->patched_epoch = pod->deleted_epoch = -1;
     }
 }

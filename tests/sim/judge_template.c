@@ -29,6 +29,7 @@ static void compare_metadata(struct judge *judge, const char *pod, const char *r
         {"labels", "app"},
         {"labels", "tier"},
         {"annotations", "note"},
+        {"annotations", "checksum/config"},
         {"annotations", "kubectl.kubernetes.io/restartedAt"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
@@ -51,6 +52,11 @@ static void compare_containers(struct judge *judge, const char *pod, const char 
         expect_text(judge, pod, revision, "a container", json_str(one, "name"), json_str(two, "name"));
         expect_text(judge, pod, revision, "an image", webhook_original_image(json_str(one, "image")),
                     json_str(two, "image"));
+        static const char *const resources[] = {"cpu", "memory"};
+        for (size_t i = 0; i < ARRAY_SIZE(resources); i++)
+            expect_text(judge, pod, revision, resources[i],
+                        json_path_str(one, "resources", "requests", resources[i], NULL),
+                        json_path_str(two, "resources", "requests", resources[i], NULL));
         const cJSON *env_is = json_get(one, "env"), *env_should = json_get(two, "env");
         CLEANUP_FREE char *left = env_is ? json_print(env_is) : xstrdup("");
         CLEANUP_FREE char *right = env_should ? json_print(env_should) : xstrdup("");

@@ -167,7 +167,7 @@ static void look_at_deadlines(struct judge *judge, struct seen_set *set, int64_t
         int64_t out_us = judge_now_us(judge) - pod->served_us;
         if (!pod->waits || pod->serving || out_us < EXPIRES_WITHIN_US || pod->waited_us < due_us || failed ||
             spec->pause || !is_in_reach(spec, i) || !pod->scheduled ||
-            !is_owed(judge, MAX(spec->at_us, 0), START_GRACE_US) || judge->journal_lost ||
+            !is_owed(judge, MAX(spec->at_us, 0), START_GRACE_US) || judge_has_lost_journal(judge) ||
             judge->world->draw->standby || judge->clock_jumped)
             continue;
         judge_tell_open(judge);

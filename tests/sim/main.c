@@ -2,6 +2,7 @@
  *
  * tests/sim: draws worlds from seeds, plays them, and says what broke. --help tells how. */
 #include "draw.h"
+#include "exemptions.h"
 #include "life.h"
 #include "plants.h"
 #include "world.h"
@@ -273,20 +274,27 @@ static enum world_kind worlds_of(int invariant)
     return invariant < RESIZE_INVARIANTS_FIRST ? WORLDS_NEOSET : WORLDS_RESIZE;
 }
 
-/* Only the bug's own invariant is checked, and the same seed must keep it without the bug. */
-static bool detects(struct world *world, const struct plant *plant, uint64_t seed, char **ret_sentence)
+/* False if the bug would never be switched on in that world. */
+static bool draw_for(const struct plant *plant, uint64_t seed, struct draw *ret)
 {
-    struct draw draw;
+    const struct exemption *exemption = exemption_of(plant->name);
+    draw_only(exemption && exemption->worlds != WORLDS_ALL ? exemption->worlds : worlds_of(plant->invariant));
+    draw_make(seed, ret);
+    return !exemption || exemption_is_drawn(exemption, ret);
+}
+
+/* Only the bug's own invariant is checked, and the same seed must keep it without the bug. */
+static bool detects(struct world *world, const struct plant *plant, const struct draw *draw,
+                    char **ret_sentence)
+{
     sought = plant->invariant;
-    draw_only(worlds_of(sought));
-    draw_make(seed, &draw);
     plant_set(plant->name);
-    run(world, &draw, OPERATIONS_MAX, false);
+    run(world, draw, OPERATIONS_MAX, false);
     if (report->invariant != sought)
         return false;
     *ret_sentence = xstrdup(report->sentence);
     plant_set(NULL);
-    run(world, &draw, OPERATIONS_MAX, false);
+    run(world, draw, OPERATIONS_MAX, false);
     return report->invariant == 0;
 }
 
@@ -298,7 +306,11 @@ static bool find_plant(struct world *world, const struct plant *plant)
     int runs = options.has_seed ? 1 : PLANT_RUNS_MAX;
     for (int i = 0; i < runs; i++, seed++) {
         CLEANUP_FREE char *sentence = NULL;
-        if (!detects(world, plant, seed, &sentence))
+        struct draw draw;
+        bool is_drawn = draw_for(plant, seed, &draw);
+        while (!is_drawn && !options.has_seed)
+            is_drawn = draw_for(plant, ++seed, &draw);
+        if (!is_drawn || !detects(world, plant, &draw, &sentence))
             continue;
         printf("ok   invariant %2d  %-32s seed %4llu %6.1f s: %s\n", plant->invariant, plant->name, seed,
                now_s() - begun, sentence);
@@ -423,6 +435,7 @@ static void be_plain(void)
 {
     keep_for_replay("--plain");
     draw_plain();
+    draw_avoid("setting");
     draw_only(WORLDS_NEOSET);
 }
 

@@ -8,7 +8,9 @@
 #include "resize.h"
 #include "strangers.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
+#include "kubesim/patch.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -63,6 +65,8 @@ static cJSON *make_container(const struct set_draw *set, int index)
         json_add_int64(json_add_object(probe, "tcpSocket"), "port", 3306);
         json_add_int64(probe, "periodSeconds", 1);
     }
+    if (set->resources && index == 0)
+        json_add_item(container, "resources", json_make("{requests: {cpu: %s, memory: %s}}", "100m", "64Mi"));
     if (set->startup && index == 0) {
         cJSON *probe = json_add_object(container, "startupProbe");
         json_add_int64(json_add_object(probe, "tcpSocket"), "port", 3306);
@@ -121,6 +125,21 @@ static void add_claims(cJSON *spec)
     json_append_item(json_add_array(spec, "volumeClaimTemplates"), claim);
 }
 
+static void add_settings(const struct world *world, const struct set_draw *set, cJSON *spec)
+{
+    cJSON *selectors[] = {json_get(spec, "selector"),
+                          json_path(spec, "updateStrategy", "primary", "selector", NULL)};
+    for (size_t i = 0; world->draw->match_expressions && i < ARRAY_SIZE(selectors) && selectors[i]; i++)
+        json_append_item(json_add_array(selectors[i], "matchExpressions"),
+                         json_make("{key: %s, operator: %s}", "app", "Exists"));
+    if (!set->setting || world->calm)
+        return;
+    CLEANUP_JSON cJSON *patch = NULL;
+    ENSURE(json_parse(set->setting, strlen(set->setting), &patch, NULL) == 0);
+    patch_merge(spec, patch);
+    report_tell(world->report, "* the next NeoSet has the setting %s", set->setting);
+}
+
 void world_create_set(struct world *world, int index)
 {
     const struct set_draw *set = &world->draw->sets[index];
@@ -145,6 +164,7 @@ void world_create_set(struct world *world, int index)
     database_add_fields(world, spec);
     if (set->claims)
         add_claims(spec);
+    add_settings(world, set, spec);
     CLEANUP_FREE char *text = json_print(object);
     report_tell(world->report,
                 "* a person creates the NeoSet %s: %d replicas, maxUnavailable %s, %s, %s, fence %d", name,
@@ -242,6 +262,15 @@ static void misspell(struct world *world, int set, bool is_corrected)
                 is_corrected ? "null" : "{\"disk\":\"ssd\"}");
 }
 
+static void apply_setting(struct world *world, int set, const char *patch)
+{
+    CLEANUP_FREE char *path = set_path(set);
+    if (*patch == '[')
+        (void)world_ask(world, "PATCH", path, "application/json-patch+json", patch);
+    else
+        (void)merge(world, set, "{\"spec\":%s}", patch);
+}
+
 /* More of what a person may change in a spec. */
 static bool edit(struct world *world, const struct operation *operation)
 {
@@ -275,6 +304,9 @@ static bool edit(struct world *world, const struct operation *operation)
             CLEANUP_FREE char *image = xasprintf("\"%s\"", operation->text);
             json_patch(world, set, "replace", "/spec/template/spec/initContainers/0/image", image);
         }
+        return true;
+    case DO_SETTING:
+        apply_setting(world, set, operation->text);
         return true;
     case DO_SLIP:
         misspell(world, set, a);
@@ -346,6 +378,11 @@ static bool do_to_set(struct world *world, const struct operation *operation)
     default:
         return false;
     }
+}
+
+bool world_edit_set(struct world *world, const struct operation *operation)
+{
+    return do_to_set(world, operation) || edit(world, operation);
 }
 
 /* --- pods and what belongs to them ---------------------------------------------------------------------- */
@@ -527,8 +564,7 @@ void world_do(struct world *world, const struct operation *operation)
 {
     if (world->draw->is_resize && resize_do(world, operation))
         return;
-    if (do_to_set(world, operation) || edit(world, operation) || do_to_pod(world, operation) ||
-        database_do(world, operation))
+    if (world_edit_set(world, operation) || do_to_pod(world, operation) || database_do(world, operation))
         return;
     CLEANUP_FREE char *path = set_path(operation->set);
     switch (operation->kind) {
@@ -627,6 +663,11 @@ static void heal_set(struct world *world, int set)
     }
     if (json_path(there, "spec", "template", "spec", SLIP_FIELD, NULL))
         misspell(world, set, true);
+    const cJSON *strategy = json_path(there, "spec", "updateStrategy", NULL);
+    if (str_equal(json_str(strategy, "type"), "OnDelete"))
+        apply_setting(world, set, "{\"updateStrategy\":{\"type\":\"InPlace\"}}");
+    if (json_path(strategy, "rollingUpdate", "partition", NULL))
+        apply_setting(world, set, "{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}");
     int replicas = (int)json_int64_or(json_get(there, "spec"), "replicas", 1);
     for (int i = 0; i < world->draw->sets[set].containers; i++)
         set_image(world, set, i, i == 0 ? "db:good" : "log:good");

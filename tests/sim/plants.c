@@ -69,6 +69,58 @@ static const struct plant plants[] = {
     {"hook-not-awaited", 23, "a pod goes down before its beforeUpdate hook has succeeded"},
     {"budget-not-reserved", 23, "a pod goes down without a reservation in the PDB"},
     {"evictions-not-held", 23, "a replacement becomes Ready without an entry in the PDB"},
+    {"scale-down-during-update", 1, "a Ready pod is scaled away while maxUnavailable pods are being updated"},
+    {"removal-waits-only-for-lower", 1, "under OrderedReady a removal does not wait for higher ordinals"},
+    {"returns-on-old-revision", 4, "a member that was scaled away returns on the current revision"},
+    {"starting-pod-retried", 15, "a pod is deleted at its deadline while its updated container runs"},
+    {"retries-without-bound", 2, "more than maxUnavailable pods are retried at once"},
+    {"retried-before-available", 2, "pods are retried although the NeoSet was never available"},
+    {"created-on-owned-claim", 5, "a pod is created on a PVC that its previous pod owns"},
+    {"after-update-not-awaited", 23, "a pod is done before its afterUpdate hook has succeeded"},
+    {"removal-hook-ignored", 23, "a pod is scaled away at once, without its beforeScaleDown hook"},
+    {"reserved-without-allowance", 23, "a reservation takes none of the PDB's allowed disruptions"},
+    /* Each is switched on only while the checker grants the exemption after the @ (exemptions.c). */
+    {"others-not-counted@watch-fault", 1, "an update starts however many other pods are down"},
+    {"others-not-counted@restart", 1, "an update starts however many other pods are down"},
+    {"others-not-counted@restored-pod", 1, "an update starts however many other pods are down"},
+    {"others-not-counted@clock-jump", 1, "an update starts however many other pods are down"},
+    {"others-not-counted@beforeScaleDown", 1, "an update starts however many other pods are down"},
+    {"window-forgets-min-ready@clock-jump", 1, "a pod is available before its minReadySeconds are over"},
+    {"scale-down-during-update@clock-jump", 1, "a Ready pod is scaled away during an update"},
+    {"healing-without-bound@Parallel", 2, "unready pods are updated however many updated ones are down"},
+    {"no-canary@restore", 2, "a new revision is not tried on one pod first"},
+    {"hook-result-dropped@beforeUpdate", 3, "beforeUpdate runs again although it has succeeded"},
+    {"partition-not-counted@primary", 4, "more pods are updated than the partition allows"},
+    {"created-on-unproven-target@scaled-away", 4, "a pod that was never selected returns updated"},
+    {"deletes-without-grace@restore", 5, "pods are deleted with grace period 0 while they run"},
+    {"history-cuts-used@restore", 8, "revisions in use are deleted"},
+    {"pause-ignored@watch-fault", 9, "updates start while the NeoSet is paused"},
+    {"bad-setting-ignored@primary", 9, "healthy pods are updated under an invalid setting"},
+    {"deadline-too-early@clock-jump", 9, "a deadline passes after a tenth of its time"},
+    {"deadline-too-early@lost-journal", 9, "a deadline passes after a tenth of its time"},
+    {"deadline-too-early@restore", 9, "a deadline passes after a tenth of its time"},
+    {"deadline-too-early@fault", 9, "a deadline passes after a tenth of its time"},
+    {"write-before-decision@restore", 10, "a pod is updated before the status allows it"},
+    {"completion-by-waiting@restore", 14, "a pod that is ready again counts as done"},
+    {"verified-pods-recreated@old-kubelet", 15, "a pod whose update is verified is recreated"},
+    {"recovers-unasked@recover", 16, "a converge lowers PVCs that could not be expanded"},
+    {"replicas-as-declared@fault", 22, "the StatefulSet is recreated with the manifest's replicas"},
+    {"reserved-without-allowance@afterReplacement", 23, "a reservation takes no allowed disruption"},
+    {"budget-not-reserved@afterReplacement", 23, "a pod goes down without a reservation in the PDB"},
+    {"evictions-not-held@clock-jump", 23, "a replacement becomes Ready without an entry in the PDB"},
+    {"hook-not-awaited@restore", 23, "a pod goes down before its beforeUpdate hook has succeeded"},
+    {"hook-not-awaited@restart", 23, "a pod goes down before its beforeUpdate hook has succeeded"},
+    {"primary-not-last@partition", 23, "the primary is updated like any other pod"},
+    {"switchover-not-awaited@AfterSwitchover", 23, "the primary goes down without a switchover"},
+    {"removal-hook-not-awaited@beforeScaleDown", 23, "a pod is scaled away before its hook has succeeded"},
+    {"hook-not-awaited@primaryOnly", 23, "the primary goes down before its beforeUpdate hook has succeeded"},
+    {"primary-not-last@optional", 23, "the primary is updated like any other pod"},
+    {"on-delete-ignored@OnDelete", 9, "the controller starts updates under OnDelete"},
+    {"others-not-counted@readinessGate", 1, "an update starts however many other pods are down"},
+    {"any-init-image-patched@keepInitResults", 13, "an init container that is not listed is patched"},
+    {"checksum-restarts-nothing@onChecksumChange", 13, "a new checksum is patched without a restart"},
+    {"any-resource-resized@resize", 13, "a resource that is not listed is resized"},
+    {"write-before-decision@resize", 10, "a pod is updated before the status allows it"},
 };
 
 size_t plant_count(void)
@@ -90,13 +142,28 @@ const struct plant *plant_find(const char *name)
     return NULL;
 }
 
+static const char *chosen;
+static char *chosen_code; /* its name in bugs/ */
+
 bool plant_set(const char *name)
 {
+    chosen = name;
+    free(chosen_code);
+    chosen_code = name ? xstrndup(name, strcspn(name, "@")) : NULL;
+    plant_switch(name && !strchr(name, '@'));
 #ifdef PLANTED
-    injected_bug = name;
     return true;
 #else
-    (void)name;
     return false;
 #endif
+}
+
+const char *plant_chosen(void)
+{
+    return chosen;
+}
+
+void plant_switch(bool is_on)
+{
+    injected_bug = is_on ? chosen_code : NULL;
 }

@@ -20,3 +20,7 @@ const struct plant *plant_at(size_t index);
 const struct plant *plant_find(const char *name);
 /* False: this build has none. */
 bool plant_set(const char *name);
+/* The name that was set, or NULL. */
+const char *plant_chosen(void);
+/* Switches that bug on or off. One with an exemption (exemptions.h) begins switched off. */
+void plant_switch(bool is_on);

@@ -53,7 +53,8 @@ static void each_plant_has_its_hook(void **state)
     CLEANUP_BUF struct buf sources = BUF_INIT(64 << 20);
     read_bugs(&sources);
     for (size_t i = 0; i < plant_count(); i++) {
-        CLEANUP_FREE char *hook = xasprintf("PLANT(\"%s\")", plant_at(i)->name);
+        const char *name = plant_at(i)->name;
+        CLEANUP_FREE char *hook = xasprintf("PLANT(\"%.*s\")", (int)strcspn(name, "@"), name);
         if (!strstr(buf_text(&sources), hook))
             fail_msg("%s is nowhere in tests/sim/bugs/", hook);
     }

@@ -3,6 +3,7 @@
 
 #include "database.h"
 #include "disk.h"
+#include "exemptions.h"
 #include "judge.h"
 #include "resize.h"
 #include "strangers.h"
@@ -208,6 +209,7 @@ static int64_t next_start_us(const struct world *world)
 
 static void step(struct world *world)
 {
+    exemption_switch_bug(world->judge);
     int64_t start_us = next_start_us(world);
     world->report->now_us = MIN(env_sim_next_us(world->env), start_us) - world->begun_us;
     if (start_us <= env_sim_next_us(world->env)) {

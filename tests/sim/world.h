@@ -80,6 +80,8 @@ cJSON *world_template(const struct world *world, int set);
 void world_create_set(struct world *world, int set);
 /* Annotates the set and writes its template with its keys in another order: nothing changes by that. */
 void world_rustle(struct world *world, int set);
+/* False if the operation is no edit of a NeoSet. */
+bool world_edit_set(struct world *world, const struct operation *operation);
 void world_do(struct world *world, const struct operation *operation);
 /* Whatever was done to it is made good: good images, no fences, no pauses, fair kubelets. */
 void world_heal(struct world *world);

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "exemptions.h"
+
+#include "judge_parts.h"
+#include "plants.h"
+
+/* --- what a world must draw ----------------------------------------------------------------------------- */
+
+static bool draws(const struct draw *draw, enum operation_kind kind)
+{
+    for (int i = 0; i < draw->count; i++)
+        if (draw->operations[i].kind == kind)
+            return true;
+    return false;
+}
+
+static bool draws_fault(const struct draw *draw)
+{
+    return draws(draw, DO_FAULT);
+}
+
+static bool draws_crash(const struct draw *draw)
+{
+    return draws(draw, DO_CRASH);
+}
+
+static bool draws_lost_journal(const struct draw *draw)
+{
+    return draws(draw, DO_LOSE_JOURNAL);
+}
+
+static bool draws_restore(const struct draw *draw)
+{
+    return draws(draw, DO_REWIND);
+}
+
+static bool draws_clock_jump(const struct draw *draw)
+{
+    return draws(draw, DO_JUMP_CLOCK);
+}
+
+static bool draws_recover(const struct draw *draw)
+{
+    return draws(draw, DO_RECOVER);
+}
+
+static bool has_old_kubelet(const struct draw *draw)
+{
+    return str_equal(draw->behaviour, "old");
+}
+
+static bool is_parallel(const struct draw *draw)
+{
+    return draw->set_count == 1 && str_equal(draw->sets[0].policy, "Parallel") && !draws(draw, DO_POLICY);
+}
+
+static bool has_claims(const struct draw *draw)
+{
+    return draw->set_count == 1 && draw->sets[0].claims;
+}
+
+static bool has_primary(const struct draw *draw)
+{
+    return draw->database.has_primary;
+}
+
+static bool has_primary_and_partition(const struct draw *draw)
+{
+    return has_primary(draw) && draw->sets[0].fence > 0;
+}
+
+static bool has_optional_primary(const struct draw *draw)
+{
+    return draw->database.primary_is_optional;
+}
+
+static bool has_primary_only(const struct draw *draw)
+{
+    return draw->database.primary_only;
+}
+
+static bool has_switchover(const struct draw *draw)
+{
+    return draw->database.after_switchover;
+}
+
+static bool has_before_update(const struct draw *draw)
+{
+    return draw->database.has_hook[HOOK_BEFORE_UPDATE];
+}
+
+static bool has_before_scale_down(const struct draw *draw)
+{
+    return draw->database.has_hook[HOOK_BEFORE_SCALE_DOWN];
+}
+
+static bool has_after_replacement(const struct draw *draw)
+{
+    return draw->database.after_replacement;
+}
+
+/* --- when it applies ------------------------------------------------------------------------------------ */
+
+static bool is_watch_in_doubt(const struct judge *judge)
+{
+    return judge_now_us(judge) <= judge->blind_until_us;
+}
+
+static bool is_fault_pending(const struct judge *judge)
+{
+    return judge->fault_pending;
+}
+
+static bool has_just_restarted(const struct judge *judge)
+{
+    return judge->run_count > CONTROLLERS_MAX && judge_now_us(judge) - judge->started_us < PROVEN_AGAIN_US;
+}
+
+static bool was_restored(const struct judge *judge)
+{
+    return judge->rewound_us > 0;
+}
+
+static bool has_restored_pod(const struct judge *judge)
+{
+    for (int i = 0; was_restored(judge) && i < POD_ORDINALS_MAX; i++)
+        if (judge->sets[0].pods[i].there && judge->sets[0].pods[i].restored)
+            return true;
+    return false;
+}
+
+static bool has_clock_jumped(const struct judge *judge)
+{
+    return judge->clock_jumped;
+}
+
+static bool has_member_left(const struct judge *judge)
+{
+    return judge->sets[0].left_ever != 0;
+}
+
+static bool has_recovered(const struct judge *judge)
+{
+    return judge->statefulset.recovers;
+}
+
+static const struct exemption exemptions[] = {
+    {"watch-fault", WORLDS_ALL, draws_fault, is_watch_in_doubt},
+    {"fault", WORLDS_ALL, draws_fault, is_fault_pending},
+    {"restart", WORLDS_ALL, draws_crash, has_just_restarted},
+    {"lost-journal", WORLDS_ALL, draws_lost_journal, judge_has_lost_journal},
+    {"restore", WORLDS_ALL, draws_restore, was_restored},
+    {"restored-pod", WORLDS_ALL, draws_restore, has_restored_pod},
+    {"clock-jump", WORLDS_ALL, draws_clock_jump, has_clock_jumped},
+    {"old-kubelet", WORLDS_ALL, has_old_kubelet, NULL},
+    {"Parallel", WORLDS_ALL, is_parallel, NULL},
+    {"scaled-away", WORLDS_ALL, has_claims, has_member_left},
+    {"recover", WORLDS_ALL, draws_recover, has_recovered},
+    {"primary", WORLDS_DATABASE, has_primary, NULL},
+    {"partition", WORLDS_DATABASE, has_primary_and_partition, NULL},
+    {"AfterSwitchover", WORLDS_DATABASE, has_switchover, NULL},
+    {"beforeUpdate", WORLDS_DATABASE, has_before_update, NULL},
+    {"beforeScaleDown", WORLDS_DATABASE, has_before_scale_down, NULL},
+    {"afterReplacement", WORLDS_DATABASE, has_after_replacement, NULL},
+    {"primaryOnly", WORLDS_DATABASE, has_primary_only, NULL},
+    {"optional", WORLDS_DATABASE, has_optional_primary, NULL},
+    {"OnDelete", WORLDS_ALL, NULL, NULL},
+    {"readinessGate", WORLDS_ALL, NULL, NULL},
+    {"keepInitResults", WORLDS_ALL, NULL, NULL},
+    {"onChecksumChange", WORLDS_ALL, NULL, NULL},
+    {"resize", WORLDS_ALL, NULL, NULL},
+};
+
+const struct exemption *exemption_of(const char *bug)
+{
+    const char *at = bug ? strchr(bug, '@') : NULL;
+    if (!at)
+        return NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(exemptions); i++)
+        if (str_equal(exemptions[i].name, at + 1))
+            return &exemptions[i];
+    UNREACHABLE();
+}
+
+bool exemption_is_drawn(const struct exemption *exemption, const struct draw *draw)
+{
+    if (exemption->is_drawn)
+        return exemption->is_drawn(draw);
+    return draw->set_count == 1 && draw->sets[0].setting && strstr(draw->sets[0].setting, exemption->name);
+}
+
+void exemption_switch_bug(const struct judge *judge)
+{
+    const struct exemption *exemption = exemption_of(plant_chosen());
+    if (exemption)
+        plant_switch(exemption_is_drawn(exemption, judge->world->draw) &&
+                     (!exemption->applies || exemption->applies(judge)));
+}
