@@ -160,8 +160,10 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         plan_report(plan, MESSAGE_FAILED, "%s. Apply a corrected template, then delete the pod.", failure);
         return;
     }
-    /* A new pod would run the same containers as one whose patch was verified. */
-    if ((slot->pod->state && slot_is_verified(slot)) || plan_is_held_back(plan, slot)) {
+    /* A slow start ends with ready containers, a moment before the gate opens and the patch is verified. */
+    bool has_started = cached_pod_probes_ready(slot->pod) && slot->verification != VERIFICATION_TIMED_OUT;
+    /* A new pod would run the same containers as these, or as those of a patch that was verified. */
+    if ((has_started && !slot_has_trouble(plan, slot)) || (slot->pod->state && slot_is_verified(slot)) || plan_is_held_back(plan, slot)) {
         plan_report(plan, MESSAGE_FAILED,
                     "%s. No other pod is updated until it is available, or another template is applied.",
                     failure);
@@ -213,7 +215,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         plan_requeue_at(plan, plan->snapshot->boot_us + MAX(backoff_us(used) - view.spent_us, US_PER_S));
         return;
     }
-    if (is_starting)
+    if (is_starting || has_started)
         return;
     slot->recreate_because = xstrdup(failure);
     slot->recreate_attempt = used + 1;
