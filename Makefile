@@ -137,6 +137,7 @@ $(BUILD)/quantity: $(call object,tests/volume/quantity.c tests/lib/quantity_tabl
 	$(link)
 $(BUILD)/sim: $(call object,$(filter-out tests/sim/test_%.c,$(wildcard tests/sim/*.c))) $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
+$(BUILD)/story-sim: EXTRA_LIBS := -Wl,--wrap=neoset_plan
 $(BUILD)/story-sim: $(call object,$(wildcard tests/stories/*.c)) $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 $(BUILD)/fake/kubectl: $(call object,tests/volume/kubectl.c) $(LIBRARY)

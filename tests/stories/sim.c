@@ -19,6 +19,7 @@
  * an end to it: one object's writes of one kind cost DEATHS_MAX lives. Only in a build with crash points.
  *
  * Usage: story-sim FOLDER [FAULTS]: kubeconfig, audit.log, journal.db and controller.log are put there. */
+#include "agreement.h"
 #include "requests.h"
 #include "sim_server.h"
 
@@ -417,6 +418,7 @@ int main(int argc, char **argv)
     story.log = open_in(argv[1], "controller.log");
     story.journal_path = xasprintf("%s/journal.db", argv[1]);
     make_world(&story, argc == 3 ? argv[2] : NULL);
+    agreement_start(story.server);
     if (http_front_start(&story.loop, sim_server_kubesim(story.server), "127.0.0.1:0", &story.front, &err) <
         0) {
         fprintf(stderr, "story-sim: %s\n", error_text(err));

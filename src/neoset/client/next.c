@@ -79,6 +79,15 @@ static char *next_of_failed_rollout(const struct set_view *set, const struct pod
                      set->name, set->namespace);
 }
 
+/* The scheduler's words before and since Kubernetes 1.33, and for a Node that is deleted. */
+static bool is_tied_to_node(const struct pod_view *pod)
+{
+    const char *message = json_str(kube_object_condition(pod->object, "PodScheduled"), "message");
+    return message &&
+           (strstr(message, "volume node affinity") || strstr(message, "PersistentVolume's node affinity") ||
+            strstr(message, "nodeinfo not found"));
+}
+
 static char *next_of_away(const struct set_view *set, const struct journals_view *journals)
 {
     if (set->away_next)
@@ -159,6 +168,10 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
         return next_of_lost_node(set, pods);
     if (set->is_invalid)
         return next_of_invalid(set);
+    if (trouble && is_tied_to_node(trouble))
+        return xasprintf("kubectl get nodes   (a volume ties %s to a node or zone: bring that back; if it is "
+                         "gone for good, `neosetctl replace %s -n %s` gives the pod an empty volume)",
+                         trouble->name, trouble->name, set->namespace);
     if (set->template_waits && set->is_stalled && set->available > 0)
         return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo, "
                          "but " NEOSET_UNDO_WARNING ")",
@@ -201,7 +214,7 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
             set->name, set->namespace);
     if (is_rolling || set->template_waits || has_waiting_pod(pods, true))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
-    if (pod_views_lack_primary(set, pods))
+    if (pods->lacks_primary)
         return set_view_next_of_roles(set);
     if (set->volumes_grow)
         return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m",

@@ -4,8 +4,10 @@
 #include "neoset/controller/dry_runs.h"
 #include "neoset/model/rules/selector.h"
 
-/* The pods count as first seen this long ago, so that the planner does not wait for a quota to catch up. */
+/* For a forecast, the pods count as first seen this long ago, so that the planner does not wait for a quota
+ * to catch up. */
 #define SEEN_AGO_US (60 * US_PER_S)
+#define LONG_AGO_US (366LL * 24 * 3600 * US_PER_S)
 
 /* --- the snapshot --------------------------------------------------------------------------------------- */
 
@@ -16,7 +18,7 @@ static bool will_be_adopted(const struct cached_set *set, const cJSON *object)
     return selector && selector_matches(selector, json_path(object, "metadata", "labels", NULL));
 }
 
-static void read_pod(struct rehearsal *rehearsal, const cJSON *object)
+static void read_pod(struct rehearsal *rehearsal, const cJSON *object, bool is_forecast)
 {
     const struct cached_set *set = rehearsal->set;
     const char *name = kube_object_name(object);
@@ -25,7 +27,7 @@ static void read_pod(struct rehearsal *rehearsal, const cJSON *object)
     if (!name || !neoset_split_pod_name(name, &length, &ordinal) || length != strlen(set->name) ||
         !str_starts_with(name, set->name))
         return;
-    CLEANUP_JSON cJSON *adopted = will_be_adopted(set, object) ? json_copy(object) : NULL;
+    CLEANUP_JSON cJSON *adopted = is_forecast && will_be_adopted(set, object) ? json_copy(object) : NULL;
     if (adopted) {
         json_remove(json_get(adopted, "metadata"), "ownerReferences");
         json_append_item(json_add_array(json_get(adopted, "metadata"), "ownerReferences"),
@@ -35,8 +37,11 @@ static void read_pod(struct rehearsal *rehearsal, const cJSON *object)
     if (!pod)
         return;
     APPEND(rehearsal->pods, rehearsal->snapshot.pod_count, pod);
-    neoset_observe_pod(rehearsal->observed, pod, rehearsal->snapshot.wall_us - SEEN_AGO_US,
-                       rehearsal->snapshot.boot_us - SEEN_AGO_US);
+    /* Behind another controller's gate, no timestamp says since when the containers are ready. */
+    bool is_undated = pod->foreign_gate_down && cached_pod_probes_ready(pod);
+    int64_t seen_ago_us = is_forecast ? SEEN_AGO_US : is_undated ? LONG_AGO_US : 0;
+    neoset_observe_pod(rehearsal->observed, pod, rehearsal->snapshot.wall_us - seen_ago_us,
+                       rehearsal->snapshot.boot_us - seen_ago_us);
 }
 
 static void add_revision(struct rehearsal *rehearsal, const cJSON *object)
@@ -122,7 +127,7 @@ static bool nothing_in_doubt(void *context)
 
 /* --- the planner ---------------------------------------------------------------------------------------- */
 
-void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input)
+static void read_snapshot(struct rehearsal *rehearsal, const struct forecast_input *input, bool is_forecast)
 {
     *rehearsal = (struct rehearsal){.input = input, .pool = intern_make(), .observed = observations_make()};
     rehearsal->set = cached_set_make(rehearsal->pool, input->object);
@@ -140,14 +145,26 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
                                          .context = rehearsal};
     const cJSON *pod = NULL;
     cJSON_ArrayForEach (pod, input->pods)
-        read_pod(rehearsal, pod);
+        read_pod(rehearsal, pod, is_forecast);
+    snapshot->pods = (const struct cached_pod *const *)rehearsal->pods;
+}
+
+void rehearsal_observe(struct rehearsal *rehearsal, const struct forecast_input *input)
+{
+    read_snapshot(rehearsal, input, false);
+    plan_begin(&rehearsal->plan, &rehearsal->snapshot, &rehearsal->decision);
+}
+
+void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input)
+{
+    struct neoset_snapshot *snapshot = &rehearsal->snapshot;
+    read_snapshot(rehearsal, input, true);
     read_revisions(rehearsal);
     read_claims(rehearsal);
     const struct budget *budget = input->budget;
     if (budget)
         neoset_note_budget(rehearsal->observed, budget_make(budget->name, budget->object, budget->http,
                                                             budget->error, snapshot->boot_us));
-    snapshot->pods = (const struct cached_pod *const *)rehearsal->pods;
     snapshot->claims = (const struct cached_claim *const *)rehearsal->claims;
     snapshot->revisions = (const struct cached_revision *const *)rehearsal->revisions;
     /* The first reconcile stores the new update revision, and the second acts on it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The controller's planner, run on listed objects up to the point where the rollout of the new spec has
- * begun. Its steps are never sent. Only forecast_neoset.c uses this. */
+ * The controller's planner, run on listed objects. Its steps are never sent. Only forecast_neoset.c and
+ * standing.c use this. */
 #pragma once
 
 #include "neoset/client/forecast.h"
@@ -20,8 +20,11 @@ struct rehearsal {
     struct cached_revision **revisions;
 };
 
-/* The rehearsal must not move afterwards. */
+/* Runs up to the point where the rollout of the new spec has begun. The rehearsal must not move afterwards.
+ */
 void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input);
+/* The same, but only observes the pods as they are now, under the stored status. */
+void rehearsal_observe(struct rehearsal *rehearsal, const struct forecast_input *input);
 void rehearsal_done(struct rehearsal *rehearsal);
 #define CLEANUP_REHEARSAL __attribute__((cleanup(rehearsal_done)))
 

@@ -3,6 +3,7 @@
 #include "base/redact.h"
 #include "base/time_text.h"
 #include "kube/object.h"
+#include "neoset/client/standing.h"
 #include "neoset/client/view_database.h"
 #include "neoset/model/observed/waits.h"
 #include "neoset/model/rules/selector.h"
@@ -38,6 +39,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
     /* Without replicas, currentPartition is INT32_MAX. */
     int64_t current_partition = MIN(json_int64_or(status, "currentPartition", 0), spec.replicas);
     *ret = (struct set_view){
+        .object = object,
         .namespace = text_or(kube_object_namespace(object), ""),
         .name = text_or(kube_object_name(object), ""),
         .uid = kube_object_uid(object),
@@ -266,7 +268,7 @@ static bool is_done(const struct set_view *set, int64_t pod_ordinal)
 
 static void phrase_of_new(const struct set_view *set, const struct pod_view *pod, struct buf *text)
 {
-    if (!is_done(set, pod->ordinal))
+    if (!is_done(set, pod->ordinal) || (!pod->is_available && set->available < set->ready))
         buf_add_text(text, "ready, but not yet for long enough to count as available");
 }
 
@@ -495,6 +497,25 @@ static int compare_pods(const void *a, const void *b)
     return strcmp(left->name, right->name);
 }
 
+static void add_standings(const struct set_view *set, const cJSON *objects, int64_t now_us,
+                          struct pod_views *pods)
+{
+    CLEANUP_STANDINGS struct standings standings;
+    standings_make(set->object, objects, now_us, &standings);
+    for (size_t i = 0; i < pods->count; i++) {
+        struct pod_view *pod = &pods->items[i];
+        const struct standing *standing = standings_find(&standings, pod->ordinal);
+        pod->is_available = !standing->unavailable;
+        pod->is_held = standing->is_held;
+        pod->is_queued = standing->is_queued;
+        pod->is_primary = standing->is_primary;
+        if (set->spec.has_primary && !pod->is_missing && !pod->is_terminating && pod->state != POD_FOREIGN)
+            pod->role = pod->is_primary ? "primary" : "replica";
+    }
+    pods->lacks_primary = standings.lacks_primary && set->desired > 0 && !set->is_deleting &&
+                          !set->is_invalid && cJSON_GetArraySize(set->available_revisions) > 0;
+}
+
 void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t now_us, struct pod_views *ret)
 {
     int64_t desired = MIN(MAX(set->desired, 0), (int64_t)PODS_MAX);
@@ -511,7 +532,7 @@ void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t no
     if (!set->is_deleting)
         add_missing(set, ret, room);
     qsort(ret->items, ret->count, sizeof *ret->items, compare_pods);
-    pod_views_place(set, ret);
+    add_standings(set, objects, now_us, ret);
     for (size_t i = 0; i < ret->count; i++)
         if (!ret->items[i].is_missing && ret->items[i].state != POD_FOREIGN)
             add_progress(set, &ret->items[i]);

@@ -7,6 +7,7 @@
 #include "neoset/model/cache/spec.h"
 
 struct set_view {
+    const cJSON *object;
     const char *namespace;
     const char *name;
     const char *uid;
@@ -113,6 +114,7 @@ struct pod_view {
     int64_t until_us; /* the deadline, or 0 */
     bool is_held;     /* by the partition */
     bool is_queued;   /* behind currentPartition */
+    bool is_available;
     bool is_primary;
     const char *role;              /* "primary" or "replica"; NULL if it has none */
     const char *hook, *hook_state; /* as in status.hooks, or NULL */
@@ -124,6 +126,8 @@ struct pod_view {
 struct pod_views {
     struct pod_view *items; /* highest ordinal first */
     size_t count;
+    bool lacks_primary; /* no healthy pod is the primary that it needs; false until its pods have started once
+                         */
     const cJSON *lost_pod; /* one of them on a lost node, or a hook's pod there that holds up other hooks */
     bool node_is_deleted;  /* the caller has found that its Node does not exist */
 };
@@ -131,9 +135,6 @@ struct pod_views {
  * objects, yield hook_pod and hook_logs. */
 void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t now_us, struct pod_views *ret);
 void pod_views_done(struct pod_views *pods);
-/* The NeoSet needs a primary, and no Ready pod is one. False until its pods have started for the first time.
- */
-bool pod_views_lack_primary(const struct set_view *set, const struct pod_views *pods);
 /* The pod that the controller names as waited for, otherwise the one in the worst state; or NULL. */
 const struct pod_view *pod_views_waited_for(const struct set_view *set, const struct pod_views *pods);
 

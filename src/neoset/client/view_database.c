@@ -2,10 +2,7 @@
 #include "neoset/client/view_database.h"
 
 #include "kube/object.h"
-#include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/lost_node.h"
-#include "neoset/model/rules/order.h"
-#include "neoset/model/rules/selector.h"
 
 bool pod_object_is_helper(const cJSON *object)
 {
@@ -35,64 +32,11 @@ char *pod_object_node_remedy(const cJSON *object)
     return remedy;
 }
 
-/* --- roles and order ------------------------------------------------------------------------------------ */
+/* --- roles ---------------------------------------------------------------------------------------------- */
 
 static bool is_live(const struct pod_view *pod)
 {
     return !pod->is_missing && !pod->is_terminating;
-}
-
-static bool has_update_hook(const struct rollout_status *rollout, const struct pod_view *pod)
-{
-    return hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_BEFORE_UPDATE) ||
-           hook_run_is_for_update(hook_runs_find(&rollout->hooks, (int)pod->ordinal, HOOK_AFTER_UPDATE));
-}
-
-static struct pod_standing standing_of(const struct rollout_status *rollout, const struct pod_view *pod)
-{
-    return (struct pod_standing){
-        .ordinal = (int)pod->ordinal,
-        .revision = pod->is_missing ? NULL : pod->revision,
-        .exists = !pod->is_missing,
-        .has_known_revision = pod->version != POD_ON_OTHER,
-        .is_live = is_live(pod),
-        .is_primary = pod->is_primary,
-        .is_failing = pod->is_trouble && !pod->lost_node,
-        .is_out_of_service =
-            str_equal(json_str(kube_object_condition(pod->object, NEOSET_GATE), "status"), "False"),
-        .is_prepared = has_update_hook(rollout, pod),
-    };
-}
-
-void pod_views_place(const struct set_view *set, struct pod_views *pods)
-{
-    const struct neoset_spec *spec = &set->spec;
-    struct rollout_status rollout;
-    rollout_status_read(&rollout, set->status);
-    bool uses_roles = order_uses_roles(spec) && (size_t)spec->replicas <= pods->count;
-    CLEANUP_FREE struct ordered_pod *order = xcalloc(pods->count + 1, sizeof *order);
-    for (size_t i = 0; i < pods->count; i++) {
-        struct pod_view *pod = &pods->items[i];
-        if (spec->has_primary && is_live(pod)) {
-            pod->is_primary =
-                selector_matches(set->primary_selector, json_path(pod->object, "metadata", "labels", NULL));
-            pod->role = pod->is_primary ? "primary" : "replica";
-        }
-        if (uses_roles && spec_has_ordinal(spec, pod->ordinal))
-            order[pod->ordinal - spec->start] = order_describe(&rollout, standing_of(&rollout, pod));
-    }
-    int held = uses_roles ? order_by_role(spec, !rollout.current_was_available, order) : spec->partition;
-    int queued = MAX(held, object_read_int(set->status, "currentPartition", 0, 0));
-    for (size_t i = 0; i < pods->count; i++) {
-        struct pod_view *pod = &pods->items[i];
-        if (!spec_has_ordinal(spec, pod->ordinal))
-            continue;
-        int position = uses_roles ? order[pod->ordinal - spec->start].position
-                                  : update_position(spec, (int)pod->ordinal);
-        pod->is_held = !partition_allows(spec, held, position);
-        pod->is_queued = !partition_allows(spec, queued, position) && !has_update_hook(&rollout, pod);
-    }
-    rollout_status_done(&rollout);
 }
 
 /* Why a healthy pod is not taken down yet; NULL if neither a role nor the budget is the cause. */
@@ -281,15 +225,6 @@ char *set_view_primaries(const struct set_view *set)
     if (text.length == 0)
         buf_add_text(&text, "none");
     return buf_take(&text);
-}
-
-bool pod_views_lack_primary(const struct set_view *set, const struct pod_views *pods)
-{
-    for (size_t i = 0; i < pods->count; i++)
-        if (pods->items[i].is_primary && pods->items[i].is_ready)
-            return false;
-    return set->spec.has_primary && !set->spec.primary_is_optional && set->desired > 0 && !set->is_deleting &&
-           !set->is_invalid && cJSON_GetArraySize(set->available_revisions) > 0;
 }
 
 char *set_view_next_of_roles(const struct set_view *set)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The part of a view that comes from updateStrategy.primary, spec.hooks and podDisruptionBudget. Only view.c
- * and next.c include it. */
+ * The part of a view that comes from updateStrategy.primary, spec.hooks and podDisruptionBudget. */
 #pragma once
 
 #include "neoset/client/view.h"
@@ -12,8 +11,6 @@ bool pod_object_is_helper(const cJSON *object);
 const char *pod_object_lost_node(const cJSON *object, int64_t now_us);
 /* node_lost_remedy() for a pod that has a name and a node. */
 char *pod_object_node_remedy(const cJSON *object);
-/* Sets each pod's role, and which pods the partitions hold back. */
-void pod_views_place(const struct set_view *set, struct pod_views *pods);
 /* Replaces the state and the phrase of each pod that waits for a hook, a role or the budget. */
 void pod_views_add_database(const struct set_view *set, const cJSON *objects, int64_t now_us,
                             struct pod_views *pods);

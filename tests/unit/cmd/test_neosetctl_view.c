@@ -244,7 +244,7 @@ static void a_lost_node_is_named_instead_of_undo(void **state)
         set_view_make(object, &set);
         set.phase = "Failed";
         pod_views_make(&set, pods, NOW_US, &views);
-        assert_true(str_equal(views.lost_node, table[i].node));
+        assert_true(str_equal(json_path_str(views.lost_pod, "spec", "nodeName", NULL), table[i].node));
         CLEANUP_FREE char *next = set_view_next(&set, &views, NULL);
         assert_true(str_starts_with(next, table[i].node ? "kubectl describe node n1" : "neosetctl undo"));
         pod_views_done(&views);

@@ -521,7 +521,7 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
         cause = cause_that_passes(set, pods);
     if (cause && str_ends_with(cause, "."))
         cause[strlen(cause) - 1] = '\0';
-    if (pod_views_lack_primary(set, pods) && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
+    if (pods->lacks_primary && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
         return xasprintf(
             "%s in %s has no primary: no Ready pod matches spec.updateStrategy.primary.selector.%s%s%s",
             set->name, set->namespace, cause ? " It is waiting: " : "", cause ? cause : "", cause ? "." : "");

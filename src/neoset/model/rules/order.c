@@ -8,22 +8,6 @@ enum { UNPLACED = -1, HELD = -2 };
 /* Within a rank, the highest ordinal goes first. */
 enum rank { RANK_UPDATED, RANK_UNDER_WAY, RANK_FAILING, RANK_LEFT, RANK_REPLICA, RANK_PRIMARY, RANK_COUNT };
 
-struct ordered_pod order_describe(const struct rollout_status *rollout, struct pod_standing pod)
-{
-    bool is_selected = ordinals_has(&rollout->selected, pod.ordinal);
-    bool is_coming = is_selected && !pod.is_live;
-    bool runs_another = (is_selected || pod.has_known_revision) && pod.exists &&
-                        !(pod.revision && str_equal(pod.revision, rollout->current_revision));
-    return (struct ordered_pod){
-        .is_primary = pod.is_primary,
-        .is_failing = pod.is_failing,
-        .is_updated = pod.revision && str_equal(pod.revision, rollout->update_revision),
-        .is_under_way = is_coming || (is_selected && pod.is_out_of_service) || pod.is_prepared,
-        .has_left = is_coming || runs_another ||
-                    (is_selected && str_equal(rollout->current_revision, rollout->update_revision)),
-    };
-}
-
 /* The label of a failing pod may be stale. */
 static enum rank rank_of_outdated(const struct ordered_pod *pod)
 {

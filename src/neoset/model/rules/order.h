@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The order in which a rollout updates pods. The planner and neosetctl compare positions, never ordinals, so
+ * The order in which a rollout updates pods. The planner compares positions, never ordinals, so
  * another order needs a change only here. */
 #pragma once
 
-#include "neoset/model/cache/rollout_status.h"
 #include "neoset/model/cache/spec.h"
 
 /* The position of a desired replica, from 0 (the canary) to replicas - 1. Highest ordinals go first. */
@@ -33,21 +32,6 @@ struct ordered_pod {
     bool has_left;     /* it no longer runs the current revision */
     int position;      /* the result */
 };
-
-/* What the planner and neosetctl each know of a pod. */
-struct pod_standing {
-    int ordinal;
-    const char *revision; /* NULL if the pod is missing, or may match no revision */
-    bool exists;
-    bool has_known_revision; /* a pod whose revision was deleted may never have left the current one */
-    bool is_live;
-    bool is_primary;
-    bool is_failing;
-    bool is_out_of_service; /* by its readiness gate, or by a write in flight */
-    bool is_prepared;       /* it has a hook of its update, or is resizing */
-};
-
-struct ordered_pod order_describe(const struct rollout_status *rollout, struct pod_standing pod);
 
 /* The order under updateStrategy.primary: replicas first, the primary last, then the pods that are held back.
  * pods are the desired replicas, by ordinal. Returns how many are held back. That is fewer than spec's

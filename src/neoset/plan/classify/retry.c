@@ -163,7 +163,8 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     /* A slow start ends with ready containers, a moment before the gate opens and the patch is verified. */
     bool has_started = cached_pod_probes_ready(slot->pod) && slot->verification != VERIFICATION_TIMED_OUT;
     /* A new pod would run the same containers as these, or as those of a patch that was verified. */
-    if ((has_started && !slot_has_trouble(plan, slot)) || (slot->pod->state && slot_is_verified(slot)) || plan_is_held_back(plan, slot)) {
+    if ((has_started && !slot_has_trouble(plan, slot)) || (slot->pod->state && slot_is_verified(slot)) ||
+        plan_is_held_back(plan, slot)) {
         plan_report(plan, MESSAGE_FAILED,
                     "%s. No other pod is updated until it is available, or another template is applied.",
                     failure);

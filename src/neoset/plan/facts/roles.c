@@ -15,19 +15,23 @@ void plan_observe_roles(struct plan *plan)
     }
 }
 
-static struct pod_standing standing_of(const struct slot *slot)
+static struct ordered_pod describe(const struct rollout_status *rollout, const struct slot *slot)
 {
-    return (struct pod_standing){
-        .ordinal = slot->ordinal,
-        .revision = slot_is_ours(slot) ? slot->revision_name : NULL,
-        .exists = slot_is_ours(slot),
-        .has_known_revision = slot->revision != NULL,
-        .is_live = slot_is_live(slot),
+    bool is_selected = ordinals_has(&rollout->selected, slot->ordinal);
+    bool is_updated = slot_has_revision(slot, rollout->update_revision);
+    bool is_coming = is_selected && !slot_is_live(slot);
+    bool is_out_of_service =
+        slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
+    /* A pod whose revision was deleted may never have left the current one. */
+    bool runs_another = slot_is_ours(slot) && (is_selected || is_updated || slot->revision) &&
+                        !slot_has_revision(slot, rollout->current_revision);
+    return (struct ordered_pod){
         .is_primary = slot->is_primary,
         .is_failing = slot->failing && !slot_is_healthy(slot),
-        .is_out_of_service =
-            slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot)),
-        .is_prepared = slot->is_under_way,
+        .is_updated = is_updated,
+        .is_under_way = is_coming || (is_selected && is_out_of_service) || slot->is_under_way,
+        .has_left = is_coming || runs_another ||
+                    (is_selected && str_equal(rollout->current_revision, rollout->update_revision)),
     };
 }
 
@@ -41,7 +45,7 @@ void plan_order(struct plan *plan)
         first++;
     CLEANUP_FREE struct ordered_pod *pods = xcalloc((size_t)spec->replicas, sizeof(*pods));
     for (int i = 0; i < spec->replicas; i++)
-        pods[i] = order_describe(&plan->next, standing_of(&first[i]));
+        pods[i] = describe(&plan->next, &first[i]);
     plan->partition = order_by_role(spec, !plan->next.current_was_available, pods);
     for (int i = 0; i < spec->replicas; i++) {
         first[i].position = pods[i].position;

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/client/standing.h"
+
+#include "neoset/client/rehearsal.h"
+
+static const char *why_unavailable(const struct plan *plan, const struct slot *slot)
+{
+    /* Only the controller knows when it verified an update, so the status must show that pod as done. */
+    bool is_updating = ordinals_has(&plan->stored.selected, slot->ordinal) &&
+                       !ordinals_has(&plan->stored.done, slot->ordinal);
+    if (slot->available)
+        return is_updating ? "is being updated" : NULL;
+    if (!slot_is_live(slot))
+        return !slot_is_ours(slot)   ? "does not exist"
+               : slot->pod->deleting ? "is terminating"
+                                     : "has terminated";
+    if (!slot->ready)
+        return slot->pod->node ? "is not Ready" : "is not scheduled";
+    if (plan_owes_after_update(plan, slot))
+        return "has not passed its afterUpdate hook";
+    if (slot->settled)
+        return slot->is_reserved ? "still has its entry in the PodDisruptionBudget" : "is being removed";
+    if (slot->available_boot_us == INT64_MAX)
+        return "has an update that is not finished";
+    return slot->serving ? "has crashed or is the canary, and has not been Ready for long enough"
+                         : "has not been Ready for minReadySeconds";
+}
+
+void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, struct standings *ret)
+{
+    *ret = (struct standings){0};
+    const char *name = kube_object_name(object), *namespace = kube_object_namespace(object);
+    if (!kube_object_uid(object) || !name || !*name || !namespace || !*namespace)
+        return;
+    const struct forecast_input input = {.object = object, .pods = pods, .wall_us = now_us};
+    CLEANUP_REHEARSAL struct rehearsal rehearsal;
+    rehearsal_observe(&rehearsal, &input);
+    const struct plan *plan = &rehearsal.plan;
+    ret->items = xcalloc(plan->slot_count + 1, sizeof(*ret->items));
+    ret->count = plan->slot_count;
+    ret->lacks_primary = plan->spec->has_primary && plan_lacks_primary(plan);
+    for (size_t i = 0; i < plan->slot_count; i++) {
+        const struct slot *slot = &plan->slots[i];
+        ret->items[i] = (struct standing){
+            .ordinal = slot->ordinal,
+            .is_primary = slot->is_primary,
+            .is_held = slot->is_desired && plan_is_held_back(plan, slot),
+            .is_queued = slot->is_desired && plan->stored.present &&
+                         !plan_partition_allows(plan, plan->stored.current_partition, slot),
+            .is_healthy = slot_is_healthy(slot),
+            .unavailable = why_unavailable(plan, slot),
+        };
+        ret->available += slot->is_desired && !ret->items[i].unavailable;
+    }
+}
+
+void standings_done(struct standings *standings)
+{
+    free(standings->items);
+    *standings = (struct standings){0};
+}
+
+static int compare_ordinal(const void *ordinal, const void *standing)
+{
+    int64_t left = *(const int64_t *)ordinal, right = ((const struct standing *)standing)->ordinal;
+    return (left > right) - (left < right);
+}
+
+const struct standing *standings_find(const struct standings *standings, int64_t ordinal)
+{
+    static const struct standing missing = {.ordinal = -1, .unavailable = "does not exist"};
+    const struct standing *found = standings->items ? bsearch(&ordinal, standings->items, standings->count,
+                                                              sizeof(*found), compare_ordinal)
+                                                    : NULL;
+    return found ? found : &missing;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * How the controller's planner classifies the pods of a NeoSet, for the commands and Bridge. It goes by the
+ * stored status and the pods' own timestamps, so it lacks what only the controller has seen. No I/O. */
+#pragma once
+
+#include "base/json.h"
+
+struct standing {
+    int ordinal;
+    bool is_primary;
+    bool is_held;            /* by the partition */
+    bool is_queued;          /* behind currentPartition */
+    bool is_healthy;         /* it serves, so taking it down would be a disruption */
+    const char *unavailable; /* why it is not available, such as "is not Ready"; static; or NULL */
+};
+
+struct standings {
+    struct standing *items; /* the desired ordinals and every other pod, by ordinal */
+    size_t count;
+    int available;      /* desired pods */
+    bool lacks_primary; /* the NeoSet needs a primary, and no healthy pod is one */
+};
+
+/* pods is an array, which may hold other pods too. A NeoSet without a name, namespace or UID has no
+ * standings. */
+void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, struct standings *ret);
+void standings_done(struct standings *standings);
+#define CLEANUP_STANDINGS __attribute__((cleanup(standings_done)))
+/* Never NULL: an ordinal that is neither desired nor has a pod "does not exist". */
+const struct standing *standings_find(const struct standings *standings, int64_t ordinal);
