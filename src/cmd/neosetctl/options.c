@@ -336,6 +336,10 @@ static const struct option_spec specs[] = {
     {.name = "again",
      .help = "do not resume an unfinished replacement, but delete its new PVCs too",
      .commands = OF(REPLACE)},
+    {.name = "others-have-data",
+     .help = "replace a pod that is down although another one is too, confirming that the primary and a "
+             "majority hold its data",
+     .commands = OF(REPLACE)},
     {.name = "timeout",
      .value = "TIME",
      .help = "stop waiting for the new pod after this long; rerun to resume",

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/client/replacement.h"
 
-#include "base/time_text.h"
 #include "kube/object.h"
 #include "neoset/client/view_database.h"
 #include "neoset/model/cache/object.h"
+#include "neoset/model/observed/budget.h"
 #include "neoset/model/rules/selector.h"
 
 static const cJSON *templates_of(const cJSON *object)
@@ -116,12 +116,6 @@ static int ordinal_of(const char *pod)
     return neoset_split_pod_name(pod, &length, &ordinal) ? ordinal : -1;
 }
 
-static bool is_primary(const struct set_view *set, const cJSON *pod)
-{
-    return pod && set->spec.has_primary &&
-           selector_matches(set->primary_selector, json_path(pod, "metadata", "labels", NULL));
-}
-
 static bool mounts(const cJSON *pod, const char *claim)
 {
     const cJSON *volume = NULL;
@@ -131,27 +125,28 @@ static bool mounts(const cJSON *pod, const char *claim)
     return false;
 }
 
-char *replacement_unavailable(const struct replacement *replacement, const char *pod)
+static const struct standing *standing_of(const struct replacement *replacement)
 {
-    const struct set_view *set = replacement->set;
-    const cJSON *object = find_pod(replacement, pod);
-    if (!object || kube_object_is_deleting(object))
-        return xstrdup(object ? "is terminating" : "does not exist");
-    if (!kube_object_condition_is_true(object, "Ready"))
-        return xstrdup(node_of(object) ? "is not Ready" : "is not scheduled");
-    struct hook_runs runs = {0};
-    hook_runs_read(&runs, json_get(set->status, "hooks"));
-    const struct hook_run *run = hook_runs_find(&runs, ordinal_of(pod), HOOK_AFTER_UPDATE);
-    bool owes_hook = run && run->state != HOOK_SUCCEEDED;
-    hook_runs_done(&runs);
-    if (owes_hook)
-        return xstrdup("has not passed its afterUpdate hook");
-    const char *since = json_str(kube_object_condition(object, "Ready"), "lastTransitionTime");
-    int64_t since_us = 0;
-    if (set->spec.min_ready_seconds > 0 && since && time_parse_rfc3339(since, &since_us, NULL) == 0 &&
-        replacement->now_us < since_us + (set->spec.min_ready_seconds * US_PER_S))
-        return xstrdup("has not been Ready for minReadySeconds");
-    return NULL;
+    return standings_find(replacement->standings, ordinal_of(replacement->name));
+}
+
+/* The controller may have seen more than the pods' timestamps show, such as a short time out of service. */
+static bool status_agrees(const struct replacement *replacement)
+{
+    return replacement->set->available >= replacement->standings->available;
+}
+
+const char *replacement_unavailable(const struct replacement *replacement)
+{
+    const char *why = standing_of(replacement)->unavailable;
+    return why || status_agrees(replacement) ? why : "is not counted as available yet";
+}
+
+/* The label counts in any state of the pod, because it tells where the last writes went. */
+static bool is_labelled_primary(const struct set_view *set, const cJSON *pod)
+{
+    return pod && set->spec.has_primary &&
+           selector_matches(set->primary_selector, json_path(pod, "metadata", "labels", NULL));
 }
 
 static bool is_on_lost_node(const struct replacement *replacement, const cJSON *pod)
@@ -229,43 +224,84 @@ static char *refuse_pod(const struct replacement *replacement)
                          "certainly off, %s",
                          node_of(pod), remedy);
     }
-    if (is_primary(replacement->set, pod))
+    if (is_labelled_primary(replacement->set, pod))
         return xstrdup("it is labelled as the primary, and may hold the only copy of the last writes. Switch "
                        "over to another pod first");
     return NULL;
 }
 
-static char *refuse_other(const struct replacement *replacement, const char *pod)
+static char *refuse_terminating_claims(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
-    CLEANUP_FREE char *why = replacement_unavailable(replacement, pod);
-    if (why)
-        return xasprintf("%s %s, and every other pod must be available: neosetctl why %s -n %s", pod, why,
-                         set->name, set->namespace);
-    const cJSON *template = NULL;
-    cJSON_ArrayForEach (template, templates_of(replacement->object)) {
-        const cJSON *claim = find_claim(replacement->claims, template, pod);
-        if (kube_object_is_deleting(claim))
-            return xasprintf("the PVC %s is being deleted too. Finish that first: neosetctl replace %s -n %s",
-                             kube_object_name(claim), pod, set->namespace);
+    const cJSON *template = NULL, *claim = NULL;
+    cJSON_ArrayForEach (claim, replacement->claims) {
+        cJSON_ArrayForEach (template, templates_of(replacement->object)) {
+            const char *pod = pod_of_claim(set, claim, template);
+            if (pod && !str_equal(pod, replacement->name) && kube_object_is_deleting(claim))
+                return xasprintf(
+                    "the PVC %s is being deleted too. Finish that first: neosetctl replace %s -n %s",
+                    kube_object_name(claim), pod, set->namespace);
+        }
     }
+    return NULL;
+}
+
+/* The desired pods, other than the one to replace. */
+struct others {
+    const struct standing *first_down; /* the lowest ordinal that is not available */
+    int available, primaries, available_primaries;
+};
+
+static struct others count_others(const struct replacement *replacement)
+{
+    const struct set_view *set = replacement->set;
+    struct others others = {0};
+    for (int index = set->spec.replicas; index-- > 0;) {
+        const struct standing *other = standings_find(replacement->standings, set->spec.start + index);
+        CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, set->spec.start + index);
+        if (other == standing_of(replacement))
+            continue;
+        others.first_down = other->unavailable ? other : others.first_down;
+        others.available += !other->unavailable;
+        others.primaries += is_labelled_primary(set, find_pod(replacement, pod));
+        others.available_primaries += other->is_primary && !other->unavailable;
+    }
+    return others;
+}
+
+/* One primary and a majority hold all the data of a replicated database, but not of one with shards. Only the
+ * user knows which it is. */
+static char *refuse_beside_another(const struct replacement *replacement, const struct others *others)
+{
+    const struct set_view *set = replacement->set;
+    const struct standing *own = standing_of(replacement), *down = others->first_down;
+    if (own->is_healthy || others->primaries != 1 || others->available_primaries != 1 ||
+        others->available <= set->spec.replicas / 2)
+        return xasprintf("%s-%d %s, and every other pod must be available: neosetctl why %s -n %s", set->name,
+                         down->ordinal, down->unavailable, set->name, set->namespace);
+    if (set->spec.management == NEOSET_ORDERED_READY && down->ordinal < own->ordinal)
+        return xasprintf("%s-%d %s, and under OrderedReady no higher pod is created meanwhile. Repair or "
+                         "replace that pod first",
+                         set->name, down->ordinal, down->unavailable);
+    if (!replacement->others_have_data)
+        return xasprintf("%s-%d %s too. The primary and a majority of the pods are available. If they hold "
+                         "all the data of %s, which shards would not, confirm that with --others-have-data",
+                         set->name, down->ordinal, down->unavailable, replacement->name);
     return NULL;
 }
 
 static char *refuse_others(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
-    bool has_primary = false;
-    for (int index = 0; index < set->spec.replicas; index++) {
-        CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, set->spec.start + index);
-        if (str_equal(pod, replacement->name))
-            continue;
-        char *refusal = refuse_other(replacement, pod);
-        if (refusal)
-            return refusal;
-        has_primary = has_primary || is_primary(set, find_pod(replacement, pod));
-    }
-    if (set->spec.has_primary && !has_primary)
+    struct others others = count_others(replacement);
+    char *refusal = others.first_down ? refuse_beside_another(replacement, &others) : NULL;
+    if (refusal)
+        return refusal;
+    if (!status_agrees(replacement))
+        return xasprintf("the controller counts only %d of the pods as available, and every other pod must "
+                         "be: neosetctl why %s -n %s",
+                         (int)set->available, set->name, set->namespace);
+    if (set->spec.has_primary && others.available_primaries == 0)
         return xstrdup("no other pod is labelled as the primary, so this one may hold the newest data. Wait "
                        "for a failover, or promote another pod");
     return NULL;
@@ -321,9 +357,41 @@ static char *refuse_claims(const struct replacement *replacement)
 char *replacement_refusal(const struct replacement *replacement)
 {
     static char *(*const checks[])(const struct replacement *) = {
-        refuse_set, refuse_controller, refuse_pod, refuse_rollout, refuse_others, refuse_claims};
+        refuse_set,    refuse_controller, refuse_pod, refuse_rollout, refuse_terminating_claims,
+        refuse_others, refuse_claims};
     char *refusal = NULL;
     for (size_t i = 0; !refusal && i < ARRAY_SIZE(checks); i++)
         refusal = checks[i](replacement);
     return refusal;
+}
+
+/* --- the PodDisruptionBudget ---------------------------------------------------------------------------- */
+
+/* The only one that selects the pod, or NULL. An empty selector selects every pod. */
+static cJSON *find_budget(const cJSON *budgets, const cJSON *pod)
+{
+    cJSON *budget = NULL, *found = NULL;
+    cJSON_ArrayForEach (budget, budgets) {
+        const cJSON *selector = json_path(budget, "spec", "selector", NULL);
+        bool is_empty = selector && cJSON_GetArraySize(json_get(selector, "matchLabels")) == 0 &&
+                        cJSON_GetArraySize(json_get(selector, "matchExpressions")) == 0;
+        if (!is_empty && !selector_matches(selector, json_path(pod, "metadata", "labels", NULL)))
+            continue;
+        if (found)
+            return NULL;
+        found = budget;
+    }
+    return found;
+}
+
+bool replacement_counts_as_down(const struct replacement *replacement)
+{
+    const cJSON *pod = find_pod(replacement, replacement->name);
+    const struct budget budget = {.object = pod ? find_budget(replacement->budgets, pod) : NULL};
+    if (!budget.object || json_int64_or(json_get(budget.object, "status"), "disruptionsAllowed", 0) > 0)
+        return false;
+    if (budget_is_exceeded(&budget))
+        return replacement->others_have_data && !standing_of(replacement)->is_healthy;
+    return standing_of(replacement)->unavailable && budget_lists(&budget, replacement->name, NULL) &&
+           str_equal(kube_object_name(budget.object), replacement->set->budget);
 }

@@ -4,16 +4,20 @@
  * template. No I/O and no clock. Every `char *` is a sentence or phrase that the caller frees. */
 #pragma once
 
+#include "neoset/client/standing.h"
 #include "neoset/client/view.h"
 
 /* What was read from the API server. All of it is borrowed. */
 struct replacement {
     const struct set_view *set;
-    const cJSON *object; /* the NeoSet */
-    const cJSON *pods;   /* every pod of the namespace */
-    const cJSON *claims; /* every PVC of the namespace */
-    const char *name;    /* of the pod, which may be missing */
-    const cJSON *node;   /* the pod's Node; NULL if it has none, or the user may not get it */
+    const cJSON *object;  /* the NeoSet */
+    const cJSON *pods;    /* every pod of the namespace */
+    const cJSON *claims;  /* every PVC of the namespace */
+    const char *name;     /* of the pod, which may be missing */
+    const cJSON *node;    /* the pod's Node; NULL if it has none, or the user may not get it */
+    const cJSON *budgets; /* every PodDisruptionBudget of the namespace; NULL if the user may not list them */
+    const struct standings *standings;
+    bool others_have_data; /* the user has confirmed that the primary and a majority hold this pod's data */
     int64_t now_us;
 };
 
@@ -21,8 +25,11 @@ struct replacement {
 char *replacement_claim_name(const cJSON *template, const char *pod);
 /* Why neither a PVC may be deleted nor the pod evicted now, with the remedy. NULL if they may. */
 char *replacement_refusal(const struct replacement *replacement);
-/* Why a pod of the NeoSet is not available, such as "is not Ready". NULL if it is. */
-char *replacement_unavailable(const struct replacement *replacement, const char *pod);
+/* Why the pod is not available, such as "is not Ready"; static. NULL if it is. */
+const char *replacement_unavailable(const struct replacement *replacement);
+/* The pod's PodDisruptionBudget forbids its eviction, although it counts the pod as down already: for our
+ * entry, or because several members are broken. Deleting the pod then takes nothing from that budget. */
+bool replacement_counts_as_down(const struct replacement *replacement);
 
 /* "class slow, 4Gi", for a PVC or a claim template. */
 char *replacement_describe_claim(const cJSON *claim);

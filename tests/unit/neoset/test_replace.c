@@ -11,7 +11,7 @@
 
 /* JSON with ' for ". */
 #define POD(n, role)                                                                                         \
-    "{'metadata':{'name':'db-" n "','labels':{'role':'" role "'},"                                           \
+    "{'metadata':{'name':'db-" n "','uid':'" n "','labels':{'role':'" role "'},"                             \
     "'ownerReferences':[{'uid':'set','controller':true}]},"                                                  \
     "'spec':{'containers':[{'name':'db'}],"                                                                  \
     "'nodeName':'node-" n "','volumes':[{'persistentVolumeClaim':{'claimName':'data-db-" n "'}}]},"          \
@@ -23,10 +23,12 @@
 #define CLAIMS CLAIM("0") "," CLAIM("1") "," CLAIM("2")
 static const char healthy[] =
     "{'set':{'metadata':{'name':'db','namespace':'shop','uid':'set','generation':2},"
-    "'spec':{'replicas':3,'selector':{'matchLabels':{'app':'db'}},"
+    "'spec':{'replicas':3,'selector':{'matchLabels':{'app':'db'}},'hooks':{'afterUpdate':{'template':{'spec':"
+    "{'containers':[{'name':'a','image':'a'}]}}}},"
     "'updateStrategy':{'primary':{'selector':{'matchLabels':{'role':'primary'}}}},"
     "'volumeClaimTemplates':[{'metadata':{'name':'data'}," CLAIM_SPEC "}]},"
-    "'status':{'observedGeneration':2,'phase':'Idle','currentRevisionName':'a','updateRevisionName':'a'}},"
+    "'status':{'observedGeneration':2,'availableReplicas':3,'phase':'Idle','currentRevisionName':'a','"
+    "updateRevisionName':'a'}},"
     "'pods':[" PODS "],'claims':[" CLAIMS "]}";
 
 static cJSON *parse(const char *text)
@@ -60,6 +62,25 @@ static cJSON *world_with(const char *edits)
     return world;
 }
 
+/* Reads the world as the command does. The result borrows from all three arguments. */
+static struct replacement replacement_of(const cJSON *world, struct set_view *set,
+                                         struct standings *standings)
+{
+    set_view_make(json_get(world, "set"), set);
+    set->away = json_str(world, "away");
+    standings_make(json_get(world, "set"), json_get(world, "pods"), 1000 * US_PER_S, standings);
+    return (struct replacement){.set = set,
+                                .object = json_get(world, "set"),
+                                .pods = json_get(world, "pods"),
+                                .claims = json_get(world, "claims"),
+                                .node = json_get(world, "node"),
+                                .budgets = json_get(world, "budgets"),
+                                .standings = standings,
+                                .others_have_data = json_bool_or(world, "confirmed", false),
+                                .name = "db-2",
+                                .now_us = 1000 * US_PER_S};
+}
+
 #define NOT_READY(n) "'pods." n ".status.conditions.0.status':'False'"
 #define FAILING(n) NOT_READY(n) ",'pods." n ".status.conditions.0.reason':'ContainersNotReady'"
 #define UNSCHEDULED FAILING("2") ",'pods.2.spec.nodeName':''"
@@ -73,6 +94,13 @@ static cJSON *world_with(const char *edits)
     "'}]"
 #define NODE(status) "'node':{'status':{'conditions':[{'type':'Ready','status':'" status "'}]}}"
 #define CONDITION(type, reason) "'set.status.conditions':[{'type':'" type "','reason':'" reason "'}]"
+#define CRASHED(n) "'pods." n ".status.containerStatuses.0.restartCount':3"
+#define LEADER_GATE(n) FAILING(n) ",'pods." n ".spec.readinessGates':[{'conditionType':'leader'}]"
+/* db-2 and db-3 of five are down. */
+#define TWO_DOWN                                                                                             \
+    "'set.spec.replicas':5,'pods':[" PODS                                                                    \
+    "," POD("3", "replica") "," POD("4", "replica") "]," FAILING("2") "," FAILING("3")
+#define CONFIRMED "'confirmed':true"
 
 static void each_refusal_names_its_cause(void **state)
 {
@@ -126,6 +154,22 @@ static void each_refusal_names_its_cause(void **state)
         {"'set.spec.minReadySeconds':41", "db-0 has not been Ready for minReadySeconds"},
         {"'set.spec.minReadySeconds':40", NULL},
         {"'claims.1." DELETED, "neosetctl replace db-1 -n shop"},
+        {CRASHED("1"), "db-1 has crashed"},
+        {"'set.status.availableReplicas':2", "counts only 2"},
+        {"'set.status.availableReplicas':2," FAILING("2"), NULL},
+        {LEADER_GATE("1") ",'set.spec.minReadySeconds':30", NULL},
+        {LEADER_GATE("1") ",'set.status.availableReplicas':2", "counts only 2"},
+
+        {TWO_DOWN, "--others-have-data"},
+        {TWO_DOWN "," CONFIRMED, NULL},
+        {TWO_DOWN "," CONFIRMED ",'set.status.availableReplicas':2", "counts only 2"},
+        {TWO_DOWN "," CONFIRMED "," FAILING("4"), "every other pod must be available"},
+        {TWO_DOWN "," CONFIRMED ",'set.spec.replicas':4", "every other pod must be available"},
+        {TWO_DOWN "," CONFIRMED ",'pods.2.status.conditions.0.status':'True'", "db-3 is not Ready"},
+        {TWO_DOWN "," CONFIRMED ",'pods.3.metadata.labels.role':'primary'", "db-3 is not Ready"},
+        {TWO_DOWN "," CONFIRMED ",'set.spec.updateStrategy':{}", "db-3 is not Ready"},
+        {TWO_DOWN "," CONFIRMED ",'pods.3.status.conditions.0.status':'True'," FAILING("1"),
+         "replace that pod first"},
 
         {"'claims.2." DELETED, NULL},
         {"'pods.2.spec.volumes':[]", "does not mount"},
@@ -142,18 +186,44 @@ static void each_refusal_names_its_cause(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         CLEANUP_JSON cJSON *world = world_with(cases[i].edits);
         struct set_view set;
-        set_view_make(json_get(world, "set"), &set);
-        set.away = json_str(world, "away");
-        struct replacement replacement = {.set = &set,
-                                          .object = json_get(world, "set"),
-                                          .pods = json_get(world, "pods"),
-                                          .claims = json_get(world, "claims"),
-                                          .node = json_get(world, "node"),
-                                          .name = "db-2",
-                                          .now_us = 1000 * US_PER_S};
+        CLEANUP_STANDINGS struct standings standings;
+        struct replacement replacement = replacement_of(world, &set, &standings);
         CLEANUP_FREE char *refusal = replacement_refusal(&replacement);
         if (cases[i].refusal ? !refusal || !strstr(refusal, cases[i].refusal) : refusal != NULL)
             fail_msg("%s: %s", cases[i].edits, refusal ? refusal : "allowed");
+    }
+}
+
+#define BUDGET(name, status)                                                                                 \
+    "{'metadata':{'name':'" name "'},'spec':{'selector':{}},'status':{'desiredHealthy':2," status "}}"
+#define OWN_ENTRY BUDGET("db", "'currentHealthy':2,'disruptedPods':{'db-2':'1970-01-01T00:16:00Z'}")
+#define HELD HOOK("2", "Running") ",'set.spec.updateStrategy.podDisruptionBudget':'db'"
+
+static void only_a_pod_that_counts_as_down_is_deleted_past_its_budget(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *edits;
+        bool counts_as_down;
+    } cases[] = {
+        {HELD ",'budgets':[" OWN_ENTRY "]", true},
+        {HELD ",'budgets':[" OWN_ENTRY "," BUDGET("other", "'currentHealthy':3") "]", false},
+        {HELD ",'budgets':[" OWN_ENTRY "],'budgets.0.status.disruptionsAllowed':1", false},
+        {HELD ",'budgets':[" OWN_ENTRY "],'budgets.0.status.currentHealthy':1", false},
+        {HELD ",'budgets':[" BUDGET("db", "'currentHealthy':2") "]", false},
+        {HELD, false},
+        {"'budgets':[" OWN_ENTRY "]", false},
+        {TWO_DOWN "," CONFIRMED ",'budgets':[" BUDGET("db", "'currentHealthy':1") "]", true},
+        {TWO_DOWN ",'budgets':[" BUDGET("db", "'currentHealthy':1") "]", false},
+        {CONFIRMED ",'budgets':[" BUDGET("db", "'currentHealthy':1") "]", false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *world = world_with(cases[i].edits);
+        struct set_view set;
+        CLEANUP_STANDINGS struct standings standings;
+        struct replacement replacement = replacement_of(world, &set, &standings);
+        if (replacement_counts_as_down(&replacement) != cases[i].counts_as_down)
+            fail_msg("case %zu", i);
     }
 }
 
@@ -186,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_refusal_names_its_cause),
+        cmocka_unit_test(only_a_pod_that_counts_as_down_is_deleted_past_its_budget),
         cmocka_unit_test(only_a_class_or_size_of_a_desired_pod_differs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

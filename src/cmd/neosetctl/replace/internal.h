@@ -20,9 +20,11 @@ struct replace {
     bool is_resumed; /* old_uids is from the journal */
     char *last_wait; /* printed only when it changes */
     bool has_written;
+    bool others_have_data; /* the option */
 
     /* The last read. */
-    cJSON *object, *pods, *claims, *node;
+    cJSON *object, *pods, *claims, *node, *budgets;
+    struct standings standings;
     struct ctl_leader leader;
     struct set_view set;
     struct replacement seen;
@@ -44,9 +46,14 @@ const cJSON *replace_pod_to_evict(const struct replace *replace);
 /* A cluster-scoped resource of the core API. */
 enum kube_resource replace_core_resource(const char *kind, const char *plural);
 
+/* binding.c */
+/* Refuses a new PVC with this name and spec if it would never get a volume, and says if that is not empty. */
+int replace_check_binding(struct replace *replace, const char *claim, const cJSON *spec, struct error **err);
+
 /* preview.c */
 void replace_say(struct replace *replace, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Prints what would be deleted and created, and checks it with server-side dry runs. */
 int replace_preview(struct replace *replace, struct error **err);
-/* A server-side dry run. -ERROR_REFUSED if a PodDisruptionBudget forbids the eviction now. */
+/* A server-side dry run of the eviction, or of the deletion of a pod that counts as down already.
+ * -ERROR_REFUSED if a PodDisruptionBudget forbids it now. */
 int replace_try_eviction(struct replace *replace, const cJSON *pod, struct error **err);

@@ -24,14 +24,17 @@ void replace_say(struct replace *replace, const char *format, ...)
 
 int replace_try_eviction(struct replace *replace, const cJSON *pod, struct error **err)
 {
-    CLEANUP_JSON cJSON *body = preconditions_eviction(replace->pod, kube_object_uid(pod), NULL);
+    bool deletes = replacement_counts_as_down(&replace->seen);
+    CLEANUP_JSON cJSON *body =
+        deletes ? preconditions_orphan_delete(kube_object_uid(pod), kube_object_version(pod), true)
+                : preconditions_eviction(replace->pod, kube_object_uid(pod), NULL);
     CLEANUP_JSON cJSON *response = NULL;
-    struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
-                                          .method = "POST",
+    struct unjournaled_request request = {.kind = deletes ? UNJOURNALED_DRY_DELETE : UNJOURNALED_DRY_RUN,
+                                          .method = deletes ? "DELETE" : "POST",
                                           .resource = KUBE_POD,
                                           .namespace = replace->server->namespace,
                                           .name = replace->pod,
-                                          .subresource = "eviction",
+                                          .subresource = deletes ? NULL : "eviction",
                                           .content_type = KUBE_JSON,
                                           .body = body,
                                           .timeout_us = replace->server->timeout_us};
@@ -60,46 +63,6 @@ static void say_deletion(struct replace *replace, const cJSON *claim)
                     str_equal(policy, "Retain") ? "kept" : "destroyed");
 }
 
-/* 1 if an Available PersistentVolume has this class, 0 if none has, and negative if that is unknown. */
-static int has_free_volume(struct ctl_server *server, const char *class)
-{
-    CLEANUP_JSON cJSON *volumes = NULL;
-    int r = ctl_list(server, replace_core_resource("PersistentVolume", "persistentvolumes"), NULL, NULL,
-                     "PersistentVolumes", &volumes, NULL);
-    const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, volumes) {
-        const char *own = json_path_str(volume, "spec", "storageClassName", NULL);
-        if (str_equal(own ? own : "", class) &&
-            str_equal(json_path_str(volume, "status", "phase", NULL), "Available"))
-            return 1;
-    }
-    return r;
-}
-
-/* The API server accepts a PVC of any class. One that is misspelt would leave the pod without a volume. */
-static int check_class(struct replace *replace, const char *class, struct error **err)
-{
-    CLEANUP_JSON cJSON *object = NULL;
-    int r = 0;
-    if (*class) {
-        CLEANUP_FREE char *path = kube_path(KUBE_CLASS, NULL, class, NULL);
-        r = ctl_get(replace->server, path, "the StorageClass", &object, NULL);
-    }
-    if (object && !str_equal(json_str(object, "provisioner"), "kubernetes.io/no-provisioner"))
-        return 0;
-    int is_free = has_free_volume(replace->server, class);
-    if (is_free == 0 && r == -ERROR_NOT_FOUND)
-        return error_set(err, ERROR_REFUSED,
-                         "there is no StorageClass %s, and no Available PersistentVolume of that class. "
-                         "Correct storageClassName in the claim template, or create one of them",
-                         class);
-    if (is_free <= 0)
-        replace_say(replace, "  warning  %s; the pod stays Pending until the new PVC gets one",
-                    is_free == 0 ? "no PersistentVolume of that class is Available"
-                                 : "you may not check that a volume can be provided");
-    return 0;
-}
-
 /* The dry run has another name, because the old PVC still exists. */
 static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *claim, struct error **err)
 {
@@ -123,8 +86,12 @@ static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *cla
     const cJSON *result = created ? created : old;
     CLEANUP_FREE char *gets = replacement_describe_claim(result);
     replace_say(replace, "  create   PVC %s (%s), by neoset-controller", name, gets);
-    const char *class = json_path_str(result, "spec", "storageClassName", NULL);
-    return check_class(replace, class ? class : "", err);
+    /* The old PVC shows the default class, if a quota keeps the dry run from showing it. */
+    cJSON *spec = json_get(created ? created : claim, "spec");
+    const char *class = json_path_str(old, "spec", "storageClassName", NULL);
+    if (!created && class)
+        json_set_str(spec, "storageClassName", class);
+    return replace_check_binding(replace, name, spec, err);
 }
 
 static int check_claims(struct replace *replace, struct error **err)
@@ -158,12 +125,17 @@ int replace_preview(struct replace *replace, struct error **err)
     int r = check_claims(replace, err);
     const cJSON *pod = replace_pod_to_evict(replace);
     if (r == 0 && pod) {
-        replace_say(replace, "  evict    pod %s from node %s", replace->pod,
-                    json_path_str(pod, "spec", "nodeName", NULL));
+        if (replacement_counts_as_down(&replace->seen))
+            replace_say(replace, "  delete   pod %s, which its PodDisruptionBudget counts as down already",
+                        replace->pod);
+        else
+            replace_say(replace, "  evict    pod %s from node %s", replace->pod,
+                        json_path_str(pod, "spec", "nodeName", NULL));
         CLEANUP_ERROR struct error *own = NULL;
         /* Once the PVCs are deleted, a PodDisruptionBudget is waited for: a killed eviction can use one up.
          * The API server reports two budgets as an error of its own. */
-        if (replace_claim_to_delete(replace) && replace_try_eviction(replace, pod, &own) < 0)
+        if (replace_claim_to_delete(replace) && replace_try_eviction(replace, pod, &own) < 0 &&
+            own->code != ERROR_CONFLICT)
             return error_set(err, strstr(error_text(own), "PodDisruptionBudget") ? ERROR_REFUSED : own->code,
                              "the dry run of the eviction failed: %s", error_text(own));
     }

@@ -20,6 +20,8 @@ void replace_forget(struct replace *replace)
     json_delete(STEAL(replace->pods));
     json_delete(STEAL(replace->claims));
     json_delete(STEAL(replace->node));
+    json_delete(STEAL(replace->budgets));
+    standings_done(&replace->standings);
     ctl_leader_done(&replace->leader);
 }
 
@@ -46,13 +48,21 @@ int replace_read(struct replace *replace, struct error **err)
         (void)ctl_get_node(server, node, &replace->node);
     set_view_make(replace->object, &replace->set);
     replace->set.away = replace->leader.away;
+    int64_t now_us = kube_client_server_us(server->client);
+    standings_make(replace->object, replace->pods, now_us, &replace->standings);
+    if (node && replace->standings.available < replace->set.desired)
+        (void)ctl_list(server, KUBE_BUDGET, server->namespace, NULL, "PodDisruptionBudgets",
+                       &replace->budgets, NULL);
     replace->seen = (struct replacement){.set = &replace->set,
                                          .object = replace->object,
                                          .pods = replace->pods,
                                          .claims = replace->claims,
                                          .name = replace->pod,
                                          .node = replace->node,
-                                         .now_us = kube_client_server_us(server->client)};
+                                         .budgets = replace->budgets,
+                                         .standings = &replace->standings,
+                                         .others_have_data = replace->others_have_data,
+                                         .now_us = now_us};
     return 0;
 }
 

@@ -66,19 +66,19 @@ static void say_wait(struct replace *replace, const char *text)
 
 /* --- writing -------------------------------------------------------------------------------------------- */
 
-static int submit(struct replace *replace, enum step_kind kind, const cJSON *object, struct error **err)
+static int submit(struct replace *replace, enum step_kind kind, enum kube_resource resource,
+                  const cJSON *object, struct error **err)
 {
-    bool evicts = kind == STEP_EVICT;
+    bool evicts = kind == STEP_EVICT, is_pod = resource == KUBE_POD;
     const char *name = kube_object_name(object);
     if (!kube_object_uid(object) || !preconditions_version_is_real(kube_object_version(object)))
         return error_set(err, ERROR_FAILED, "the API server returned %s without a UID or version", name);
-    struct step_request *request =
-        step_request_make(kind, evicts ? KUBE_POD : KUBE_CLAIM, replace->server->namespace, name);
+    struct step_request *request = step_request_make(kind, resource, replace->server->namespace, name);
     request->subresource = evicts ? xstrdup("eviction") : NULL;
     request->uid = xstrdup(kube_object_uid(object));
     request->version = xstrdup(kube_object_version(object));
     request->fingerprint = xstrdup(OPERATION);
-    request->reason = evicts ? xasprintf("evict %s, so that it gets new PVCs", name)
+    request->reason = is_pod ? xasprintf("%s %s, so that it gets new PVCs", evicts ? "evict" : "delete", name)
                              : xasprintf("delete PVC %s, so that %s gets a new one", name, replace->pod);
     request->operation_kind = xstrdup(OPERATION);
     request->operation_resource = KUBE_NEOSET;
@@ -90,7 +90,8 @@ static int submit(struct replace *replace, enum step_kind kind, const cJSON *obj
     int r = ctl_session_step(&replace->session, request, &again, err);
     replace->has_written |= replace->session.was_in_doubt || (r == 0 && !again);
     if (r == 0 && !again)
-        replace_say(replace, evicts ? "pod/%s evicted" : "persistentvolumeclaim/%s deleted", name);
+        replace_say(replace, "%s/%s %s", is_pod ? "pod" : "persistentvolumeclaim", name,
+                    evicts ? "evicted" : "deleted");
     return r;
 }
 
@@ -117,7 +118,8 @@ static int evict(struct replace *replace, const cJSON *checked, struct error **e
                       str_equal(kube_object_uid(pod), kube_object_uid(checked)) &&
                       json_equal(json_path(pod, "metadata", "labels", NULL),
                                  json_path(checked, "metadata", "labels", NULL));
-    return is_checked ? submit(replace, STEP_EVICT, pod, err) : 0;
+    enum step_kind kind = replacement_counts_as_down(&replace->seen) ? STEP_DELETE : STEP_EVICT;
+    return is_checked ? submit(replace, kind, KUBE_POD, kind == STEP_DELETE ? checked : pod, err) : 0;
 }
 
 /* Gives the steps of a killed run their outcomes. */
@@ -144,7 +146,7 @@ static char *awaited(const struct replace *replace)
         if (old)
             return xasprintf("the old PVC %s is terminating", kube_object_name(old));
     }
-    CLEANUP_FREE char *why = replacement_unavailable(&replace->seen, replace->pod);
+    const char *why = replacement_unavailable(&replace->seen);
     return why ? xasprintf("%s %s", replace->pod, why) : NULL;
 }
 
@@ -176,7 +178,7 @@ static int drive(struct replace *replace, struct error **err)
             return 0;
         was_available = !wait;
         if (replace_claim_to_delete(replace)) {
-            r = submit(replace, STEP_DELETE, replace_claim_to_delete(replace), err);
+            r = submit(replace, STEP_DELETE, KUBE_CLAIM, replace_claim_to_delete(replace), err);
         } else if (replace_pod_to_evict(replace)) {
             r = evict(replace, replace_pod_to_evict(replace), err);
         } else if (wait) {
@@ -258,7 +260,8 @@ static int prepare(struct replace *replace, bool may_resume, struct ctl_limit li
 int ctl_replace(struct ctl_server *server, const struct options *options, int64_t limit_us, struct out *out,
                 struct error **err)
 {
-    struct replace replace = {.server = server, .out = out};
+    struct replace replace = {
+        .server = server, .out = out, .others_have_data = option_flag(options, "others-have-data")};
     struct ctl_limit limit = {limit_us, "--timeout"};
     bool is_dry = option_flag(options, "dry-run");
     int r = parse_pod(&replace, option_argument(options, 0), err);
