@@ -334,7 +334,7 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
         before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < GATE_WAITS_US &&
         seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us - GATE_WAITS_US &&
-        !seen_spec_now(set)->has_bad_setting &&
+        is_always_in_range(set, ordinal, since_us) && !seen_spec_now(set)->has_bad_setting &&
         judge_find(judge, "policy", "poddisruptionbudgets", DATABASE_BUDGET))
         judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
