@@ -263,9 +263,8 @@ void migration_notes(const cJSON *statefulset, struct migration_list *ret)
             "rollingUpdate.%s",
             limit->string, limit->string);
     if (is_helm_release(statefulset)) {
-        add(ret,
-            "if Helm 3 installed the release, change only apiVersion and kind in that upgrade: Helm skips "
-            "other changes, such as a patch with hooks");
+        add(ret, "if Helm 3 installed the release, Helm skips every other change in that upgrade: give this "
+                 "command any patch, such as one with hooks, too");
         add(ret, "the NeoSet gets " MIGRATION_HELM_POLICY "=keep, so no Helm upgrade or rollback deletes it");
     }
     for (size_t i = 0; i < ARRAY_SIZE(metadata_maps); i++) {
@@ -474,20 +473,24 @@ static const cJSON *rollout_limit(const cJSON *strategy, const char *key)
 }
 
 /* maxUnavailable comes from the adopted StatefulSet: a limit for in-place updates may be unsafe when pods are
- * deleted. */
+ * deleted. There is no rollingUpdate unless it is needed or was there: no deployment would remove it, and the
+ * API server rejects it beside OnDelete. */
 static cJSON *statefulset_strategy(const cJSON *neoset, const cJSON *adopted)
 {
     const cJSON *from = json_path(neoset, "spec", "updateStrategy", NULL);
     bool is_on_delete = str_equal(json_str(from, "type"), "OnDelete");
     cJSON *strategy = json_new_object();
     json_add_str(strategy, "type", is_on_delete ? "OnDelete" : "RollingUpdate");
-    if (is_on_delete)
-        return strategy;
     const cJSON *partition = rollout_limit(from, "partition");
+    const cJSON *original = json_path(adopted, "spec", "updateStrategy", "rollingUpdate", NULL);
+    int64_t held = 0;
+    bool has_partition = json_node_int64(partition, &held) && held != 0;
+    if (is_on_delete ||
+        !(has_partition || cJSON_IsObject(original) || cJSON_IsObject(json_get(from, "rollingUpdate"))))
+        return strategy;
     cJSON *rolling = json_add_object(strategy, "rollingUpdate");
     json_add_item(rolling, "partition", is_absent(partition) ? json_new_int64(0) : json_copy(partition));
-    copy_member(json_path(adopted, "spec", "updateStrategy", "rollingUpdate", NULL), rolling,
-                "maxUnavailable");
+    copy_member(original, rolling, "maxUnavailable");
     return strategy;
 }
 

@@ -317,10 +317,9 @@ static void what_only_a_neoset_has_is_left_out_and_named(void **state)
         "'maxUnavailable':'50%','podDisruptionBudget':'db','primary':{'update':'Last'}},'template':{'spec':{"
         "'readinessGates':[{'conditionType':'" NEOSET_GATE "'},{'conditionType':'a.b/c'}]}}}}");
     CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
-    expect_patch(
-        json_copy(json_get(made, "spec")),
-        "{'updateStrategy':{'type':'RollingUpdate','rollingUpdate':{'partition':0}},'template':{'spec':{"
-        "'readinessGates':[{'conditionType':'a.b/c'}]}},'volumeClaimTemplates':[]}");
+    expect_patch(json_copy(json_get(made, "spec")),
+                 "{'updateStrategy':{'type':'RollingUpdate'},'template':{'spec':{"
+                 "'readinessGates':[{'conditionType':'a.b/c'}]}},'volumeClaimTemplates':[]}");
     assert_string_equal(kube_object_annotation(made, "helm.sh/resource-policy"), "keep");
     struct migration_list lost;
     migration_lost_on_return(neoset, made, &lost);
@@ -500,6 +499,24 @@ static void the_strategy_carries_over_in_both_directions(void **state)
                     "{'type':'RollingUpdate','rollingUpdate':{'partition':2,'maxUnavailable':2}}");
 }
 
+static void a_round_trip_gives_back_each_strategy(void **state)
+{
+    (void)state;
+    static const char *const strategies[] = {
+        "{'type':'OnDelete'}",
+        "{'type':'RollingUpdate'}",
+        "{'type':'RollingUpdate','rollingUpdate':{'partition':0}}",
+        "{'type':'RollingUpdate','rollingUpdate':{'partition':0,'maxUnavailable':1}}",
+        "{'type':'RollingUpdate','rollingUpdate':{'partition':2,'maxUnavailable':'50%'}}",
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(strategies); i++) {
+        CLEANUP_JSON cJSON *set = parse(whole);
+        json_set_item(json_get(set, "spec"), "updateStrategy", parse(strategies[i]));
+        CLEANUP_JSON cJSON *neoset = migration_neoset(set);
+        expect_strategy(neoset, set, strategies[i]);
+    }
+}
+
 static void the_instance_label_is_copied_for_helm_but_not_for_argo_cd(void **state)
 {
     (void)state;
@@ -547,6 +564,7 @@ int main(void)
         cmocka_unit_test(pods_are_quiet_when_all_are_there_old_ready_and_of_one_revision),
         cmocka_unit_test(policies_that_were_changed_go_back_with_it),
         cmocka_unit_test(the_strategy_carries_over_in_both_directions),
+        cmocka_unit_test(a_round_trip_gives_back_each_strategy),
         cmocka_unit_test(the_instance_label_is_copied_for_helm_but_not_for_argo_cd),
         cmocka_unit_test(what_is_taken_off_a_set_on_its_way_out_stays_off),
         cmocka_unit_test(the_notes_name_the_flat_fields_that_are_set),
