@@ -1,4 +1,4 @@
-# A patch for `neosetctl convert --patch-file`: Redis Cluster, from CloudPirates' chart redis with architecture=cluster.
+# A patch for `neosetctl adopt` and `convert`: Redis Cluster, from CloudPirates' chart redis with architecture=cluster.
 # Copy it, and check the lines marked EDIT. docs/preset-redis-cluster.md explains it.
 spec:
   hooks:

@@ -1,4 +1,4 @@
-# A patch for `neosetctl convert --patch-file`: Redis or Valkey with Sentinel, from the chart redis-ha.
+# A patch for `neosetctl adopt` and `convert`: Redis or Valkey with Sentinel, from the chart redis-ha.
 # Copy it, and check the lines marked EDIT. docs/preset-redis-sentinel.md explains it.
 spec:
   hooks:

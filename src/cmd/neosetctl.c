@@ -13,6 +13,7 @@
 #include "cmd/neosetctl/complete.h"
 #include "cmd/neosetctl/continue.h"
 #include "cmd/neosetctl/convert/convert.h"
+#include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/edit.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/neosetctl/other_tools/other_tools.h"
@@ -438,7 +439,9 @@ static int name_to_adopt(const struct program *program, const char **ret, struct
 
 static int run_adopt(struct program *program, struct error **err)
 {
+    CLEANUP_JSON cJSON *patches = json_new_array();
     struct ctl_adopt adopt = {.server = &program->server,
+                              .patches = patches,
                               .out = &program->out,
                               .look = &program->look,
                               .is_dry = option_flag(program->options, "dry-run"),
@@ -449,6 +452,11 @@ static int run_adopt(struct program *program, struct error **err)
     int r = name_to_adopt(program, &adopt.name, err);
     if (r == 0 && adopt.is_yaml && !adopt.is_dry)
         r = error_set(err, ERROR_USAGE, "-o yaml shows what would be created and requires --dry-run");
+    if (r == 0 && adopt.goes_back &&
+        option_count(program->options, "patch") + option_count(program->options, "patch-file") > 0)
+        r = error_set(err, ERROR_USAGE, "--undo takes no patch: change the StatefulSet afterwards");
+    if (r == 0)
+        r = convert_patches_read(program->options, patches, err);
     if (r == 0)
         r = read_limit(program, &adopt.limit_us, err);
     return r < 0 ? r : ctl_adopt(&adopt, err);

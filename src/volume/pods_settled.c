@@ -28,6 +28,14 @@ static bool runs_another(const struct pods_settled_input *wish, const cJSON *pod
            !str_equal(kube_object_label(pod, KUBE_REVISION_LABEL), wish->revision);
 }
 
+char *pods_too_young_phrase(const cJSON *pod, int64_t now_us)
+{
+    int64_t created_us = kube_object_created_us(pod);
+    if (created_us < 0 || now_us - created_us < YOUNGEST_US)
+        return xasprintf("%s is less than five seconds old", kube_object_name(pod));
+    return NULL;
+}
+
 /* Why this pod is not settled, or NULL. */
 static char *pod_phrase(const struct pods_settled_input *wish, const cJSON *pod)
 {
@@ -40,10 +48,7 @@ static char *pod_phrase(const struct pods_settled_input *wish, const cJSON *pod)
                          carries ? carries : "no revision", wish->revision);
     if (!wish->allows_unready && !kube_object_condition_is_true(pod, "Ready"))
         return xasprintf("%s is not ready", name);
-    int64_t created_us = kube_object_created_us(pod);
-    if (created_us < 0 || wish->now_us - created_us < YOUNGEST_US)
-        return xasprintf("%s is less than five seconds old", name);
-    return NULL;
+    return pods_too_young_phrase(pod, wish->now_us);
 }
 
 char *pods_unsettled_phrase(const struct pods_settled_input *wish)

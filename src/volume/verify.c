@@ -40,7 +40,7 @@ char *verify_compare(const cJSON *pod_snapshot, const cJSON *pods)
             buf_addf(&others, "; %s was recreated meanwhile", name);
         else if (seen && restarts_of(pod) != json_int64_or(seen, "restarts", 0))
             buf_addf(&others, "; a container of %s restarted meanwhile", name);
-        else
+        else if (seen)
             same++;
     }
     const cJSON *seen = NULL;

@@ -138,9 +138,11 @@ static const struct option_command commands[] = {
              "Checks the conversion with server-side dry runs first. Then creates a paused NeoSet, backs up "
              "the StatefulSet's manifest in the cluster and deletes the StatefulSet with cascade=orphan. "
              "neoset-controller adopts the pods. A StatefulSet that uses a feature NeoSet lacks is refused "
-             "before anything is written. If interrupted, rerun the command to resume.\n--undo NAME turns "
-             "any NeoSet whose pods are all Ready and updated into a StatefulSet with the same template, "
-             "also without a restart.\nIn the plan, `proven` lists the "
+             "before anything is written. If interrupted, rerun the command to resume.\nA patch takes effect "
+             "once the NeoSet has the pods. The plan says if it starts a rollout.\n--undo NAME turns any "
+             "NeoSet into a StatefulSet with the same template, also without a restart. It needs neither "
+             "neoset-controller nor healthy pods, and refuses only an unfinished rollout or hook.\nIn the "
+             "plan, `proven` lists the "
              "dry runs that passed, `quiet` says whether the pods are settled enough to orphan, and `kept` "
              "names the manifest backup.",
          .arguments_min = 1,
@@ -301,12 +303,12 @@ static const struct option_spec specs[] = {
      .letter = 'p',
      .value = "PATCH",
      .help = "merge patch for each NeoSet, as YAML or JSON; it cannot replace a list",
-     .commands = OF(CONVERT),
+     .commands = OF(ADOPT) | OF(CONVERT),
      .repeats = true},
     {.name = "patch-file",
      .value = "FILE",
      .help = "file with such a patch; applied before --patch",
-     .commands = OF(CONVERT),
+     .commands = OF(ADOPT) | OF(CONVERT),
      .repeats = true,
      .is_file = true},
     {.name = "allow-delete",
@@ -432,6 +434,7 @@ static const struct option_example examples[] = {
      "neosetctl replace db-2 --yes && neosetctl replace db-1 --yes"},
     {"adopt", "Preview the steps, then print the NeoSet manifest",
      "neosetctl adopt statefulset/db --dry-run && neosetctl adopt statefulset/db --dry-run -o yaml"},
+    {"adopt", "Add the hooks of a preset", "neosetctl adopt statefulset/db --patch-file redis-sentinel.yaml"},
     {"adopt", "Convert a StatefulSet, then restore it",
      "neosetctl adopt statefulset/db && neosetctl adopt --undo db"},
     {"convert", "Convert every StatefulSet of an overlay", "kubectl kustomize prod | neosetctl convert"},

@@ -207,12 +207,13 @@ static char *intent_detail(const struct flight *flight)
     return json_print(detail);
 }
 
-/* A pod template can hold a password in env and args. An in-place update can hold one in its old or new image
- * reference. */
+/* A pod template, also a hook's, can hold a password in env and args. An in-place update can hold one in its
+ * old or new image reference. */
 static bool may_hold_password(const struct step_request *request, const char *bytes)
 {
     if (request->kind != STEP_UPDATE_IN_PLACE)
-        return json_path(request->body, "spec", "template", "spec", NULL) != NULL;
+        return json_path(request->body, "spec", "template", "spec", NULL) ||
+               json_path(request->body, "spec", "hooks", NULL);
     CLEANUP_FREE char *redacted = redact_images_in(bytes);
     return !str_equal(redacted, bytes);
 }

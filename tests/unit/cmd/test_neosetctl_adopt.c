@@ -155,34 +155,100 @@ static void after_a_rollout_it_goes_back_with_the_new_template(void **state)
     expect_run(stage, "continue", 0, "", "no unfinished operations");
 }
 
-/* Its pods are Ready, so only the check in question holds the undo up. */
-static void it_waits_for_what_the_controller_still_owes(void **state)
+#define HOOK "{'template':{'spec':{'containers':[{'name':'hook','image':'hook:done'}]}}}"
+#define AT_ONCE "{'kind':'DeleteOptions','gracePeriodSeconds':0}"
+#define BACK_PLAN "adopt --undo db --dry-run"
+
+static void adopt_and_stop_the_controller(struct stage *stage)
+{
+    wait_for_old_pods();
+    expect_run(stage, ADOPT, 0, NULL, NULL);
+    stage_end(&stage->controller);
+}
+
+static void an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller(void **state)
 {
     struct stage *stage = *state;
-    adopt_and_roll(stage);
-    stage_end(&stage->controller);
+    adopt_and_stop_the_controller(stage);
+    stage_write(stage, "PATCH", NEOSETS "/db",
+                "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1'}]}},"
+                "'updateStrategy':{'partition':2}}}");
+    expect_run(stage, BACK, 2, "", "a rollout is unfinished: db-0 does not run the template");
+    expect_run(stage, BACK_PLAN " -o yaml", 0, "mysql:8.1", NULL);
+    stage_write(stage, "DELETE", PODS "/db-0", AT_ONCE);
+    stage_write(stage, "DELETE", PODS "/db-1", AT_ONCE);
+    stage_write(stage, "DELETE", PODS "/db-2", AT_ONCE);
+    expect_run(stage, BACK, 2, "", "the template that a partition or pause holds back");
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'updateStrategy':{'partition':0}}}");
+    expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
+    wait_until(stage, "three ready pods", set_is_ready);
+}
+
+static void what_a_statefulset_would_do_without_a_hook_is_refused(void **state)
+{
+    struct stage *stage = *state;
+    adopt_and_stop_the_controller(stage);
     CLEANUP_FREE char *before = pods_text(stage, false);
-    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
-    CLEANUP_FREE char *helper = xasprintf(
-        "{'metadata':{'name':'db-hook-x','labels':{'apps.neo.io/"
-        "hook-for':'db'},'ownerReferences':[{'apiVersion':"
-        "'apps.neo.io/v1alpha1','kind':'NeoSet','name':'db','uid':'%s'}]},'spec':{'containers':[{'name':'c',"
-        "'image':'i:1'}]}}",
-        json_path_str(neoset, "metadata", "uid", NULL));
-    stage_write(stage, "POST", PODS, helper);
-    expect_run(stage, "adopt --undo db --dry-run", 0, "not yet: pod db-hook-x still exists", NULL);
-    stage_write(stage, "DELETE", PODS "/db-hook-x", "{'kind':'DeleteOptions','gracePeriodSeconds':0}");
-    stage_write(stage, "PATCH", NEOSETS "/db/status", "{'status':{'updatedAvailableReplicas':2}}");
-    expect_run(stage, "adopt --undo db --dry-run", 0, "2 of 3 pods as updated and available", NULL);
+    stage_write(stage, "PATCH", NEOSETS "/db",
+                "{'spec':{'replicas':2,'hooks':{'beforeScaleDown':" HOOK "}}}");
+    expect_run(stage, BACK, 2, "", "the hook beforeScaleDown of db-2 has not finished");
+    stage_write(stage, "PATCH", PODS "/db-2", "{'metadata':{'labels':{'role':'primary'}}}");
+    stage_write(stage, "PATCH", NEOSETS "/db",
+                "{'spec':{'hooks':null,'updateStrategy':{'primary':{'selector':{'matchLabels':{'role':"
+                "'primary'}}}}}}");
+    expect_run(stage, BACK, 2, "", "would delete db-2, which is the primary");
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':3,'hooks':{'afterUpdate':" HOOK "}}}");
     stage_write(stage, "PATCH", NEOSETS "/db/status",
                 "{'status':{'hooks':[{'ordinal':1,'hook':'afterUpdate','state':'Due'}]}}");
-    expect_run(stage, "adopt --undo db --yes" IN_VAIN, 1, NULL,
-               "nothing was written: the hook afterUpdate of db-1 has not finished");
-    stage_write(stage, "PATCH", PODS "/db-2/status",
-                "{'status':{'conditions':[{'type':'Ready','status':'True'},{'type':'" STEP_GATE_CONDITION
-                "','status':'False'}]}}");
-    expect_run(stage, "adopt --undo db --dry-run", 0, "the readiness gate of db-2 is not True", NULL);
+    expect_run(stage, BACK, 2, "", "the hook afterUpdate of db-1 has not finished");
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'hooks':null}}");
+    expect_run(stage, BACK_PLAN, 0, "dry runs passed", NULL);
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'hooks':{'afterUpdate':" HOOK "}}}");
+    stage_write(stage, "PATCH", NEOSETS "/db/status",
+                "{'status':{'hooks':[{'ordinal':1,'hook':'afterUpdate','state':'Due','replacement':true}]}}");
+    expect_run(stage, BACK_PLAN, 0, "dry runs passed", NULL);
     assert_pods(stage, before, "NeoSet");
+}
+
+static void add_helper_pod(const struct stage *stage, const char *name)
+{
+    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
+    CLEANUP_FREE char *pod =
+        xasprintf("{'metadata':{'name':'%s','labels':{'apps.neo.io/hook-for':'db'},'ownerReferences':[{"
+                  "'apiVersion':'apps.neo.io/v1alpha1','kind':'NeoSet','name':'db','uid':'%s','controller':"
+                  "true}]},'spec':{'containers':[{'name':'c','image':'i:1'}]}}",
+                  name, json_path_str(neoset, "metadata", "uid", NULL));
+    stage_write(stage, "POST", PODS, pod);
+}
+
+static bool has_a_fourth_pod(const struct stage *stage)
+{
+    return status_is(stage, NEOSETS "/db", "updatedAvailableReplicas", REPLICAS + 1);
+}
+
+/* db-3 is the one pod with a readiness gate. */
+static void without_a_controller_it_goes_back_and_does_what_was_left(void **state)
+{
+    struct stage *stage = *state;
+    wait_for_old_pods();
+    expect_run(stage, ADOPT, 0, NULL, NULL);
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':4}}");
+    wait_until(stage, "scaled up", has_a_fourth_pod);
+    stage_end(&stage->controller);
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'revisionHistoryLimit':4}}");
+    stage_write(stage, "DELETE", PODS "/db-1", AT_ONCE);
+    stage_write(stage, "PATCH", PODS "/db-3/status",
+                "{'status':{'conditions':[{'type':'Ready','status':'False'},{'type':'" STEP_GATE_CONDITION
+                "','status':'False'}]}}");
+    add_helper_pod(stage, "db-hook-x");
+    add_helper_pod(stage, "a-users-copy");
+    expect_run(stage, BACK, 0, "the same 3 pods, none restarted", NULL);
+    expect_said(stage, "db-3: set readiness gate True");
+    expect_said(stage, "helper pod db-hook-x of the NeoSet deleted");
+    assert_null(strstr(stage->run.output, "a-users-copy"));
+    CLEANUP_JSON cJSON *created = stage_get(stage, PODS "/db-1");
+    assert_non_null(created);
+    assert_history(stage);
 }
 
 static bool neoset_is_gone(const struct stage *stage)
@@ -201,11 +267,6 @@ static void a_backup_from_before_a_rollout_is_not_restored(void **state)
     assert_null(stage_get(stage, SETS "/db"));
     expect_run(stage, ADOPT, 2, NULL, "db-0 does not run the template of the manifest backup");
     assert_true(neoset_is_gone(stage));
-}
-
-static bool has_a_fourth_pod(const struct stage *stage)
-{
-    return status_is(stage, NEOSETS "/db", "updatedAvailableReplicas", REPLICAS + 1);
 }
 
 static void a_backup_from_before_a_scale_up_is_not_restored(void **state)
@@ -269,6 +330,13 @@ static void a_neoset_that_changes_after_a_kill_is_saved_again(void **state)
     assert_int_equal(json_int64_or(json_get(set, "spec"), "revisionHistoryLimit", -1), 4);
 }
 
+static bool first_pod_runs_9(const struct stage *stage)
+{
+    CLEANUP_JSON cJSON *pod = stage_get(stage, PODS "/db-0");
+    const cJSON *container = cJSON_GetArrayItem(json_path(pod, "spec", "containers", NULL), 0);
+    return str_equal(json_str(container, "image"), "mysql:9");
+}
+
 static void a_template_that_is_deployed_during_the_undo_is_rolled_out(void **state)
 {
     struct stage *stage = *state;
@@ -286,17 +354,24 @@ static void a_template_that_is_deployed_during_the_undo_is_rolled_out(void **sta
     stage_write(stage, "PATCH", SETS "/db",
                 "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:9'}]}}}}");
     expect_run(stage, BACK, 0, "another client changed the template", NULL);
-    CLEANUP_JSON cJSON *pod = stage_get(stage, PODS "/db-0");
-    assert_string_equal(json_str(json_path(pod, "spec", "containers", NULL)->child, "image"), "mysql:9");
+    wait_until(stage, "the StatefulSet's rollout", first_pod_runs_9);
+}
+
+static bool has_two_pods(const struct stage *stage)
+{
+    return count_owned(stage, "db-") == 2;
 }
 
 static void what_changed_since_goes_back_with_it(void **state)
 {
     struct stage *stage = *state;
-    wait_for_old_pods();
-    expect_run(stage, ADOPT, 0, NULL, NULL);
+    adopt_and_stop_the_controller(stage);
+    CLEANUP_FREE char *before = pods_text(stage, false);
     stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':2}}");
-    expect_run(stage, BACK, 0, "the same 2 pods, none restarted", NULL);
+    expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
+    wait_until(stage, "the StatefulSet's scale-down", has_two_pods);
+    CLEANUP_FREE char *after = pods_text(stage, false);
+    assert_true(str_starts_with(before, after));
     CLEANUP_JSON cJSON *set = stage_get(stage, SETS "/db");
     assert_int_equal(json_int64_or(json_get(set, "spec"), "replicas", -1), 2);
     assert_string_equal(json_path_str(set, "metadata", "labels", "app.kubernetes.io/instance", NULL), "x");
@@ -722,6 +797,63 @@ static void a_neoset_that_was_there_before_is_not_touched(void **state)
     expect_run(stage, BACK, 2, "", "StatefulSet db exists beside NeoSet db");
 }
 
+/* --- patches -------------------------------------------------------------------------------------------- */
+
+#define WITH_HOOK                                                                                            \
+    " -p {\"spec\":{\"hooks\":{\"beforeUpdate\":{\"template\":{\"spec\":{\"containers\":[{\"name\":"         \
+    "\"hook\",\"image\":\"hook:done\",\"args\":[\"hunter2\"]}]}}}}}}"
+#define WITH_ANNOTATION " -p {\"spec\":{\"template\":{\"metadata\":{\"annotations\":{\"a\":\"b\"}}}}}"
+#define WITH_TYPE(type) " -p {\"spec\":{\"updateStrategy\":{\"type\":\"" type "\"}}}"
+#define PLAN "adopt statefulset/db --dry-run"
+
+static void the_plan_says_whether_a_patch_starts_a_rollout(void **state)
+{
+    struct stage *stage = *state;
+    expect_run(stage, PLAN WITH_HOOK, 0, "changes spec.hooks; starts no rollout\n", NULL);
+    expect_run(stage, PLAN WITH_ANNOTATION, 0, "starts a rollout that recreates the pods: ", NULL);
+    expect_run(stage, PLAN WITH_ANNOTATION WITH_TYPE("InPlace"), 0, "starts a rollout in place\n", NULL);
+    expect_run(stage, PLAN WITH_ANNOTATION WITH_TYPE("OnDelete") WITH_HOOK, 0, "when you delete it\n",
+               "has the update strategy OnDelete");
+    expect_run(stage, PLAN WITH_HOOK " -o yaml", 0, "beforeUpdate:", NULL);
+    expect_run(stage, ADOPT " -p {\"spec\":{\"replicas\":1}}", 2, "", "the patch changes spec.replicas");
+    expect_run(stage, ADOPT " -p {\"spec\":{\"hoks\":{\"a\":1}}}", 2, "", "spec.hoks");
+    expect_run(stage, ADOPT WITH_TYPE("Soon"), 2, "", "updateStrategy.type");
+    expect_run(stage, BACK WITH_HOOK, 64, "", "--undo takes no patch");
+    assert_null(stage_get(stage, NEOSETS "/db"));
+}
+
+static void a_patch_survives_an_interruption_and_stays_out_of_the_journal(void **state)
+{
+    struct stage *stage = *state;
+    stage_end(&stage->controller);
+    wait_for_old_pods();
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN WITH_HOOK, 1, NULL, "has not seen NeoSet db");
+    expect_run(stage, ADOPT WITH_ANNOTATION, 2, "", "was begun without this patch");
+    start_controller(stage);
+    expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
+    CLEANUP_JSON cJSON *neoset = stage_get(stage, NEOSETS "/db");
+    assert_non_null(json_path(neoset, "spec", "hooks", "beforeUpdate", "template", NULL));
+    assert_null(json_path(neoset, "metadata", "annotations", "apps.neo.io/adoption-patches", NULL));
+    expect_run(stage, ADOPT WITH_HOOK, 0, "adopted already", NULL);
+    expect_run(stage, ADOPT WITH_ANNOTATION, 2, "", "kubectl patch neoset db");
+    assert_pods(stage, before, "NeoSet");
+    CLEANUP_FREE char *search = xasprintf("grep -q hunter2 '%s'*", stage->journal);
+    assert_int_not_equal(system(search), 0);
+}
+
+static void a_patch_of_the_template_is_rolled_out_after_the_adoption(void **state)
+{
+    struct stage *stage = *state;
+    wait_for_old_pods();
+    CLEANUP_FREE char *before = pods_text(stage, false);
+    expect_run(stage, ADOPT WITH_ANNOTATION WITH_TYPE("InPlace"), 0, "the same 3 pods, none restarted", NULL);
+    wait_until(stage, "rolled", neoset_is_complete);
+    CLEANUP_JSON cJSON *pod = stage_get(stage, PODS "/db-0");
+    assert_string_equal(json_path_str(pod, "metadata", "annotations", "a", NULL), "b");
+    assert_pods(stage, before, "NeoSet");
+}
+
 /* --- killed at each edge -------------------------------------------------------------------------------- */
 
 struct edge_count {
@@ -789,7 +921,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         stage_test(a_statefulset_becomes_a_neoset_and_back_without_a_restart),
         stage_test(after_a_rollout_it_goes_back_with_the_new_template),
-        stage_test(it_waits_for_what_the_controller_still_owes),
+        stage_test(an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller),
+        stage_test(what_a_statefulset_would_do_without_a_hook_is_refused),
+        stage_test(without_a_controller_it_goes_back_and_does_what_was_left),
         stage_test(a_backup_from_before_a_rollout_is_not_restored),
         stage_test(a_backup_from_before_a_scale_up_is_not_restored),
         cmocka_unit_test_setup_teardown(a_resumed_undo_uses_the_clock_of_the_api_server,
@@ -820,6 +954,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(pods_that_were_looked_at_long_ago_are_looked_at_again,
                                         setup_with_late_proofs, stage_teardown),
         stage_test(a_neoset_that_was_there_before_is_not_touched),
+        stage_test(the_plan_says_whether_a_patch_starts_a_rollout),
+        stage_test(a_patch_survives_an_interruption_and_stays_out_of_the_journal),
+        stage_test(a_patch_of_the_template_is_rolled_out_after_the_adoption),
         stage_test(killed_at_any_edge_it_is_gone_on_with),
     };
     return cmocka_run_group_tests_name("adopt", tests, NULL, NULL);

@@ -72,25 +72,45 @@ static int check_revision(const struct adoption *adoption, const struct sight *s
                      object ? "does not match the pod template" : "does not exist");
 }
 
-/* Dry-runs the creation of the NeoSet, and checks that the API server would keep all its fields. */
-static int prove_neoset(struct adoption *adoption, const struct sight *sight, struct error **err)
+/* Dry-runs the creation of a NeoSet, and checks that the API server would keep all its fields. */
+static int try_neoset(struct adoption *adoption, const cJSON *neoset, cJSON **ret, struct error **err)
 {
-    CLEANUP_JSON cJSON *neoset = migration_neoset(sight->set);
-    CLEANUP_JSON cJSON *answered = NULL;
-    if (sight->neo)
-        return check_revision(adoption, sight, sight->neo, err);
-    int r = adoption_try_create(adoption, KUBE_NEOSET, neoset, &answered, err);
+    int r = adoption_try_create(adoption, KUBE_NEOSET, neoset, ret, err);
     if (r < 0)
         return r;
     struct migration_list lost;
-    migration_not_kept(neoset, answered, &lost);
+    migration_not_kept(neoset, *ret, &lost);
     CLEANUP_FREE char *text = migration_list_text(&lost);
     size_t count = lost.count;
     migration_list_done(&lost);
     if (count > 0)
         return error_set(err, ERROR_REFUSED, "StatefulSet %s cannot become a NeoSet: %s",
                          adoption->wanted->name, text);
-    return check_revision(adoption, sight, answered, err);
+    return 0;
+}
+
+/* Checks the NeoSet as the patches will leave it. `set` is the StatefulSet or its backup. */
+static int prove_patch(struct adoption *adoption, const struct sight *sight, const cJSON *set,
+                       struct error **err)
+{
+    CLEANUP_JSON cJSON *neoset = migration_neoset(set), *answered = NULL;
+    patch_store(adoption, neoset);
+    CLEANUP_JSON cJSON *patched = json_copy(neoset);
+    int r = patch_apply(adoption, sight, patched, err);
+    if (r == 0)
+        r = patch_check_result(neoset, patched, err);
+    if (r == 0 && !sight->neo && adoption->wanted->patches->child)
+        r = try_neoset(adoption, patched, &answered, err);
+    return r;
+}
+
+static int prove_neoset(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    CLEANUP_JSON cJSON *neoset = migration_neoset(sight->set), *answered = NULL;
+    int r = sight->neo ? 0 : try_neoset(adoption, neoset, &answered, err);
+    if (r == 0)
+        r = check_revision(adoption, sight, sight->neo ? sight->neo : answered, err);
+    return r < 0 ? r : prove_patch(adoption, sight, sight->set, err);
 }
 
 /* Why the StatefulSet's pods cannot be orphaned yet, or NULL if they can. */
@@ -109,6 +129,7 @@ static int create_neoset(struct adoption *adoption, const cJSON *statefulset, st
         adoption_step(adoption, STEP_CREATE_NEOSET, KUBE_NEOSET, name, NULL, "create-neoset",
                       xasprintf("NeoSet %s created, paused", name));
     request->body = migration_neoset(statefulset);
+    patch_store(adoption, request->body);
     bool again = false;
     return adoption_send(adoption, request, &again, err);
 }
@@ -248,15 +269,15 @@ static int leaving(struct adoption *adoption, const struct sight *sight, enum tu
 static int finish(struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
+    cJSON *body = NULL;
+    int r = patch_finish(adoption, sight, &body, err);
+    if (r < 0)
+        return r;
     CLEANUP_FREE char *same = verify_compare(adoption->seen, sight->pods);
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_NEOSET, name, sight->neo, "finish",
                       xasprintf("NeoSet %s owns the pods: %s; unpaused", name, same));
-    request->body = json_new_object();
-    cJSON *annotations = json_add_object(json_add_object(request->body, "metadata"), "annotations");
-    json_add_item(annotations, NEOSET_ADOPTS_ANNOTATION, cJSON_CreateNull());
-    cJSON *strategy = json_add_object(json_add_object(request->body, "spec"), "updateStrategy");
-    json_add_bool(strategy, "pause", false);
+    request->body = body;
     cJSON *managers = managers_after_adopt(sight->neo, backup_manifest(sight->kept));
     if (managers)
         json_add_item(json_get(request->body, "metadata"), "managedFields", managers);
@@ -390,6 +411,9 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
     CLEANUP_FREE char *kept = backup_name(set);
     struct migration_list notes;
     migration_notes(set, &notes);
+    CLEANUP_JSON cJSON *neoset = migration_neoset(set), *patched = json_copy(neoset);
+    (void)patch_apply(adoption, sight, patched, NULL); /* prove_patch() has checked it */
+    char *changes = patch_describe(neoset, patched);
     const struct plan_row steps[] = {
         {"statefulset",
          xasprintf("%s, uid %s, %" PRId64 " pods on revision %s", name, kube_object_uid(set),
@@ -405,7 +429,8 @@ static void show_there(const struct adoption *adoption, const struct sight *sigh
         {"2", xasprintf("back up the StatefulSet as ControllerRevision %s", kept)},
         {"3", xasprintf("delete StatefulSet %s, orphaning its pods", name)},
         {"4", xstrdup("neoset-controller adopts pods, PVCs and revisions")},
-        {"5", xasprintf("unpause NeoSet %s", name)},
+        {"5", xasprintf("unpause %sNeoSet %s", changes ? "and patch " : "", name)},
+        {"patch", changes},
         {"way back", xasprintf("neosetctl adopt --undo %s -n %s", name, adoption->wanted->server->namespace)},
     };
     struct plan_rows rows = {0};
@@ -437,16 +462,29 @@ static cJSON *neoset_of(const struct sight *sight)
 }
 
 /* Prints the NeoSet as it will be after the adoption, for the user's repository. */
-static void show_yaml(const struct adoption *adoption, cJSON *object)
+static int show_yaml(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
+    CLEANUP_JSON cJSON *object = neoset_of(sight);
+    json_remove(json_path(object, "spec", "updateStrategy", NULL), "pause");
+    int r = patch_apply(adoption, sight, object, err);
+    if (r < 0)
+        return r;
     cJSON *metadata = json_get(object, "metadata");
     json_remove(json_get(metadata, "annotations"), NEOSET_ADOPTS_ANNOTATION);
     json_remove(json_get(metadata, "annotations"), MIGRATION_LAST_APPLIED);
     if (cJSON_GetArraySize(json_get(metadata, "annotations")) == 0)
         json_remove(metadata, "annotations");
-    json_remove(json_path(object, "spec", "updateStrategy", NULL), "pause");
     ctl_yaml_print(&adoption->wanted->out->text, object);
     (void)out_flush(adoption->wanted->out, NULL);
+    return 0;
+}
+
+static void warn_of_other_tools(const struct adoption *adoption, const struct sight *sight)
+{
+    CLEANUP_OTHER_TOOLS struct other_tools tools = {.server = adoption->wanted->server};
+    CLEANUP_JSON cJSON *patched = json_copy(sight->set);
+    (void)patch_apply(adoption, sight, patched, NULL); /* prove_patch() has checked it */
+    other_tools_warn(&tools, patched);
 }
 
 /* Prints the state of an unfinished adoption, how to resume it and, if there is a backup, how to undo it. */
@@ -480,16 +518,18 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
         r = nothing_there(adoption, &sight, err);
     if (r == 0 && !is_begun)
         r = check(adoption, &sight, err);
+    if (r == 0)
+        r = patch_check_rerun(adoption, &sight, err);
+    if (r == 0 && is_begun && !sight.neo && adoption->wanted->patches->child)
+        r = prove_patch(adoption, &sight, backup_manifest(sight.kept), err);
     if (r == 0 && !is_begun)
         r = prove_neoset(adoption, &sight, err);
     if (r == 0 && !is_begun)
         r = adoption_try_delete(adoption, KUBE_STATEFULSET, sight.set, &proof, err);
-    CLEANUP_OTHER_TOOLS struct other_tools tools = {.server = adoption->wanted->server};
     if (r == 0 && !is_begun)
-        other_tools_warn(&tools, sight.set);
+        warn_of_other_tools(adoption, &sight);
     if (r == 0 && adoption->wanted->is_yaml) {
-        CLEANUP_JSON cJSON *neoset = neoset_of(&sight);
-        show_yaml(adoption, neoset);
+        r = show_yaml(adoption, &sight, err);
     } else if (r == 0 && is_adopted(&sight)) {
         adoption->is_over = true;
         if (adoption->wanted->is_dry)
@@ -564,7 +604,7 @@ static int plan(struct adoption *adoption, struct error **err)
 
 int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
 {
-    struct adoption adoption = {.wanted = wanted};
+    struct adoption adoption = {.wanted = wanted, .began_boot_us = env_boot_us(wanted->server->env)};
     struct kube_ref object = {KUBE_NEOSET, wanted->server->namespace, wanted->name};
     int r = plan(&adoption, err);
     if (r < 0 || wanted->is_dry)
@@ -574,6 +614,7 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
                           : xasprintf("Turn StatefulSet %s into a NeoSet?", wanted->name);
     if (!adoption.is_over && !wanted->confirm(wanted->context, question))
         return error_set(err, ERROR_REFUSED, "nothing was written: not confirmed (--yes skips the prompt)");
+    adoption.began_boot_us = env_boot_us(wanted->server->env);
     r = ctl_session_open(&adoption.session, wanted->server, &object,
                          (struct ctl_limit){wanted->limit_us, "--timeout"}, err);
     if (r == 0)

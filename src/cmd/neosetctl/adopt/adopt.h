@@ -7,7 +7,7 @@
  * 2. Create the NeoSet, paused, so that it is ready to adopt the pods.
  * 3. Back up the StatefulSet's manifest in a ControllerRevision.
  * 4. Delete the StatefulSet, orphaning its pods.
- * 5. Wait for neoset-controller to adopt the pods, then unpause the NeoSet. */
+ * 5. Wait for neoset-controller to adopt the pods, then unpause and patch the NeoSet. */
 #pragma once
 
 #include "cli/sheet.h"
@@ -18,10 +18,11 @@ struct ctl_adopt {
     const char *name; /* of the StatefulSet and of the NeoSet */
     struct out *out;
     const struct sheet_look *look;
-    bool is_dry;      /* print the plan and write nothing */
-    bool is_yaml;     /* with is_dry: print only the object that would be created */
-    bool goes_back;   /* --undo: restore the StatefulSet */
-    int64_t limit_us; /* timeout; a rerun resumes */
+    bool is_dry;          /* print the plan and write nothing */
+    bool is_yaml;         /* with is_dry: print only the object that would be created */
+    bool goes_back;       /* --undo: restore the StatefulSet */
+    const cJSON *patches; /* an array from convert_patches_read(); may be empty */
+    int64_t limit_us;     /* timeout; a rerun resumes */
     /* Asks the user to confirm. Not called for a dry run. */
     bool (*confirm)(void *context, const char *question);
     void *context;

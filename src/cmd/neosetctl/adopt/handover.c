@@ -6,37 +6,29 @@
  * label that its status names, and only then does it get its own strategy. */
 #include "cmd/neosetctl/adopt/internal.h"
 
-/* The pod's ordinal, or -1 if its name is not that of a pod of the set. */
-static int ordinal_in(const cJSON *set, const cJSON *pod)
-{
-    const char *name = kube_object_name(pod), *prefix = kube_object_name(set);
-    size_t length = 0;
-    int ordinal = 0;
-    bool is_member = name && neoset_split_pod_name(name, &length, &ordinal) && length == strlen(prefix) &&
-                     str_starts_with(name, prefix);
-    return is_member ? ordinal : -1;
-}
+#include "kube/manifest.h"
+#include "neoset/model/bodies/body.h"
 
-/* The pod is the set's by its name, and its revision holds a template other than the backup's. */
+/* The pod is a live one of the set, and its revision holds a template other than the backup's. */
 static bool runs_other_template(const struct sight *sight, const cJSON *pod)
 {
     const cJSON *manifest = backup_manifest(sight->kept);
     const char *label = kube_object_label(pod, NEOSET_REVISION_LABEL);
     const cJSON *revision = sight_revision(sight, label);
-    return ordinal_in(manifest, pod) >= 0 && revision &&
+    return pod_is_live_member(manifest, pod) && revision &&
            !str_equal(label, json_path_str(manifest, "status", "updateRevision", NULL)) &&
            !migration_means(revision, manifest);
 }
 
 /* --- while neither set exists --------------------------------------------------------------------------- */
 
-/* The set would delete the pod, and under `whenScaled: Delete` its PVCs. */
-static bool is_surplus(const cJSON *set, const cJSON *pod)
+/* An undo leaves an unfinished scale-down to the StatefulSet. Any other pod outside the replicas comes from a
+ * scale-up after the backup. */
+static bool was_added(const struct sight *sight, const cJSON *set, const cJSON *pod)
 {
-    const cJSON *spec = json_get(set, "spec");
-    int64_t ordinal = ordinal_in(set, pod), start = json_int64_or(json_get(spec, "ordinals"), "start", 0);
-    return ordinal >= 0 && !kube_object_is_deleting(pod) &&
-           (ordinal < start || ordinal - start >= json_int64_or(spec, "replicas", 1));
+    bool is_known =
+        sight->kept != sight->original && kube_object_created_us(pod) < kube_object_created_us(sight->kept);
+    return pod_is_surplus(set, pod) && !is_known;
 }
 
 int handover_check_backup(const struct sight *sight, const cJSON *set, struct error **err)
@@ -44,7 +36,7 @@ int handover_check_backup(const struct sight *sight, const cJSON *set, struct er
     const cJSON *pod = NULL;
     cJSON_ArrayForEach (pod, sight->pods) {
         const char *problem = runs_other_template(sight, pod) ? "does not run the template"
-                              : is_surplus(set, pod)          ? "is not among the replicas"
+                              : was_added(sight, set, pod)    ? "is not among the replicas"
                                                               : NULL;
         if (problem)
             return error_set(err, ERROR_REFUSED,
@@ -111,6 +103,29 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
 
 /* --- once the StatefulSet exists ------------------------------------------------------------------------ */
 
+/* The StatefulSet controller adopts no terminating pod, and would not notice when it is gone. On a lost node
+ * that can take long, and by then the controller's back-off is minutes. */
+static int adopt_terminating(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                             struct error **err)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods) {
+        if (!kube_object_is_deleting(pod) || !pod_is_member(sight->set, pod) || kube_object_controller(pod))
+            continue;
+        *ret_any = true;
+        const char *name = kube_object_name(pod);
+        struct step_request *request =
+            adoption_step(adoption, STEP_ADOPT, KUBE_POD, name, pod, "adopt",
+                          xasprintf("%s is terminating: the StatefulSet will replace it", name));
+        request->body = body_owners(
+            kube_owner_reference(KUBE_STATEFULSET, adoption->wanted->name, kube_object_uid(sight->set), true),
+            NULL);
+        bool again = false;
+        return adoption_send(adoption, request, &again, err);
+    }
+    return 0;
+}
+
 /* The record of the last in-place update goes too: it names a revision that was deleted. */
 static int relabel(struct adoption *adoption, const struct sight *sight, const char *revision, bool *ret_any,
                    struct error **err)
@@ -162,6 +177,25 @@ static enum turn_end wait_for_controller(struct adoption *adoption, const char *
     return adoption_wait(adoption, xasprintf("the StatefulSet controller is adopting the pods: %s", phrase));
 }
 
+/* Why the StatefulSet does not have its pods yet, or NULL. Unless revision is NULL, its controller must also
+ * have seen that label on each, or a rolling update would delete the pod. The caller frees the result. */
+static char *not_handed_over(const struct sight *sight, const char *revision)
+{
+    int64_t labelled = 0;
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods) {
+        bool is_owned = kube_object_is_controlled_by(pod, kube_object_uid(sight->set));
+        bool has_label = !revision || str_equal(kube_object_label(pod, NEOSET_REVISION_LABEL), revision);
+        if (pod_is_live_member(sight->set, pod) && !(is_owned && has_label))
+            return xasprintf("%s %s", kube_object_name(pod),
+                             is_owned ? "runs another template" : "is not adopted yet");
+        labelled += is_owned && has_label && !kube_object_is_deleting(pod);
+    }
+    if (revision && json_int64_or(json_get(sight->set, "status"), "updatedReplicas", 0) < labelled)
+        return xstrdup("it has not observed their new label yet");
+    return NULL;
+}
+
 /* The StatefulSet is still under OnDelete. */
 static int give_pods(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                      struct error **err)
@@ -185,11 +219,7 @@ static int give_pods(struct adoption *adoption, const struct sight *sight, enum 
     int r = relabel(adoption, sight, update, &any, err);
     if (r < 0 || any)
         return r;
-    CLEANUP_FREE char *phrase = adoption_not_quiet(adoption, sight->set, sight, update);
-    /* The controller's cache may still have the old labels. */
-    if (!phrase && json_int64_or(status, "updatedReplicas", 0) <
-                       json_int64_or(json_get(sight->set, "spec"), "replicas", 1))
-        phrase = xstrdup("it has not observed their new label yet");
+    CLEANUP_FREE char *phrase = not_handed_over(sight, update);
     if (!phrase)
         return set_strategy(adoption, sight, err);
     *ret = wait_for_controller(adoption, phrase);
@@ -223,17 +253,25 @@ static int restore_managers(struct adoption *adoption, const struct sight *sight
 int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                     struct error **err)
 {
+    bool any = false;
+    int r = cleanup_open_gate(adoption, sight, &any, err);
+    if (r == 0 && !any)
+        r = adopt_terminating(adoption, sight, &any, err);
+    if (r < 0 || any)
+        return r;
     if (kube_object_annotation(sight->set, MIGRATION_RETURNING))
         return give_pods(adoption, sight, ret, err);
     const cJSON *managers = json_path(backup_manifest(sight->kept), "metadata", "managedFields", NULL);
     if (managers && managers->child && has_own_fields(sight->set))
         return restore_managers(adoption, sight, err);
-    CLEANUP_FREE char *phrase = adoption_not_quiet(
-        adoption, sight->set, sight, json_path_str(sight->set, "status", "updateRevision", NULL));
+    CLEANUP_FREE char *phrase = not_handed_over(sight, NULL);
     if (phrase) {
         *ret = wait_for_controller(adoption, phrase);
         return 0;
     }
+    r = cleanup_delete_helper_pod(adoption, &any, err);
+    if (r < 0 || any)
+        return r;
     /* The older backup goes first, or a rerun would take it for the current one. */
     if (sight->original && sight->original != sight->kept)
         return adoption_drop_backup(adoption, sight->original,

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Shared by the files of `neosetctl adopt`. adopt.c adopts, undo.c replaces the NeoSet with a StatefulSet,
- * handover.c gives that StatefulSet its pods, claims.c handles the PVCs, and read.c reads the cluster and
- * builds the steps. */
+ * pods.c checks that this is safe, handover.c gives that StatefulSet its pods, and cleanup.c does what
+ * neoset-controller left undone. claims.c handles the PVCs, patch.c handles --patch, and read.c reads the
+ * cluster and builds the steps. */
 #pragma once
 
 #include "cmd/neosetctl/adopt/adopt.h"
@@ -18,6 +19,7 @@
 struct adoption {
     const struct ctl_adopt *wanted;
     struct ctl_session session;
+    int64_t began_boot_us;   /* when the plan began, and then when the user had confirmed it */
     bool is_proven;          /* this run's dry runs passed, and the user confirmed */
     int64_t server_ahead_us; /* the API server's clock minus our boot clock, which never jumps; 0: unknown */
     int conflicts;           /* orphan deletes that failed with a conflict */
@@ -54,8 +56,7 @@ void adoption_say(const struct adoption *adoption, const char *format, ...)
 /* Records what the command is waiting for, and prints it if it has changed. Takes ownership of phrase. */
 enum turn_end adoption_wait(struct adoption *adoption, char *phrase);
 int64_t adoption_server_us(const struct adoption *adoption);
-/* Why the pods of `owner` are not stable yet, or NULL if they are. They must run `revision`, unless that is
- * NULL. The caller frees the result. */
+/* Why the pods of `owner` are not all Ready and on `revision` yet, or NULL. The caller frees the result. */
 char *adoption_not_quiet(const struct adoption *adoption, const cJSON *owner, const struct sight *sight,
                          const char *revision);
 /* Whether the pod list is too old to justify deleting the pods' owner. */
@@ -100,6 +101,35 @@ int handover_check_backup(const struct sight *sight, const cJSON *set, struct er
 int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err);
 int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
                     struct error **err);
+
+/* The pod has the name of one of the set's pods, and no other workload controls it. set is of either kind. */
+bool pod_is_member(const cJSON *set, const cJSON *pod);
+/* It is also neither terminating nor terminated. */
+bool pod_is_live_member(const cJSON *set, const cJSON *pod);
+/* The set would delete the pod, and under `whenScaled: Delete` its PVCs. */
+bool pod_is_surplus(const cJSON *set, const cJSON *pod);
+/* Refuses, with the remedy, to undo a NeoSet that is in mid-rollout or owes a hook. */
+int pods_check_return(const struct sight *sight, struct error **err);
+
+/* Dry-runs the write to a readiness gate of the NeoSet's pods, if one is not True. */
+int cleanup_try_gate(struct adoption *adoption, const struct sight *sight, struct error **err);
+/* Each makes at most one step, and then sets *ret_any. The NeoSet must be gone. */
+int cleanup_open_gate(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                      struct error **err);
+int cleanup_delete_helper_pod(struct adoption *adoption, bool *ret_any, struct error **err);
+
+/* Records the command's patches on the NeoSet that is about to be created. */
+void patch_store(const struct adoption *adoption, cJSON *neoset);
+/* Applies the recorded patches to set, or the command's if no adoption is under way. */
+int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSON *set, struct error **err);
+/* The merge patch that ends the adoption: it unpauses and patches the NeoSet. The caller frees *ret. */
+int patch_finish(const struct adoption *adoption, const struct sight *sight, cJSON **ret, struct error **err);
+/* Refuses patches that would be ignored, because the NeoSet exists without them. */
+int patch_check_rerun(const struct adoption *adoption, const struct sight *sight, struct error **err);
+/* Refuses a patched NeoSet that is invalid, or has other pods or PVCs. */
+int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error **err);
+/* The fields that differ, and whether that starts a rollout. NULL if none does. The caller frees it. */
+char *patch_describe(const cJSON *neoset, const cJSON *patched);
 
 /* A row of the printed plan. */
 struct plan_row {

@@ -4,10 +4,13 @@
  * NeoSet, orphaning its pods. handover.c continues from the backup. */
 #include "cmd/neosetctl/adopt/internal.h"
 
+#include "base/time_text.h"
 #include "cmd/neosetctl/managers.h"
 #include "cmd/neosetctl/yaml.h"
 
 #include <inttypes.h>
+
+#define CONTROLLER_WAIT_US (5 * US_PER_S)
 
 static int not_found(const struct adoption *adoption, struct error **err)
 {
@@ -34,97 +37,38 @@ static int check(const struct adoption *adoption, const struct sight *sight, str
     CLEANUP_FREE char *text = migration_list_text(&refusals);
     size_t count = refusals.count;
     migration_list_done(&refusals);
-    if (count == 0)
-        return 0;
-    return error_set(err, ERROR_REFUSED, "NeoSet %s cannot become a StatefulSet: %s", adoption->wanted->name,
-                     text);
+    int r = count > 0 ? error_set(err, ERROR_REFUSED, "%s", text) : 0;
+    /* The manifest does not depend on the pods. */
+    if (r == 0 && !adoption->wanted->is_yaml)
+        r = pods_check_return(sight, err);
+    return r < 0 ? error_wrap(err, r, "NeoSet %s cannot become a StatefulSet", adoption->wanted->name) : 0;
 }
 
-/* The revision of the adopted StatefulSet, if the adoption is unfinished and the NeoSet still has that
- * template. Otherwise NULL. Such a NeoSet has changed no pod, and may have no status. */
-static const char *untouched_revision(const struct sight *sight)
-{
-    const char *name = json_path_str(backup_manifest(sight->original), "status", "updateRevision", NULL);
-    bool is_untouched = kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION) &&
-                        migration_means(sight_revision(sight, name), sight->neo);
-    return is_untouched ? name : NULL;
-}
-
-/* The revision label of the pods that run the NeoSet's template. */
+/* The revision label of the pods, which all run the NeoSet's template, or "" without pods. */
 static const char *revision_of(const struct sight *sight)
 {
-    const char *untouched = untouched_revision(sight);
-    return untouched ? untouched : json_path_str(sight->neo, "status", "updateRevisionName", NULL);
-}
-
-/* What neoset-controller still owes the pods, although they are Ready and have the revision's label. */
-static char *unfinished_update(const struct sight *sight)
-{
     const cJSON *pod = NULL;
-    cJSON_ArrayForEach (pod, sight->pods) {
-        /* The Ready condition follows the gate with a delay, and nothing would set it True again. */
-        if (kube_object_is_controlled_by(pod, kube_object_uid(sight->neo)) &&
-            kube_object_condition(pod, NEOSET_GATE) && !kube_object_condition_is_true(pod, NEOSET_GATE))
-            return xasprintf("the readiness gate of %s is not True", kube_object_name(pod));
-    }
-    const cJSON *status = json_get(sight->neo, "status");
-    const cJSON *hook = cJSON_GetArrayItem(json_get(status, "hooks"), 0);
-    if (hook)
-        return xasprintf("the hook %s of %s-%" PRId64 " has not finished",
-                         json_str(hook, "hook") ? json_str(hook, "hook") : "?", kube_object_name(sight->neo),
-                         json_int64_or(hook, "ordinal", 0));
-    int64_t replicas = json_int64_or(json_get(sight->neo, "spec"), "replicas", 1);
-    int64_t available = json_int64_or(status, "updatedAvailableReplicas", 0);
-    if (available < replicas)
-        return xasprintf("neoset-controller reports %" PRId64 " of %" PRId64 " pods as updated and available",
-                         available, replicas);
-    return NULL;
+    cJSON_ArrayForEach (pod, sight->pods)
+        if (pod_is_live_member(sight->neo, pod))
+            return kube_object_label(pod, NEOSET_REVISION_LABEL);
+    return "";
 }
 
-/* Nothing would delete an orphaned hook or prefetch pod. */
-static int find_helper_pod(const struct adoption *adoption, const struct sight *sight, char **ret_phrase,
-                           struct error **err)
+/* Why the NeoSet cannot be deleted yet, or NULL. The caller frees it. */
+static char *not_quiet(const struct adoption *adoption, const struct sight *sight)
 {
-    static const char *const labels[] = {NEOSET_HOOK_LABEL, NEOSET_PREFETCH_LABEL};
-    struct ctl_server *server = adoption->wanted->server;
-    for (size_t i = 0; i < ARRAY_SIZE(labels); i++) {
-        CLEANUP_FREE char *selector = xasprintf("%s=%s", labels[i], adoption->wanted->name);
-        CLEANUP_JSON cJSON *pods = NULL;
-        int r = ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, err);
-        if (r < 0)
-            return r;
-        const cJSON *pod = NULL;
-        cJSON_ArrayForEach (pod, pods) {
-            if (kube_object_is_deleting(pod) || !kube_object_is_owned_by(pod, kube_object_uid(sight->neo)))
-                continue;
-            *ret_phrase = xasprintf("pod %s still exists; delete it if neoset-controller is not running",
-                                    kube_object_name(pod));
-            return 0;
-        }
-    }
-    return 0;
-}
-
-/* Sets *ret_phrase to why the NeoSet cannot be deleted yet, or to NULL. The caller frees it. During an
- * unfinished adoption some pods have no owner yet, so only terminating pods are waited for. */
-static int find_obstacle(const struct adoption *adoption, const struct sight *sight, char **ret_phrase,
-                         struct error **err)
-{
-    *ret_phrase = NULL;
-    if (untouched_revision(sight)) {
-        const cJSON *pod = NULL;
-        cJSON_ArrayForEach (pod, sight->pods)
-            if (!*ret_phrase && kube_object_is_deleting(pod))
-                *ret_phrase = xasprintf("%s is terminating", kube_object_name(pod));
-        return 0;
-    }
-    const char *revision = revision_of(sight);
-    *ret_phrase = adoption_not_quiet(adoption, sight->neo, sight, revision);
-    if (!*ret_phrase && !migration_means(sight_revision(sight, revision), sight->neo))
-        *ret_phrase = xstrdup("the NeoSet's template has no revision yet");
-    if (!*ret_phrase)
-        *ret_phrase = unfinished_update(sight);
-    return *ret_phrase ? 0 : find_helper_pod(adoption, sight, ret_phrase, err);
+    /* A running controller may be adding owner references for the new spec. The garbage collector would
+     * delete a PVC that gets one too late. */
+    int64_t observed = json_int64_or(json_get(sight->neo, "status"), "observedGeneration", 0);
+    if (observed < kube_object_generation(sight->neo) &&
+        env_boot_us(adoption->wanted->server->env) - adoption->began_boot_us < CONTROLLER_WAIT_US)
+        return xstrdup("neoset-controller has not observed the latest generation; it gets five seconds");
+    char *phrase = NULL;
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, sight->pods)
+        if (!phrase && pod_is_live_member(sight->neo, pod))
+            phrase = pods_too_young_phrase(pod, adoption_server_us(adoption));
+    return phrase;
 }
 
 /* *ret_created is the StatefulSet as the API server would store it. The caller frees it. */
@@ -221,12 +165,11 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
         return adoption_drop_backup(
             adoption, sight->kept,
             xasprintf("outdated manifest backup %s deleted", kube_object_name(sight->kept)), err);
-    char *phrase = NULL;
-    r = find_obstacle(adoption, sight, &phrase, err);
-    if (phrase)
+    char *phrase = not_quiet(adoption, sight);
+    if (phrase) {
         *ret = adoption_wait(adoption, phrase);
-    if (r < 0 || phrase)
-        return r;
+        return 0;
+    }
     CLEANUP_JSON cJSON *created = NULL;
     r = dry_run(adoption, sight, &created, err);
     if (r == -ERROR_CONFLICT) {
@@ -309,13 +252,10 @@ int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct err
 
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-static int show_back(const struct adoption *adoption, const struct sight *sight, struct error **err)
+static void show_back(const struct adoption *adoption, const struct sight *sight)
 {
     const char *name = adoption->wanted->name;
-    CLEANUP_FREE char *phrase = NULL;
-    int r = find_obstacle(adoption, sight, &phrase, err);
-    if (r < 0)
-        return r;
+    CLEANUP_FREE char *phrase = not_quiet(adoption, sight);
     CLEANUP_JSON cJSON *statefulset = statefulset_of(sight);
     struct migration_list lost;
     migration_lost_on_return(sight->neo, statefulset, &lost);
@@ -331,7 +271,9 @@ static int show_back(const struct adoption *adoption, const struct sight *sight,
         {"1", xstrdup("save a StatefulSet with the NeoSet's template as a manifest backup")},
         {"2", xasprintf("delete NeoSet %s and its revisions, orphaning its pods and PVCs", name)},
         {"3", xasprintf("create StatefulSet %s from the manifest backup, with the strategy OnDelete", name)},
-        {"4", xstrdup("label the pods with its revision, set its own strategy, and delete the backup")},
+        {"4",
+         xstrdup("set readiness gates True, label the pods with its revision, and set its own strategy")},
+        {"5", xstrdup("delete any hook or prefetch pod, and the backup")},
         {"note", xstrdup("replace the NeoSet with the StatefulSet in your chart or repository before you "
                          "deploy again")},
         {"note", xasprintf("point any autoscaler of NeoSet %s at StatefulSet %s", name, name)},
@@ -344,7 +286,6 @@ static int show_back(const struct adoption *adoption, const struct sight *sight,
     };
     adoption_show(adoption, rows, ARRAY_SIZE(rows));
     migration_list_done(&lost);
-    return 0;
 }
 
 int adoption_plan_back(struct adoption *adoption, struct error **err)
@@ -363,6 +304,8 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
         r = check(adoption, &sight, err);
     if (r == 0 && whole)
         r = dry_run(adoption, &sight, &created, err);
+    if (r == 0 && whole && !adoption->wanted->is_yaml)
+        r = cleanup_try_gate(adoption, &sight, err);
     if (r == 0 && adoption->wanted->is_yaml && (sight.neo || sight.kept)) {
         CLEANUP_JSON cJSON *statefulset = statefulset_of(&sight);
         json_remove(json_path(statefulset, "metadata", "annotations", NULL), MIGRATION_LAST_APPLIED);
@@ -372,7 +315,7 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
         if (adoption->wanted->is_dry)
             say_back(adoption);
     } else if (r == 0 && whole) {
-        r = show_back(adoption, &sight, err);
+        show_back(adoption, &sight);
     } else if (r == 0) {
         adoption_say(adoption, "an adoption or undo of %s is unfinished; the StatefulSet will own the pods",
                      adoption->wanted->name);
