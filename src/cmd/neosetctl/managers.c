@@ -97,6 +97,21 @@ static void include_maps(cJSON *covered, const cJSON *all)
         json_ensure_object(covered, ".");
 }
 
+/* The fields of `ours` that the entry manages in a set of the other kind, or NULL. A manifest's empty map
+ * looks like an atomic field. But its manager must not get the defaults inside, or the next apply would
+ * remove them. */
+static cJSON *share_of(const cJSON *entry, const cJSON *ours)
+{
+    CLEANUP_JSON cJSON *fields = fields_of(entry) ? json_copy(fields_of(entry)) : NULL;
+    cJSON *spec = json_get(fields, "f:spec"), *strategy = json_get(spec, "f:updateStrategy");
+    cJSON *const maps[] = {strategy, json_get(strategy, "f:rollingUpdate"), json_get(spec, "f:ordinals"),
+                           json_get(spec, "f:persistentVolumeClaimRetentionPolicy")};
+    for (size_t i = 0; i < ARRAY_SIZE(maps); i++)
+        if (cJSON_IsObject(maps[i]) && !maps[i]->child)
+            json_add_object(maps[i], ".");
+    return kube_fields_covered(fields_of(ours), fields);
+}
+
 cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
 {
     CLEANUP_JSON cJSON *entries = copy_entries(neoset);
@@ -105,7 +120,7 @@ cJSON *managers_after_adopt(const cJSON *neoset, const cJSON *statefulset)
         return NULL;
     CLEANUP_JSON cJSON *ours = cJSON_DetachItemViaPointer(entries, entry);
     cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL)) {
-        CLEANUP_JSON cJSON *covered = kube_fields_covered(fields_of(ours), fields_of(entry));
+        CLEANUP_JSON cJSON *covered = share_of(entry, ours);
         if (!covered || str_equal(json_str(entry, "subresource"), "status"))
             continue;
         include_maps(json_path(covered, "f:spec", "f:template", "f:spec", NULL),
@@ -121,7 +136,7 @@ static void distribute(cJSON *entries, cJSON *ours, const cJSON *source)
     CLEANUP_JSON cJSON *given = json_new_object();
     const cJSON *entry = NULL;
     cJSON_ArrayForEach (entry, json_path(source, "metadata", "managedFields", NULL)) {
-        CLEANUP_JSON cJSON *covered = kube_fields_covered(fields_of(ours), fields_of(entry));
+        CLEANUP_JSON cJSON *covered = share_of(entry, ours);
         bool is_ours = str_equal(json_str(entry, "manager"), CTL_FIELD_MANAGER) &&
                        str_equal(json_str(entry, "operation"), "Update");
         if (!covered || is_ours || str_equal(json_str(entry, "subresource"), "status"))
