@@ -96,6 +96,27 @@ static void a_container_that_runs_after_a_crash_keeps_its_pod(void **state)
     assert_int_equal(made_anew(scene), 1);
 }
 
+static bool has_image(struct scene *scene, const char *pod_path, const char *image)
+{
+    CLEANUP_JSON cJSON *pod = sim_server_get(scene->server, pod_path);
+    return str_equal(json_str(json_path(pod, "spec", "containers", NULL)->child, "image"), image);
+}
+
+/* The gate cannot be opened, which stretches the moment between a successful start and its verification. */
+static void a_container_that_is_ready_but_not_verified_keeps_its_pod(void **state)
+{
+    struct scene *scene = *state;
+    run_and_break(scene, "mysql:8.1");
+    CLEANUP_FREE char *before = uid_of(scene, PODS_PATH "/mysql-2");
+    while (!has_image(scene, PODS_PATH "/mysql-2", "mysql:8.1"))
+        pass(scene, 100);
+    fault(scene, "403,verb=patch,resource=pods/status,times=0");
+    pass(scene, 120 * US_PER_S);
+    CLEANUP_FREE char *after = uid_of(scene, PODS_PATH "/mysql-2");
+    assert_string_equal(before, after);
+    assert_true(set_has(scene, "Failed", "mysql:8.0", 0));
+}
+
 static void not_long_after_the_rollback(void **state)
 {
     roll_there_and_back(*state, 1);
@@ -179,6 +200,7 @@ int main(void)
         scene_test(one_exit_of_a_pod_that_has_served_is_no_reason),
         scene_test(a_pod_in_crash_recovery_stays_past_its_deadline),
         scene_test(a_container_that_runs_after_a_crash_keeps_its_pod),
+        scene_test(a_container_that_is_ready_but_not_verified_keeps_its_pod),
         scene_test(not_long_after_the_rollback),
         scene_test(not_under_on_delete),
         scene_test(not_while_its_pvc_is_terminating),
