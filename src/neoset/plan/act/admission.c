@@ -142,6 +142,7 @@ cJSON *plan_request_patch(struct plan *plan, enum admission_kind kind, const str
     }
     json_append_item(check->bodies, body);
     check->pod = xstrdup(pod->name);
+    check->resources = xstrdup_or_null(pod->resources);
     check->images = json_new_object();
     for (size_t i = 0; i < pod->container_count; i++)
         if (pod->containers[i].spec_image)

@@ -48,6 +48,7 @@ struct admission plan_resize_admission(const struct plan *plan, const struct slo
     if (refusal &&
         (refusal->http == 400 || refusal->http == 403 || refusal->http == 404 || refusal->http == 422) &&
         plan_is_for_update(plan, refusal, WRITE_RESIZE) && !admission_exceeds_limit(refusal->message) &&
+        !admission_is_not_ready(refusal->message) &&
         plan->snapshot->boot_us < refusal->again_boot_us + REJECTED_FOR_US)
         return (struct admission){.state = ADMISSION_INVALID, .detail = refusal->message};
     CLEANUP_FREE char *key = plan_resize_admission_key(plan, slot);
