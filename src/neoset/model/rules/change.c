@@ -211,7 +211,7 @@ static void check_checksum(struct pod_change *change, const struct change_input 
 
 /* --- preStop hooks -------------------------------------------------------------------------------------- */
 
-static bool restarts(const struct pod_change *change, const char *container)
+bool change_restarts(const struct pod_change *change, const char *container)
 {
     for (size_t i = 0; i < change->resize_count; i++)
         if (change->resizes[i].restarts && str_equal(change->resizes[i].container, container))
@@ -229,7 +229,7 @@ static void check_pre_stop(struct pod_change *change, const struct change_input 
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
         const cJSON *container = NULL;
         cJSON_ArrayForEach (container, json_path(input->diff->to, "spec", lists[i], NULL)) {
-            if (!restarts(change, json_str(container, "name")))
+            if (!change_restarts(change, json_str(container, "name")))
                 continue;
             count++;
             if (!with_hook && cJSON_IsObject(json_path(container, "lifecycle", "preStop", NULL)))

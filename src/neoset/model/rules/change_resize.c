@@ -159,14 +159,6 @@ static bool variable_reads(const cJSON *variable, const char *reader, const stru
     return false;
 }
 
-static bool is_restarted(const struct pod_change *change, const char *container)
-{
-    for (size_t i = 0; i < change->resize_count; i++)
-        if (change->resizes[i].restarts && str_equal(change->resizes[i].container, container))
-            return true;
-    return change_restarts_for_image(change, container);
-}
-
 /* A variable keeps its value until its container restarts. */
 static void check_variables(struct pod_change *change, const cJSON *template,
                             const struct container_resize *resize)
@@ -176,7 +168,7 @@ static void check_variables(struct pod_change *change, const cJSON *template,
         cJSON_ArrayForEach (container, containers_of(template, list)) {
             const char *name = json_str(container, "name");
             cJSON_ArrayForEach (variable, json_get(container, "env"))
-                if (name && variable_reads(variable, name, resize) && !is_restarted(change, name))
+                if (name && variable_reads(variable, name, resize) && !change_restarts(change, name))
                     change_recreate_because(
                         change, "an environment variable of container %s reads a resized value", name);
         }
