@@ -39,9 +39,10 @@ def fix_reaches_failing_pods(comparison, finding):
     if not old.before.broken and len(comparison.history) == 1:
         return False  # nothing had failed when the template came
     due = {settings.template for settings in comparison.history if ordinal in settings.due}
-    reached = {run.template for run in new.new_runs(ordinal)} | {new.after.pods[ordinal].template}
-    had = {view.pods[ordinal].template for view in (old.after, new.before) if ordinal in view.pods}
-    return comparison.extra_stops(ordinal) <= len(due & reached - had)
+    first = new.before.pods[ordinal].template if ordinal in new.before.pods else None
+    templates = [first, *(run.template for run in new.new_runs(ordinal)), new.after.pods[ordinal].template]
+    reached = {later for earlier, later in zip(templates, templates[1:]) if later != earlier}
+    return comparison.extra_stops(ordinal) <= len((due & reached) - {old.after.pods[ordinal].template})
 
 
 def annotation_restarts_nothing(comparison, finding):

@@ -52,13 +52,16 @@ class Verdicts(unittest.TestCase):
 
     def edit(self, **changes):
         self.before = [twin.observed.view() for twin in self.twins]
-        self.settings = replace(self.before[0].settings, **changes)
+        self.first_edit = len(self.neoset.observed.history)
+        self.meanwhile(**changes)
+
+    def meanwhile(self, **changes):
         for twin in self.twins:
-            twin.observed.history.append(self.settings)
+            twin.observed.history.append(replace(twin.observed.history[-1], **changes))
 
     def expect(self, verdicts):
         changes = [Change(before, twin.observed.view()) for before, twin in zip(self.before, self.twins)]
-        comparison = Comparison(*changes, [self.settings])
+        comparison = Comparison(*changes, self.neoset.observed.history[self.first_edit:])
         self.assertEqual({found.harm: explain(comparison, found) for found in comparison.findings()}, verdicts)
 
     def test_the_same_rollout_is_no_harm_and_a_second_restart_is(self):
@@ -111,6 +114,17 @@ class Verdicts(unittest.TestCase):
         self.neoset.start(0, "2", ready=False)
         self.expect({Harm.EXTRA_STOP: FIX})
         self.neoset.start(0, "2", ready=False)
+        self.expect({Harm.EXTRA_STOP: None})
+
+    def test_a_revert_in_mid_rollout_is_such_a_fix(self):
+        self.create()
+        self.edit(image="2")
+        for twin in self.twins:
+            twin.start(0, "2", ready=False)
+        self.meanwhile(image="1")
+        self.neoset.start(0, "1")
+        self.expect({Harm.EXTRA_STOP: FIX})
+        self.neoset.start(0, "1")
         self.expect({Harm.EXTRA_STOP: None})
 
     def test_only_in_place_may_ignore_an_annotation(self):
