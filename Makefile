@@ -251,10 +251,10 @@ quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded 
 	@$(BUILD)/quantity $(or $(TSV),tests/volume/quantity.tsv)
 
 .PHONY: lint
-lint: ## (develop) check layering and formatting; run clang-tidy, cppcheck, shellcheck, flake8, ESLint and tsc
+lint: ## (develop) check layering, calls and formatting; run clang-tidy, cppcheck, shellcheck, flake8, ESLint and tsc
 	$(call with_deps,lint,lint-now)
-lint-now: $(GENERATED)
-	@tools/lint/all
+lint-now: $(GENERATED) $(call object,$(filter src/neoset/plan/%,$(LIBRARY_SOURCES)))
+	@OBJECTS=$(BASE)/obj tools/lint/all
 	@tools/lint/reports
 	@tests/lint/run
 
