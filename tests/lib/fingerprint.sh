@@ -10,6 +10,9 @@ is_checkout() { [ -e .git ] && git rev-parse --verify --quiet HEAD >/dev/null; }
 # The files of the tree, committed or not, separated by NUL. Ignored files are left out.
 tree_files() { git ls-files -z --cached --others --exclude-standard | LC_ALL=C sort -zu; }
 
+# Unlike the content, these also show an edit that was undone.
+edit_times() { ! is_checkout || tree_files | xargs -0 stat -c '%y %A %n' 2>&1 | digest; }
+
 # Prints the environment variables that the code names, such as SEED. The others cannot change a result, and differ between
 # terminals. Those in the last line only describe the shell or select what runs.
 settings() {
