@@ -75,7 +75,7 @@ TESTS := $(patsubst %.c,$(BUILD)/%,$(TEST_SOURCES))
 all: $(PROGRAM_FILES) $(BUILD)/replay $(BUILD)/deciding-fields ## (start) build the programs (default)
 
 .PHONY: tests
-tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD)/story-sim ## (develop) build the tests
+tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD)/story-sim $(BUILD)/prune-journal ## (develop) build the tests
 
 # Tests include the headers of tests/lib without a folder.
 $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
@@ -132,6 +132,8 @@ $(BUILD)/kubesim: $(call object,tools/kubesim/main.c) $(KUBESIM_LIBRARY) $(LIBRA
 $(BUILD)/replay: $(call object,tests/replay/replay.c tests/replay/trace.c) $(LIBRARY)
 	$(link)
 $(BUILD)/deciding-fields: $(call object,tests/e2e/deciding_fields.c) $(LIBRARY)
+	$(link)
+$(BUILD)/prune-journal: $(call object,tests/e2e/prune_journal.c) $(LIBRARY)
 	$(link)
 $(BUILD)/quantity: $(call object,tests/volume/quantity.c tests/lib/quantity_table.c) $(LIBRARY)
 	$(link)

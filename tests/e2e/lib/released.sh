@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # The released versions, built from git history. Sourced after story.sh, with $top set.
 
-# Sets $old to the source tree of 0.1, 0.2 or 0.3, with its controller and neoset-audit in build/gcc. Exits with 77 if the
+# Sets $old to the source tree of a release, with its controller and neoset-audit in build/gcc. Exits with 77 if the
 # history is missing.
 # shellcheck disable=SC2154 # top is the caller's
 build_release() { # VERSION
-    local -A commits=([0.1]=9564a75 [0.2]=fe9c10f [0.3]=309026f)
+    local -A commits=([0.1]=9564a75 [0.2]=fe9c10f [0.3]=309026f [0.4]=4d41afe5)
     local commit=${commits[$1]}
     old=$top/build/release-$commit
     [ ! -x "$old/build/gcc/neoset-controller" ] || [ ! -x "$old/build/gcc/neoset-audit" ] || return 0
