@@ -26,7 +26,7 @@ check pods_show state "held back,hook failed,held back"
 check pods_show hook -,beforeUpdate,-
 check why_says db "hook log +kubectl logs $(get neoset db '.status.hooks[0].failedPod')"
 When the hook times out instead
-edit db "$(hook beforeUpdate hang 5)"
+edit db "$(hook beforeUpdate hang 5)" 'hooks.beforeUpdate.template.spec.containers.0.env=[{"name":"TOKEN","value":"not-for-reports"}]'
 wait_until pods_show state "held back,in hook,held back"
 wait_until pods_show state "held back,hook failed,held back"
 Then there is no such command
@@ -39,8 +39,9 @@ wait_until 120 reports db Reconciling AwaitingSwitchover
 check why_says db 'db-2: to be updated after a switchover'
 promote db-0
 wait_until completed db
-And the postmortem has the failures on the replica, the long wait and the edit, but no value from a hook
+And the postmortem has the failures on the replica, the long wait and the edit, but of a hook only the image
 check matches 'Pod/db-1 . hook failed . the beforeUpdate hook for db-1 failed' "$(postmortem db)"
 check matches 'long wait . waited .* until the PodDisruptionBudget quorum' "$(postmortem db)"
 check matches 'spec.hooks.beforeUpdate.template' "$(postmortem db)"
-check not matches 'hook:hang' "$(postmortem db; get neoset db .status)"
+check matches 'image:. hook:crash → hook:hang' "$(postmortem db)"
+check not matches 'not-for-reports' "$(postmortem db; get neoset db .status)"
