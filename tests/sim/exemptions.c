@@ -44,6 +44,11 @@ static bool draws_recover(const struct draw *draw)
     return draws(draw, DO_RECOVER);
 }
 
+static bool draws_new_set(const struct draw *draw)
+{
+    return draws(draw, DO_DELETE_SET) || draw->sets[0].handed_over;
+}
+
 static bool has_old_kubelet(const struct draw *draw)
 {
     return str_equal(draw->behaviour, "old");
@@ -116,6 +121,15 @@ static bool has_just_restarted(const struct judge *judge)
     return judge->run_count > CONTROLLERS_MAX && judge_now_us(judge) - judge->started_us < PROVEN_AGAIN_US;
 }
 
+static bool has_just_taken_over(const struct judge *judge)
+{
+    const struct seen_set *set = &judge->sets[0];
+    for (int i = 0; judge_now_us(judge) - set->born_us < PROVEN_AGAIN_US && i < POD_ORDINALS_MAX; i++)
+        if (set->pods[i].there && set->pods[i].created_us < set->born_us)
+            return true;
+    return false;
+}
+
 static bool was_restored(const struct judge *judge)
 {
     return judge->rewound_us > 0;
@@ -148,6 +162,7 @@ static const struct exemption exemptions[] = {
     {"watch-fault", WORLDS_ALL, draws_fault, is_watch_in_doubt},
     {"fault", WORLDS_ALL, draws_fault, is_fault_pending},
     {"restart", WORLDS_ALL, draws_crash, has_just_restarted},
+    {"takeover", WORLDS_ALL, draws_new_set, has_just_taken_over},
     {"lost-journal", WORLDS_ALL, draws_lost_journal, judge_has_lost_journal},
     {"restore", WORLDS_ALL, draws_restore, was_restored},
     {"restored-pod", WORLDS_ALL, draws_restore, has_restored_pod},

@@ -115,8 +115,9 @@ static bool may_be_broken(const struct move *move)
         return true;
     struct bounds bounds = bounds_of(move->set, move->ordinal, move->since_us);
     int64_t unready_us = judge_now_us(judge) - MIN(pod->unready_since_us, judge_now_us(judge));
-    int least_s = bounds.ever_fixes_hung_pods && !pod->lost_by_us ? MIN(5, bounds.timeout_least_s)
-                                                                  : bounds.timeout_least_s;
+    bool is_down_by_us = pod->lost_by_us && pod->served_us >= pod->created_us;
+    int least_s = bounds.ever_fixes_hung_pods && !is_down_by_us ? MIN(5, bounds.timeout_least_s)
+                                                                : bounds.timeout_least_s;
     return unready_us + 2 * US_PER_S >= least_s * US_PER_S;
 }
 

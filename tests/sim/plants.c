@@ -82,6 +82,7 @@ static const struct plant plants[] = {
     /* Each is switched on only while the checker grants the exemption after the @ (exemptions.c). */
     {"others-not-counted@watch-fault", 1, "an update starts however many other pods are down"},
     {"others-not-counted@restart", 1, "an update starts however many other pods are down"},
+    {"others-not-counted@takeover", 1, "an update starts however many other pods are down"},
     {"others-not-counted@restored-pod", 1, "an update starts however many other pods are down"},
     {"others-not-counted@clock-jump", 1, "an update starts however many other pods are down"},
     {"others-not-counted@beforeScaleDown", 1, "an update starts however many other pods are down"},
@@ -101,6 +102,7 @@ static const struct plant plants[] = {
     {"deadline-too-early@restore", 9, "a deadline passes after a tenth of its time"},
     {"deadline-too-early@fault", 9, "a deadline passes after a tenth of its time"},
     {"write-before-decision@restore", 10, "a pod is updated before the status allows it"},
+    {"current-partition-ignored@resize", 10, "a healthy pod below currentPartition is updated"},
     {"completion-by-waiting@restore", 14, "a pod that is ready again counts as done"},
     {"verified-pods-recreated@old-kubelet", 15, "a pod whose update is verified is recreated"},
     {"recovers-unasked@recover", 16, "a converge lowers PVCs that could not be expanded"},
