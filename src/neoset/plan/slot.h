@@ -81,12 +81,13 @@ struct slot {
     enum verification verification;
     struct resize_progress resize; /* RESIZE_FAILED also after its deadline */
     bool awaits_resize;            /* a resize was sent, and the kubelet may still apply it */
-    bool ready;                    /* by the rule that spec's `readiness` chooses */
-    bool settled;                  /* verified, in service, and ready for long enough */
-    bool available;                /* and neither a hook nor the release of a reservation is outstanding */
-    bool serving;                  /* settled, without the longer wait for the canary and after crashes */
-    bool undisturbed;              /* ready for minReadySeconds, and its last update restarted nothing */
-    int64_t available_boot_us;     /* when it will be; INT64_MAX if waiting does not help */
+    bool resize_is_late; /* it has missed its deadline, but the container that it restarted is starting */
+    bool ready;          /* by the rule that spec's `readiness` chooses */
+    bool settled;        /* verified, in service, and ready for long enough */
+    bool available;      /* and neither a hook nor the release of a reservation is outstanding */
+    bool serving;        /* settled, without the longer wait for the canary and after crashes */
+    bool undisturbed;    /* ready for minReadySeconds, and its last update restarted nothing */
+    int64_t available_boot_us; /* when it will be; INT64_MAX if waiting does not help */
     bool
         node_lost; /* then it is neither available nor failing, and is left alone (model/rules/lost_node.h) */
     bool failing;  /* not Ready: with an error, for too long, or with an unverified patch */

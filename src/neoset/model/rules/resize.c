@@ -34,6 +34,13 @@ bool resize_is_reported(const struct cached_pod *pod, const char *container, enu
     return is_same_value(key, wanted.milli[key], reported.milli[key]);
 }
 
+static bool is_up(const struct cached_container *container, const struct pod_observation *observation,
+                  int64_t boot_us, int64_t *again_boot_us)
+{
+    return container->container_id && container->started && container->ready &&
+           completion_has_started_up(container, observation, boot_us, again_boot_us);
+}
+
 /* Condition 3, except for the CPU limit. Returns what is missing, or NULL. */
 static const char *check_container(const struct cached_pod *pod, const struct container_resize *resize,
                                    const struct pod_observation *observation, int64_t boot_us,
@@ -49,9 +56,8 @@ static const char *check_container(const struct cached_pod *pod, const struct co
             return "the kubelet does not report the new values";
     if (str_equal(container->container_id, resize->container_id))
         return NULL;
-    bool is_up = container->started && container->ready &&
-                 completion_has_started_up(container, observation, boot_us, again_boot_us);
-    return is_up ? NULL : "a restarted container is not ready";
+    return is_up(container, observation, boot_us, again_boot_us) ? NULL
+                                                                 : "a restarted container is not ready";
 }
 
 static bool has_same_containers(const struct cached_pod *pod)
@@ -122,8 +128,14 @@ struct resize_progress resize_check(const struct cached_pod *pod, const struct p
     struct resize_progress progress = {.again_boot_us = INT64_MAX};
     if (!cached_pod_is_resizing(pod))
         return progress;
-    for (size_t i = 0; i < pod->state->resize_count; i++)
-        progress.restarts = progress.restarts || pod->state->resizes[i].restarts;
+    for (size_t i = 0; i < pod->state->resize_count; i++) {
+        const struct container_resize *resize = &pod->state->resizes[i];
+        const struct cached_container *container = cached_pod_container(pod, resize->container);
+        progress.restarts = progress.restarts || resize->restarts;
+        progress.is_starting |= container && container->state == CONTAINER_RUNNING &&
+                                !str_equal(container->container_id, resize->container_id) &&
+                                !is_up(container, observation, boot_us, &progress.again_boot_us);
+    }
     bool is_sent = spec_has(pod, true);
     if (!is_sent && spec_has(pod, false)) {
         progress.state = RESIZE_UNSENT;

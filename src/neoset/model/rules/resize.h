@@ -26,8 +26,9 @@ enum resize_state {
 
 struct resize_progress {
     enum resize_state state;
-    const char *why; /* it is pending or has failed; static */
-    bool restarts;   /* a resizePolicy restarts one of the containers */
+    const char *why;  /* it is pending or has failed; static */
+    bool is_starting; /* a restarted container runs, and is not known to be ready yet */
+    bool restarts;    /* a resizePolicy restarts one of the containers */
     /* A kubelet with cpuCFSQuota: false enforces no CPU limit, and goes on reporting the old one. Another
      * kubelet looks the same for a moment. PodResizeInProgress may stay until the next periodic sync. */
     bool lacks_only_cpu_limit;

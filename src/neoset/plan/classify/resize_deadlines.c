@@ -23,5 +23,10 @@ void plan_track_resizes(struct plan *plan)
                                                   .held = plan->spec->pause || slot->node_lost});
         plan->waited_for = plan->waited_for ? plan->waited_for : slot;
         plan_report(plan, MESSAGE_UPDATING, "%s is being resized: %s.", slot->pod->name, slot->resize.why);
+        if (!slot->resize_is_late || plan->spec->pause)
+            continue;
+        CLEANUP_FREE char *failure = xasprintf("%s is not ready after its resize", slot->pod->name);
+        plan_fail(plan, FAILURE_DEADLINE);
+        explain_slow_start(plan, slot, failure);
     }
 }

@@ -191,12 +191,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     /* A crash loop keeps one message, also in the moments when its container runs. */
     bool is_starting = completion_is_starting(slot->pod);
     if (is_starting && (slot->failing_container || !slot_has_trouble(plan, slot))) {
-        plan_report(
-            plan, MESSAGE_FAILED,
-            "%s. The pod is not recreated while it is starting, because it may be in crash recovery or "
-            "be upgrading its data. Read its log: kubectl logs --all-containers %s -n %s. If it only "
-            "needs more time, raise readinessTimeoutSeconds.",
-            failure, name, plan->set->namespace);
+        explain_slow_start(plan, slot, failure);
         return;
     }
     if (!has_room(plan, slot)) {

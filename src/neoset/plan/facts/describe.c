@@ -30,6 +30,15 @@ void explain_unverifiable(struct plan *plan, const struct slot *slot)
                 slot->pod->name, advice);
 }
 
+void explain_slow_start(struct plan *plan, const struct slot *slot, const char *failure)
+{
+    plan_report(plan, MESSAGE_FAILED,
+                "%s. The pod is not recreated while it is starting, because it may be in crash recovery or "
+                "be upgrading its data. Read its log: kubectl logs --all-containers %s -n %s. If it only "
+                "needs more time, raise readinessTimeoutSeconds.",
+                failure, slot->pod->name, plan->set->namespace);
+}
+
 /* A gate cannot be added to a pod, so an adopted pod has none. */
 char *explain_update(const struct plan *plan, const struct slot *slot)
 {

@@ -37,6 +37,8 @@ bool plan_removal_began(const struct plan *plan, const struct slot *slot);
 const struct slot *plan_next_departure(const struct plan *plan);
 bool plan_runs_departure_hook(const struct plan *plan);
 bool plan_departure_hook_succeeded(const struct plan *plan, const struct slot *slot);
+/* ordinals.start has moved away from this pod, and no pod is available on the new template yet. */
+bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot);
 
 /* describe.c */
 /* The revision's first image; or its name, if the other revision has the same image. */
@@ -49,6 +51,8 @@ char *explain_update(const struct plan *plan, const struct slot *slot);
 /* The command that deletes the pod, with a warning if it is the primary. */
 char *advise_deletion(const struct plan *plan, const struct slot *slot);
 void explain_unverifiable(struct plan *plan, const struct slot *slot);
+/* Why a pod that missed its deadline is kept. failure has no full stop. */
+void explain_slow_start(struct plan *plan, const struct slot *slot, const char *failure);
 /* What an updated pod waits for, without a full stop. */
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
 

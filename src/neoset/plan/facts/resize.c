@@ -27,6 +27,8 @@ void plan_observe_resize(struct plan *plan, struct slot *slot)
         (slot->resize.lacks_only_cpu_limit && view.expired)) {
         slot->resize.state = RESIZE_VERIFIED;
         slot->awaits_resize = false;
+    } else if (view.expired && slot->resize.is_starting) {
+        slot->resize_is_late = true;
     } else if (view.expired) {
         slot->resize.state = RESIZE_FAILED;
     } else if (!plan->spec->pause && !slot->node_lost) {
