@@ -395,10 +395,25 @@ static void a_full_disk_keeps_no_pod_away_that_we_have_deleted(void **state)
     assert_true(serves(scene, PODS_PATH "/mysql-1"));
 }
 
+/* As with a StatefulSet, whose second batch has both. */
+static void a_rejected_pod_does_not_hold_up_the_next_one(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 1, 1);
+    fault(scene, "403,verb=create,resource=pods,name=mysql-1,times=0");
+    patch_set(scene, "{\"spec\":{\"replicas\":3}}");
+    pass(scene, 20 * US_PER_S);
+    CLEANUP_JSON cJSON *rejected = sim_server_get(scene->server, PODS_PATH "/mysql-1");
+    CLEANUP_JSON cJSON *next = sim_server_get(scene->server, PODS_PATH "/mysql-2");
+    assert_null(rejected);
+    assert_non_null(next);
+}
+
 int main(void)
 {
     use_memory_for_journals();
     const struct CMUnitTest tests[] = {
+        scene_test(a_rejected_pod_does_not_hold_up_the_next_one),
         cmocka_unit_test(a_field_that_the_definition_lacks_is_named_and_not_written_over_and_over),
         scene_test(a_definition_without_the_names_of_proven_revisions_costs_no_write),
         scene_test(a_description_that_the_definition_refuses_stops_no_rollout),

@@ -216,11 +216,22 @@ static int batch_size(const struct plan *plan)
     return MIN(MAX(live, 1), BATCH_MAX) - in_flight;
 }
 
+/* A StatefulSet's batches are the indexes 0, 1 to 2, 3 to 6 and so on. It creates the rest of a batch even if
+ * one of its pods is rejected. Returns the first ordinal after this pod's batch. */
+static int64_t end_of_batch(const struct plan *plan, const struct slot *slot)
+{
+    int64_t index = slot->ordinal - plan->spec->start, end = 1;
+    while (end <= index)
+        end = 2 * end + 1;
+    return plan->spec->start + MIN(end, index + BATCH_MAX);
+}
+
 static void create_missing(struct plan *plan)
 {
     bool ordered = plan->spec->management == NEOSET_ORDERED_READY;
     bool is_halted = false;
     int left = batch_size(plan);
+    int64_t batch_end = 0;
     CLEANUP_FREE bool *waiting = xcalloc(plan->slot_count, sizeof(*waiting));
     for (size_t i = 0; i < plan->slot_count; i++) {
         struct slot *slot = &plan->slots[i];
@@ -234,7 +245,9 @@ static void create_missing(struct plan *plan)
             waiting[i] = true;
             continue;
         }
-        if (!slot->open_step && left-- <= 0)
+        if (batch_end == 0 && slot->is_desired && plan_is_stuck(plan, slot))
+            batch_end = end_of_batch(plan, slot);
+        if (!slot->open_step && left-- <= 0 && slot->ordinal >= batch_end)
             return;
         if (!slot->open_step || slot->open_step->in_doubt)
             create_pod(plan, slot);
