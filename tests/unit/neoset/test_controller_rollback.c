@@ -117,6 +117,22 @@ static void a_container_that_is_ready_but_not_verified_keeps_its_pod(void **stat
     assert_true(set_has(scene, "Failed", "mysql:8.0", 0));
 }
 
+/* The undo reuses a revision that is older than the pod, which must not make the pod count as a new one. */
+static void an_undo_reaches_a_pod_that_was_never_ready_within_seconds(void **state)
+{
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    pass(scene, 5 * US_PER_S);
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", 2, 120 * US_PER_S);
+    assert_true(kubelet_set_behaviour(sim_server_kubelet(scene->server), "never-ready"));
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", POD, NULL, NULL, NULL), 200);
+    pass(scene, 20 * US_PER_S);
+    set_image(scene, "mysql:8.0");
+    pass(scene, 20 * US_PER_S);
+    assert_true(has_image(scene, POD, "mysql:8.0"));
+}
+
 static void not_long_after_the_rollback(void **state)
 {
     roll_there_and_back(*state, 1);
@@ -201,6 +217,7 @@ int main(void)
         scene_test(a_pod_in_crash_recovery_stays_past_its_deadline),
         scene_test(a_container_that_runs_after_a_crash_keeps_its_pod),
         scene_test(a_container_that_is_ready_but_not_verified_keeps_its_pod),
+        scene_test(an_undo_reaches_a_pod_that_was_never_ready_within_seconds),
         scene_test(not_long_after_the_rollback),
         scene_test(not_under_on_delete),
         scene_test(not_while_its_pvc_is_terminating),

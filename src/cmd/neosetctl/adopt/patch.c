@@ -134,8 +134,10 @@ static void describe_rollout(const struct cached_set *from, const struct cached_
     }
     struct template_diff diff;
     template_diff_make(from->template_text, to->template_text, &diff);
-    struct pod_change change = pod_change_classify(
-        &(struct change_input){.strategy = to->spec.strategy, .options = to->spec.in_place, .diff = &diff});
+    struct pod_change change = pod_change_classify(&(struct change_input){.strategy = to->spec.strategy,
+                                                                          .options = to->spec.in_place,
+                                                                          .diff = &diff,
+                                                                          .lacks_gate = !to->spec.no_gate});
     if (change.method == CHANGE_RECREATE)
         buf_addf(text, "; starts a rollout that recreates the pods: %s", change.reasons[0]);
     else

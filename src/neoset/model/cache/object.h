@@ -303,6 +303,7 @@ struct cached_claim {
     char *name;
     char *uid;
     char *version;
+    int64_t created_us;
     bool deleting;
     const char *controller_uid;    /* the owner with controller: true; pool */
     const char *set_owner_uid;     /* an owner of kind NeoSet; pool */

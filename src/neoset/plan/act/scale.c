@@ -13,29 +13,6 @@ static void delete_pod(struct plan *plan, const struct slot *slot)
     plan_report(plan, MESSAGE_CREATING, "scaling down: deleting %s.", pod->name);
 }
 
-/* ordinals.start has moved, so other members take the victim's place. A start that was lowered shows only in
- * a first pod that is newer than both the victim and the template. */
-static bool is_replaced_by_new_members(const struct plan *plan, const struct slot *victim)
-{
-    const struct cached_pod *first = plan_find_slot(plan, plan->spec->start)->pod;
-    return victim->ordinal < plan->spec->start ||
-           (victim->pod && plan->template_revision && first->created_us > victim->pod->created_us &&
-            first->created_us >= plan->template_revision->created_us);
-}
-
-/* A StatefulSet starts its new members on the new template, so a bad one keeps the old members. Ours start on
- * the current revision, which says nothing about that template. */
-static bool waits_for_canary(struct plan *plan, const struct slot *victim, const char *victim_name)
-{
-    if (!(plan->canary_due || plan_template_is_new(plan)) || plan->spec->replicas == 0 ||
-        plan_is_held_back(plan, plan->order[0]) || !is_replaced_by_new_members(plan, victim) ||
-        plan->disruptions.departing > 0 /* the canary waits for that pod */)
-        return false;
-    plan_report(plan, MESSAGE_CREATING,
-                "scaling down: %s will be deleted once a pod is available on the new template.", victim_name);
-    return true;
-}
-
 /* Under OrderedReady, no pod may be terminating, and every pod that stays must be available. */
 static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
 {
@@ -55,7 +32,11 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
             return false;
         }
     }
-    return !waits_for_canary(plan, victim, victim_name);
+    if (!plan_removal_awaits_canary(plan, victim))
+        return true;
+    plan_report(plan, MESSAGE_CREATING,
+                "scaling down: %s will be deleted once a pod is available on the new template.", victim_name);
+    return false;
 }
 
 static bool waits_for_update(struct plan *plan, const struct slot *victim)

@@ -22,13 +22,15 @@ static bool is_departing(const struct plan *plan, const struct slot *slot)
 }
 
 /* A pod that awaits its hook is still a member of the database. If it serves, a hook that has failed does not
- * hold up a rollout: the new template may be its remedy. */
+ * hold up a rollout: the new template may be its remedy. Nor does a pod that waits for the canary. */
 static bool is_being_removed(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_SCALE_DOWN);
     if (!run)
         return false;
-    return run->state == HOOK_SUCCEEDED ? slot_is_live(slot) : run->state == HOOK_RUNNING || !slot->available;
+    return run->state == HOOK_SUCCEEDED
+               ? slot_is_live(slot)
+               : run->state == HOOK_RUNNING || (!slot->available && !plan_removal_awaits_canary(plan, slot));
 }
 
 /* The pod counts as unavailable already, so it needs no further room. */

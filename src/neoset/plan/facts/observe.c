@@ -176,8 +176,10 @@ static bool is_before_update_running(const struct plan *plan, const struct slot 
 static void observe_hang(struct plan *plan, struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
-    bool is_new =
-        !pod->was_ready && plan->update_revision && pod->created_us >= plan->update_revision->created_us;
+    /* An undo reuses an old ControllerRevision, whose age does not tell when this rollout began. */
+    const struct cached_revision *update = plan->update_revision;
+    bool is_new = !pod->was_ready && update && pod->created_us >= update->created_us &&
+                  !(slot->revision && slot->revision->created_us > update->created_us);
     if (is_new || cached_pod_probes_ready(pod))
         return;
     int64_t at_us = slot->seen->not_ready_boot_us + HUNG_AFTER_US;

@@ -19,7 +19,8 @@ static struct ordered_pod describe(const struct rollout_status *rollout, const s
 {
     bool is_selected = ordinals_has(&rollout->selected, slot->ordinal);
     bool is_updated = slot_has_revision(slot, rollout->update_revision);
-    bool is_coming = is_selected && !slot_is_live(slot);
+    bool is_coming =
+        (is_selected || ordinals_has(&rollout->scaled_away, slot->ordinal)) && !slot_is_live(slot);
     bool is_out_of_service =
         slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
     /* A pod whose revision was deleted may never have left the current one. */
