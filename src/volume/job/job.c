@@ -169,6 +169,9 @@ static void add_policy(cJSON *array, const struct volume_job *job, const char *b
                             " egress: [{ports: [{protocol: UDP, port: 53}, {protocol: TCP, port: 53}]},"
                             "          {ports: [{protocol: TCP, port: 443}, {protocol: TCP, port: 6443}]}]}",
                             VOLUME_JOB_LABEL, base);
+    if (job->api_port != 0 && job->api_port != 443 && job->api_port != 6443)
+        json_append_item(json_get(cJSON_GetArrayItem(json_get(spec, "egress"), 1), "ports"),
+                         json_make("{protocol: TCP, port: %d}", job->api_port));
     json_add_item(add_object(array, job, "networking.k8s.io/v1", "NetworkPolicy", base, NULL), "spec", spec);
 }
 

@@ -26,6 +26,7 @@ struct volume_job {
     const cJSON *declared; /* from volume_declared_add(); not empty */
     const cJSON *labels;   /* for every object's metadata, but not for pods; or NULL */
     const cJSON *secrets;  /* an array of imagePullSecret names, or NULL */
+    int api_port;          /* a port of the API server besides 443 and 6443; 0: none */
 };
 
 /* Returns an array of the objects in apply order, which the caller frees. Returns -ERROR_INVALID for an

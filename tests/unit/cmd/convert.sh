@@ -200,6 +200,13 @@ for command in convert "resize declared" "resize job"; do
     done
 done
 claims='selector: {matchLabels: {a: b}}, volumeClaimTemplates: [{metadata: {name: d}, spec: {resources: {requests: {storage: 1Gi}}}}]'
+job_ports() { set_of db '' "$claims" | ctl resize job -n prod -f - "$@" | values port; }
+is "another port of the API server" "53 53 443 6443 8443" "$(job_ports --api-port 8443)"
+is "one that is allowed anyway" "53 53 443 6443" "$(job_ports --api-port 6443)"
+for port in 0 65536 https; do
+    set_of db '' "$claims" | ctl resize job -n prod -f - --api-port $port >/dev/null
+    is "--api-port $port" "64 1" "$? $(grep -c 'is not a port' "$scratch/errors")"
+done
 for i in {1..2000}; do set_of "db$i" '' "$claims"; done | ctl resize job -n prod -f - >/dev/null
 is "too many sets for one Job" "2 1" "$? $(grep -c 'too many for one Job' "$scratch/errors")"
 

@@ -121,6 +121,20 @@ static int read_labels(const struct options *options, cJSON *ret_labels, struct 
     return 0;
 }
 
+static int read_api_port(const struct options *options, int *ret, struct error **err)
+{
+    int64_t port = 0;
+    if (!option_is_given(options, "api-port"))
+        return 0;
+    if (option_number(options, "api-port", UINT16_MAX, &port, NULL) < 0 || port == 0)
+        return error_set(err, ERROR_USAGE,
+                         "--api-port %.80s is not a port from 1 to 65535: `kubectl get endpointslice "
+                         "kubernetes -n default` shows the API server's",
+                         option_text(options, "api-port"));
+    *ret = (int)port;
+    return 0;
+}
+
 static void print_objects(struct buf *out, const cJSON *objects)
 {
     const char *separator = "";
@@ -147,6 +161,8 @@ int ctl_resize_job(const struct ctl_resize *run, struct error **err)
     for (int i = 0; i < option_count(run->options, "pull-secret"); i++)
         json_append_str(secrets, option_text_at(run->options, "pull-secret", i));
     int r = read_labels(run->options, labels, err);
+    if (r == 0)
+        r = read_api_port(run->options, &job.api_port, err);
     if (r == 0)
         r = read_declared(run, &manifests, declared, err);
     if (r == 0)
