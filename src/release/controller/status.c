@@ -192,6 +192,8 @@ static void add_missing_conditions(struct pass *pass)
     }
     if (str_equal(json_str(pass_status(pass), "phase"), SUSPENDED))
         pass_condition(pass, PROGRESSING, true, "Resuming", "spec.suspend no longer holds the release back.");
+    if (str_equal(json_str(kube_object_condition(pass->core, PROGRESSING), "reason"), UNKNOWN_FIELD))
+        pass_condition(pass, PROGRESSING, true, "Resuming", "No unknown field holds the release back.");
     if (!json_str(pass_status(pass), "version"))
         pass_condition(pass, AVAILABLE, false, "NotInstalled", "The chart is not fully applied yet.");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * spec.suspend: no writes but the status. */
+ * spec.suspend: no writes but the status. A field that this version does not know has the same effect,
+ * because it may forbid an upgrade or, as spec.suspend does, a repair. */
 #include "base/json_make.h"
 #include "journal/history.h"
 #include "release/controller/pass.h"
@@ -19,13 +20,19 @@ static void keep_apply_failure(struct pass *pass)
 
 bool task_check_suspend(struct pass *pass)
 {
-    if (!spec_is_suspended(pass->core))
+    CLEANUP_FREE char *unknown = spec_unknown_field(pass->core);
+    if (!spec_is_suspended(pass->core) && !unknown)
         return true;
     /* A volume expansion must not stop between the deletion and the recreation of its StatefulSet. */
     enum progress progress = resize_finish_all(pass, pass->release->namespace);
     if (progress == PENDING)
         return false;
-    if (progress != WAITING)
+    if (!spec_is_suspended(pass->core))
+        pass_condition(pass, PROGRESSING, false, UNKNOWN_FIELD,
+                       "%s is unknown to this version of neoset, and may protect the release, so nothing is "
+                       "applied, repaired or upgraded. Upgrade neoset, or remove that field.",
+                       unknown);
+    else if (progress != WAITING)
         pass_condition(
             pass, PROGRESSING, false, SUSPENDED,
             "spec.suspend is true, so nothing is applied, repaired or upgraded. Set it to false to "

@@ -75,7 +75,7 @@ bool release_condition_is_failure(const cJSON *condition)
     static const char *const reasons[] = {"NamespaceRefused",    "VersionUnresolved",  "ChartPullFailed",
                                           "RenderFailed",        "HooksFailed",        "ApplyFailed",
                                           "MigrationsJobFailed", "JournalUnavailable", "DeletionFailed",
-                                          "TakeoverRefused",     "WorkloadStalled"};
+                                          "TakeoverRefused",     "WorkloadStalled",    UNKNOWN_FIELD};
     if (has(condition, "type", VOLUMES_CONVERGED))
         return has(condition, "reason", VOLUMES_INFEASIBLE);
     /* A release that cannot upgrade still runs. */
@@ -99,7 +99,7 @@ bool release_status_shows_failing_apply(const cJSON *core)
             has(kube_object_condition(core, VOLUMES_CONVERGED), "status", "False")) ||
            (has(available, "reason", "ApplyFailed") &&
             (has(progressing, "message", json_str(available, "message")) ||
-             has(progressing, "reason", SUSPENDED)));
+             has(progressing, "reason", SUSPENDED) || has(progressing, "reason", UNKNOWN_FIELD)));
 }
 
 const char *release_phase(const cJSON *conditions, bool is_upgrading)

@@ -21,6 +21,8 @@
 #define VOLUMES_INFEASIBLE "Infeasible"
 /* A phase, and the reason of Progressing in it. */
 #define SUSPENDED "Suspended"
+/* The reason of Progressing while the spec has a field that this version does not know. */
+#define UNKNOWN_FIELD "UnknownField"
 
 /* found is an object of conditions by type. The first finding of a type stands. */
 void release_condition_add(cJSON *found, const char *type, bool is_true, const char *reason,

@@ -2,7 +2,30 @@
 #include "release/plan/spec.h"
 
 #include "base/json_make.h"
+#include "kube/known_fields.h"
 #include "release/plan/objects.h"
+
+/* A test compares these lists with deploy/gitlabcore/crd.yaml. */
+static const struct kube_known_fields known_fields[] = {
+    {"spec", " chart edition hostname license objectStorage postgresql redis suspend upgrade version "},
+    {"spec.chart", " values "},
+    {"spec.license", " secretRef "},
+    {"spec.license.secretRef", " key name "},
+    {"spec.objectStorage", " connectionSecretRef "},
+    {"spec.objectStorage.connectionSecretRef", " key name "},
+    {"spec.postgresql", " host passwordSecretRef "},
+    {"spec.postgresql.passwordSecretRef", " key name "},
+    {"spec.redis", " host passwordSecretRef "},
+    {"spec.redis.passwordSecretRef", " key name "},
+    {"spec.upgrade", " skipBatchedMigrationCheck "},
+    {"spec.version", " major minor type version versionRef "},
+    {"spec.version.versionRef", " key kind name "},
+};
+
+char *spec_unknown_field(const cJSON *core)
+{
+    return kube_unknown_field(json_get(core, "spec"), known_fields, ARRAY_SIZE(known_fields));
+}
 
 bool spec_is_suspended(const cJSON *core)
 {

@@ -29,7 +29,8 @@ static const cJSON *unmet_condition(const cJSON *object, bool is_upgrading)
     const cJSON *progressing = kube_object_condition(object, PROGRESSING);
     const char *reason = json_str(progressing, "reason");
     /* These explain why workloads are not ready. */
-    if (str_equal(reason, SUSPENDED) || str_equal(reason, "WorkloadStalled"))
+    if (str_equal(reason, SUSPENDED) || str_equal(reason, UNKNOWN_FIELD) ||
+        str_equal(reason, "WorkloadStalled"))
         return progressing;
     for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
         const cJSON *condition = kube_object_condition(object, types[i]);
