@@ -2,11 +2,9 @@
 #include "volume/expansion.h"
 
 #include "base/json_make.h"
-#include "base/time_text.h"
 #include "kube/object.h"
 #include "volume/quantity.h"
 
-#define STUCK_AFTER_US (120 * US_PER_S)
 #define NOBODY_AFTER_US (30 * US_PER_S)
 /* Older Events are outdated: the resizer retries at least every five minutes, and each failure updates its
  * Event's timestamp. */
@@ -32,6 +30,12 @@ char *growth_describe(enum growth growth, const char *driver_message)
     return driver_message && growth != GROWTH_UNANSWERED
                ? xasprintf("%s; driver message: %s", growth_text(growth), driver_message)
                : xstrdup(growth_text(growth));
+}
+
+char *growth_describe_stalled(enum growth growth, const char *driver_message, const char *how_to_detach)
+{
+    CLEANUP_FREE char *state = growth_describe(growth_after(growth, INT64_MAX), driver_message);
+    return xasprintf("%s; if the driver expands only detached volumes, %s", state, how_to_detach);
 }
 
 char *growth_describe_infeasible(const char *namespace, const char *name, const char *request,
@@ -65,7 +69,7 @@ static bool read_size(const cJSON *node, struct quantity *ret)
 
 /* Call only if allocatedResources equals the request. The status of an earlier request lingers: "Infeasible"
  * for 10Gi was still there 8 ms after the request was lowered to 3Gi. */
-static enum growth answered(const cJSON *claim, int64_t since_us)
+static enum growth answered(const cJSON *claim)
 {
     const char *state = json_path_str(claim, "status", "allocatedResourceStatuses", "storage", NULL);
     bool is_past_controller = state && str_starts_with(state, "NodeResize");
@@ -80,12 +84,12 @@ static enum growth answered(const cJSON *claim, int64_t since_us)
         return GROWTH_NODE;
     if (!state && kube_object_condition_is_true(claim, "FileSystemResizePending"))
         return GROWTH_NODE;
-    return since_us > STUCK_AFTER_US ? GROWTH_STUCK : GROWTH_CONTROLLER;
+    return GROWTH_CONTROLLER;
 }
 
 /* Before Kubernetes 1.32, and with older resizers, a PVC has conditions but no allocatedResources. A driver's
  * error then shows only between two attempts, or only in Events. */
-static enum growth by_conditions(const cJSON *claim, enum growth otherwise)
+static enum growth by_conditions(const cJSON *claim)
 {
     if (kube_object_condition_is_true(claim, "NodeResizeError"))
         return GROWTH_NODE_FAILED;
@@ -93,7 +97,14 @@ static enum growth by_conditions(const cJSON *claim, enum growth otherwise)
         return GROWTH_NODE;
     if (kube_object_condition_is_true(claim, "ControllerResizeError"))
         return GROWTH_RETRYING;
-    return kube_object_condition_is_true(claim, "Resizing") ? GROWTH_RESIZING : otherwise;
+    return kube_object_condition_is_true(claim, "Resizing") ? GROWTH_RESIZING : GROWTH_UNANSWERED;
+}
+
+enum growth growth_after(enum growth growth, int64_t since_us)
+{
+    if (growth == GROWTH_UNANSWERED && since_us > NOBODY_AFTER_US)
+        return GROWTH_NOBODY;
+    return growth == GROWTH_CONTROLLER && since_us > GROWTH_STALLED_US ? GROWTH_STUCK : growth;
 }
 
 enum growth growth_of(const cJSON *claim, int64_t since_us)
@@ -105,10 +116,10 @@ enum growth growth_of(const cJSON *claim, int64_t since_us)
     if (read_size(json_path(status, "capacity", "storage", NULL), &capacity) &&
         quantity_compare(&capacity, &request) >= 0)
         return GROWTH_DONE;
-    enum growth unanswered = since_us > NOBODY_AFTER_US ? GROWTH_NOBODY : GROWTH_UNANSWERED;
     if (!read_size(json_path(status, "allocatedResources", "storage", NULL), &allocated))
-        return by_conditions(claim, unanswered);
-    return quantity_compare(&allocated, &request) == 0 ? answered(claim, since_us) : unanswered;
+        return growth_after(by_conditions(claim), since_us);
+    return growth_after(quantity_compare(&allocated, &request) == 0 ? answered(claim) : GROWTH_UNANSWERED,
+                        since_us);
 }
 
 static char *first_line(const char *text)

@@ -4,7 +4,11 @@
  * accepts a larger request, the storage controller and then the node must act. No I/O. */
 #pragma once
 
+#include "base/time_text.h"
 #include "control/step.h"
+
+/* An expansion that the storage controller has not finished after this long counts as stalled. */
+#define GROWTH_STALLED_US (120 * US_PER_S)
 
 /* X(name, message, needs a user's action) */
 #define GROWTHS(X)                                                                                           \
@@ -31,10 +35,14 @@ enum growth {
 
 /* since_us: how long the caller has been waiting for this PVC. */
 enum growth growth_of(const cJSON *claim, int64_t since_us);
+/* The same, from the state that growth_of() gives without a wait. */
+enum growth growth_after(enum growth growth, int64_t since_us);
 const char *growth_text(enum growth growth);
 /* The state, with the driver's message unless that is NULL or about an earlier request. The caller frees it.
  */
 char *growth_describe(enum growth growth, const char *driver_message);
+/* The same after GROWTH_STALLED_US. how_to_detach has no final period. */
+char *growth_describe_stalled(enum growth growth, const char *driver_message, const char *how_to_detach);
 /* The same for a PVC whose size is infeasible. remedy has no final period. */
 char *growth_describe_infeasible(const char *namespace, const char *name, const char *request,
                                  const char *driver_message, const char *remedy);

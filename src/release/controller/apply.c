@@ -211,10 +211,19 @@ static enum progress after_refusal(struct pass *pass, const struct release_objec
     return pass_because(pass, FAILED, "%s", edit ? edit : why);
 }
 
+static enum progress prepare_statefulset(struct pass *pass, const struct release_object *object,
+                                         const cJSON *live)
+{
+    CLEANUP_OBJECT_SET struct object_set *others = resize_other_changes(pass, object, live);
+    if (others && !is_unchanged(release_applied(pass->release, object->key), others->items[0], live))
+        AWAIT(send_manifest(pass, others->items[0], live));
+    return resize_make_way(pass, object, live);
+}
+
 static enum progress apply_changed(struct pass *pass, const struct release_object *object, const cJSON *live)
 {
     enum progress progress =
-        object->ref.resource == KUBE_STATEFULSET ? resize_make_way(pass, object, live) : DONE;
+        object->ref.resource == KUBE_STATEFULSET ? prepare_statefulset(pass, object, live) : DONE;
     if (progress != DONE)
         return progress == FAILED ? after_refusal(pass, object, live) : progress;
     if (kube_object_is_deleting(live)) {

@@ -278,6 +278,10 @@ enum progress job_await(struct pass *pass, const struct release_object *job);
 
 /* resize.c */
 enum progress resize_await(struct pass *pass, const struct release_object *statefulset);
+/* A set of the StatefulSet with its live sizes, if that is to be applied before the resize continues; else
+ * NULL. The caller drops the reference. */
+struct object_set *resize_other_changes(const struct pass *pass, const struct release_object *statefulset,
+                                        const cJSON *live);
 /* DONE when the StatefulSet can be applied. */
 enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live);
 /* Before StatefulSets are deleted: one caught between its deletion and recreation would come back. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Hands a StatefulSet whose volumeClaimTemplates grew to src/volume. A resize runs beside the passes, which
- * leave that StatefulSet alone until it ends. */
+ * leave that StatefulSet alone until it ends. If its pods may need the chart's other changes, it ends early,
+ * and starts again after a pass has applied them. */
 #include "release/controller/pass.h"
 #include "release/plan/volumes.h"
 #include "volume/backup.h"
@@ -23,6 +24,7 @@ struct resize {
     bool is_obsolete;
     bool recovers;       /* it lowers the requests of a failed expansion */
     bool awaits_volumes; /* it has ended, and the PVCs were not seen with their new size yet */
+    bool needs_apply;    /* it has ended for the other changes: see converge_needs_apply() */
     char *activity;
     char *failure; /* while a retry runs, that of the run before */
     int64_t retry_us;
@@ -57,11 +59,11 @@ void resize_free_all(struct release *release)
     }
 }
 
-/* A failure no longer counts once the chart renders the StatefulSet differently. */
-static bool has_failed(const struct resize *resize)
+/* How a resize ended no longer counts once the chart renders the StatefulSet differently. */
+static bool is_rendered(const struct resize *resize)
 {
     const struct object_set *plan = resize->release->plan;
-    for (size_t i = 0; resize->failure && plan && i < plan->count; i++)
+    for (size_t i = 0; plan && i < plan->count; i++)
         if (str_equal(plan->items[i]->digest, resize->digest))
             return true;
     return false;
@@ -71,9 +73,9 @@ const char *resize_state(const struct release *release)
 {
     const char *state = "Idle";
     for (const struct resize *resize = release->resizes; resize; resize = resize->next) {
-        if (has_failed(resize))
+        if (resize->failure && is_rendered(resize))
             return "Failed";
-        if (resize->drive)
+        if (resize->drive || (resize->needs_apply && is_rendered(resize)))
             state = "Resizing";
     }
     return state;
@@ -126,6 +128,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     if (is_interrupted)
         code = ERROR_CANCELLED;
     bool has_written = has_begun(resize);
+    const struct converge *converge = drive_converge(resize->drive);
+    resize->needs_apply = converge && converge_needs_apply(converge);
     free(STEAL(resize->failure));
     if (code == ERROR_NONE && has_written)
         release_event(release, false, "VolumeSizesApplied", "%s", sentence);
@@ -138,7 +142,7 @@ static void ended(void *context, enum error_code code, const char *sentence)
     const char *outcome = code == ERROR_NONE ? "completed" : "cancelled";
     if (!is_interrupted)
         end_operation(release->services, resize->namespace, resize->name,
-                      resize->failure ? "failed" : outcome, resize->failure);
+                      resize->failure ? "failed" : outcome, resize->needs_apply ? sentence : resize->failure);
     journal_commit(release->services->journal);
     /* A run that found nothing to do would find the same again. */
     if (resize->failure || (code == ERROR_NONE && !has_written))
@@ -167,6 +171,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     if (resize && str_equal(resize->digest, digest) && pass->started_us < resize->retry_us)
         return resize->failure ? pass_because(pass, FAILED, "%s", resize->failure) : DONE;
     char *failure = resize && object && str_equal(resize->digest, digest) ? STEAL(resize->failure) : NULL;
+    bool is_applied = resize && resize->needs_apply && str_equal(resize->digest, digest);
     if (resize) {
         LL_DELETE(release->resizes, resize);
         resize_free(resize);
@@ -181,26 +186,27 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize->desired = object ? release_object_tree(object) : NULL;
     resize->origin = object ? operation_origin(pass) : NULL;
     LL_PREPEND(release->resizes, resize);
-    resize->drive = drive_start(
-        &(struct drive_options){.env = pass->services->env,
-                                .client = pass->services->client,
-                                .writer = "neoset",
-                                .timeout_us = RELEASE_READ_US,
-                                .converge = {.namespace = resize->namespace,
-                                             .name = resize->name,
-                                             .desired = resize->desired,
-                                             .origin = resize->origin,
-                                             .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
-                                             .is_forced = true,
-                                             .allows_unready = true,
-                                             .recovers = recovers,
-                                             .is_unattended = true,
-                                             .never_deletes = !object},
-                                .gateway = pass->services->gateway,
-                                .journal = pass->services->journal,
-                                .looks = may_continue,
-                                .ended = ended,
-                                .context = resize});
+    resize->drive = drive_start(&(struct drive_options){
+        .env = pass->services->env,
+        .client = pass->services->client,
+        .writer = "neoset",
+        .timeout_us = RELEASE_READ_US,
+        .converge = {.namespace = resize->namespace,
+                     .name = resize->name,
+                     .desired = resize->desired,
+                     .origin = resize->origin,
+                     .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
+                     .is_forced = true,
+                     .allows_unready = true,
+                     .recovers = recovers,
+                     .is_unattended = true,
+                     .never_deletes = !object,
+                     .other_changes = is_applied ? OTHER_CHANGES_APPLIED : OTHER_CHANGES_PENDING},
+        .gateway = pass->services->gateway,
+        .journal = pass->services->journal,
+        .looks = may_continue,
+        .ended = ended,
+        .context = resize});
     return report_running(pass, resize);
 }
 
@@ -209,9 +215,26 @@ enum progress resize_await(struct pass *pass, const struct release_object *state
     struct resize *resize = find(pass->release, &statefulset->ref);
     if (!resize || !resize->drive)
         return DONE;
-    if (resize->desired && resize_changes_sizes(statefulset, resize->desired))
+    const struct converge *converge = drive_converge(resize->drive);
+    bool may_be_fix =
+        converge && converge_lacks_pods(converge) && !str_equal(resize->digest, statefulset->digest);
+    if (resize->desired && (may_be_fix || resize_changes_sizes(statefulset, resize->desired)))
         resize->is_obsolete = true;
     return report_running(pass, resize);
+}
+
+struct object_set *resize_other_changes(const struct pass *pass, const struct release_object *statefulset,
+                                        const cJSON *live)
+{
+    const struct resize *resize = find(pass->release, &statefulset->ref);
+    if (!resize || !resize->needs_apply || !str_equal(resize->digest, statefulset->digest) ||
+        pass->scope != SCOPE_CONVERGE || !live || kube_object_is_deleting(live))
+        return NULL;
+    CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
+    recreate_put_sizes(tree, live);
+    struct object_set *others = object_set_make();
+    object_set_add(others, release_object_make(KUBE_STATEFULSET, statefulset->role, tree, false));
+    return others;
 }
 
 bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live)

@@ -61,7 +61,12 @@ static void keep_first(char **slot, char *text)
 static void add_expanding(struct volume_survey *survey, const cJSON *claim, enum growth growth)
 {
     CLEANUP_FREE char *driver_message = growth_said(claim, NULL, 0);
-    CLEANUP_FREE char *state = growth_describe(growth, driver_message);
+    CLEANUP_FREE char *state =
+        survey->waited_us > GROWTH_STALLED_US && !growth_is_provided(growth)
+            ? growth_describe_stalled(growth, driver_message,
+                                      "suspend the GitLabCore and scale the workload to 0, unless its "
+                                      "whenScaled policy deletes PVCs")
+            : growth_describe(growth, driver_message);
     bool has_error = growth == GROWTH_RETRYING || growth == GROWTH_NODE_FAILED;
     if (has_error && !survey->has_error)
         free(STEAL(survey->expanding));
@@ -178,12 +183,13 @@ struct object_set *volumes_keep_request(const struct release_object *claim, cons
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(claim);
     cJSON *requests = json_path(tree, "spec", "resources", "requests", NULL);
-    if (!is_lowered(tree, live))
+    int above_capacity = compare(request_of(tree), capacity_of(live));
+    bool is_large_enough = compare(request_of(tree), request_of(live)) > 0 && above_capacity <= 0;
+    if (!is_lowered(tree, live) && !is_large_enough)
         return NULL;
     if (!owns_request(live))
         json_remove(requests, "storage");
-    else if (compare(request_of(tree), capacity_of(live)) ==
-             0) /* the API server lowers it only to above that */
+    else if (is_large_enough || above_capacity == 0) /* the API server lowers a request only to above that */
         json_set_item(requests, "storage", json_copy(request_of(live)));
     else
         return NULL;

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Chooses the stages up to the StatefulSet's delete: dry runs (dry_run.c), PVC expansion (claims.c) and
- * protection (protect.c), the wait for settled pods, and the manifest backup. */
+ * protection (protect.c), the wait for settled pods (pod_wait.c), and the manifest backup. */
 #include "volume/converge/internal.h"
 
 #include "volume/decide/quota.h"
 #include "volume/decide/recover.h"
 #include "volume/verify.h"
-
-/* With allows_unready, how long an unready pod is still waited for: the expansion may be what makes it
- * Ready. */
-#define HEAL_US (180 * US_PER_S)
 
 static enum error_code code_of_outcome(enum volume_outcome outcome)
 {
@@ -88,63 +84,9 @@ int64_t converge_server_us(const struct converge *converge)
                                      : converge->snapshot->wall_us;
 }
 
-static char *not_quiet(const struct converge *converge, bool allows_unready)
-{
-    const cJSON *set = converge->snapshot->set;
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
-    bool on_delete = str_equal(json_str(strategy, "type"), "OnDelete");
-    return pods_unsettled_phrase(&(struct pods_settled_input){
-        .set = set,
-        .pods = converge->snapshot->pods,
-        .revision = on_delete ? NULL : json_path_str(set, "status", "updateRevision", NULL),
-        .partition = json_int64_or(json_get(strategy, "rollingUpdate"), "partition", 0),
-        .allows_unready = allows_unready,
-        .now_us = converge_server_us(converge)});
-}
-
 static bool is_fully_proven(const struct converge *converge)
 {
     return str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set));
-}
-
-/* In whole minutes, because a controller writes its status each time the phrase changes. */
-static void wait_for_ready(struct converge *converge, const char *phrase, int64_t left_us)
-{
-    int minutes = (int)((left_us - 1) / (60 * US_PER_S)) + 1;
-    converge_wait(converge, POLL_US,
-                  xasprintf("%s (this wait ends by itself within %d min)", phrase, minutes));
-}
-
-static void choose_quiet(struct converge *converge)
-{
-    bool is_waiting_for_ready = false;
-    int64_t now_us = converge->snapshot->boot_us;
-    char *phrase = not_quiet(converge, false);
-    if (phrase) {
-        char *without = not_quiet(converge, true);
-        is_waiting_for_ready = !without;
-        free(without);
-    }
-    if (is_waiting_for_ready && !converge->options.allows_unready) {
-        converge_wait(converge, POLL_US,
-                      xasprintf("%s (if it cannot become ready, as with a full disk, run `neosetctl resize "
-                                "converge` with --allow-degraded)",
-                                phrase));
-        free(phrase);
-        return;
-    }
-    if (!is_waiting_for_ready)
-        converge->unready_boot_us = 0;
-    else if (converge->unready_boot_us == 0)
-        converge->unready_boot_us = now_us;
-    int64_t left_us = converge->unready_boot_us + HEAL_US - now_us;
-    if (phrase && !is_waiting_for_ready)
-        converge_wait(converge, POLL_US, STEAL(phrase));
-    else if (phrase && left_us > 0)
-        wait_for_ready(converge, phrase, left_us);
-    else
-        begin_checks(converge, true);
-    free(phrase);
 }
 
 static void refuse_shortage(struct converge *converge, const char *shortage)
@@ -181,7 +123,7 @@ void choose_expansion(struct converge *converge)
     } else if (converge->decision.recreate && converge->decision.unprotected.count > 0) {
         choose_protection(converge);
     } else if (converge->decision.recreate) {
-        choose_quiet(converge);
+        choose_pod_wait(converge);
     } else {
         choose_done(converge);
     }

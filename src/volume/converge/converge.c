@@ -87,10 +87,10 @@ void converge_free(struct converge *converge)
         converge->wanted_sizes, converge->blocked_uid,   converge->asks_about};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
-    cJSON *const trees[] = {converge->desired,  converge->manifest,       converge->checked,
-                            converge->answered, converge->pod_snapshot,   converge->body,
-                            converge->raised,   converge->refused_claims, converge->own_claims,
-                            converge->annotated};
+    cJSON *const trees[] = {converge->desired,   converge->manifest,       converge->checked,
+                            converge->answered,  converge->pod_snapshot,   converge->body,
+                            converge->raised,    converge->refused_claims, converge->own_claims,
+                            converge->annotated, converge->applied_spec};
     for (size_t i = 0; i < ARRAY_SIZE(trees); i++)
         json_delete(trees[i]);
     if (converge->is_decided)
@@ -101,6 +101,16 @@ void converge_free(struct converge *converge)
 bool converge_has_written(const struct converge *converge)
 {
     return converge->has_written;
+}
+
+bool converge_lacks_pods(const struct converge *converge)
+{
+    return converge->lacks_pods && converge->stage == CONVERGE_READ;
+}
+
+bool converge_needs_apply(const struct converge *converge)
+{
+    return converge->needs_apply;
 }
 
 const struct volume_decision *converge_decision(const struct converge *converge)
@@ -222,6 +232,7 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     json_delete(converge->own_claims);
     converge->own_claims = volume_own_claims(snapshot->set, snapshot->claims, snapshot->pods, NULL);
     free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
+    converge->lacks_pods = false;
     converge_choose(converge);
 }
 

@@ -55,6 +55,14 @@ const char *converge_stage_text(enum converge_stage stage);
 struct converge;
 struct volume_decision;
 
+/* What the caller does with the manifest's changes other than sizes. A pod that is not Ready may need them.
+ */
+enum converge_other_changes {
+    OTHER_CHANGES_LEFT,    /* nothing: the user applies them later */
+    OTHER_CHANGES_PENDING, /* it can apply them: see converge_needs_apply() */
+    OTHER_CHANGES_APPLIED, /* it has applied them, with the live sizes */
+};
+
 /* Strings and trees are copied. */
 struct converge_options {
     const char *namespace;
@@ -71,6 +79,7 @@ struct converge_options {
     bool is_unattended;         /* a controller runs it: recovery skips PVCs that it cannot lower */
     bool quotes_server;         /* errors go to a terminal only, so they may quote values of the manifest */
     bool plans_only;            /* stop after the dry runs and describe the plan */
+    enum converge_other_changes other_changes;
 };
 struct converge *converge_make(const struct converge_options *options);
 void converge_free(struct converge *converge);
@@ -127,6 +136,12 @@ void converge_read_again(struct converge *converge);
 
 /* Whether this run has written anything. */
 bool converge_has_written(const struct converge *converge);
+/* Whether the run waits for the pods, and not all are Ready. */
+bool converge_lacks_pods(const struct converge *converge);
+/* Whether the run has ended with ERROR_CANCELLED instead of that wait. Its checks have passed and the PVCs
+ * are expanded. The caller applies the manifest with the live sizes, and starts a run with
+ * OTHER_CHANGES_APPLIED. */
+bool converge_needs_apply(const struct converge *converge);
 /* The plan, or NULL before the first read. Borrowed. */
 const struct volume_decision *converge_decision(const struct converge *converge);
 /* The PVC whose expansion has stalled, or NULL. The next snapshot should include its Events. Valid until the

@@ -204,6 +204,9 @@ static void proven(struct converge *converge, const struct kube_answer *answer, 
     switch (converge->stage) {
     case CONVERGE_CHECK_APPLY:
         take_manifest(converge, answer->body);
+        json_delete(STEAL(converge->applied_spec));
+        if (json_get(answer->body, "spec"))
+            converge->applied_spec = json_copy(json_get(answer->body, "spec"));
         converge_go(converge, CONVERGE_CHECK_CREATE);
         return;
     case CONVERGE_CHECK_CREATE:

@@ -2,8 +2,8 @@
  *
  * Shared by the files of the resize state machine. converge.c dispatches, and before_delete.c and
  * after_delete.c choose the stages around the StatefulSet's delete. dry_run.c and permissions.c validate the
- * change. claims.c expands PVCs, and protect.c annotates them. The caller frees returned strings that are not
- * const. */
+ * change. claims.c expands PVCs, protect.c annotates them, and pod_wait.c waits for the pods. The caller
+ * frees returned strings that are not const. */
 #pragma once
 
 #include "base/time_text.h"
@@ -45,6 +45,7 @@ struct converge {
     char *checked_uid;       /* of the StatefulSet whose dry runs passed in this run */
     bool is_last_check;      /* these are the dry runs just before the delete */
     cJSON *manifest;         /* the StatefulSet to recreate, as last validated */
+    cJSON *applied_spec;     /* the spec after the user's apply, but with the live sizes; or NULL */
     bool omits_pod_template; /* the manifest does not suit server-side apply */
     char *check_uid, *check_version;
     size_t right; /* index of the RBAC permission being checked */
@@ -80,6 +81,8 @@ struct converge {
     char *made_of, *sizes;                        /* "data=1Gi (uid ...)" and "data=2Gi", for the journal */
     int64_t file_system_boot_us, unready_boot_us; /* when each wait began, or 0 */
 
+    bool lacks_pods;  /* it waits for the pods, and not all are Ready */
+    bool needs_apply; /* see OTHER_CHANGES_PENDING */
     bool has_written;
     char *account; /* the plan in one line */
     char *told;    /* notes for the final message */
@@ -173,6 +176,9 @@ char *infeasible_text(const struct converge *converge, const cJSON *claim);
 void choose_protection(struct converge *converge);
 struct step_request *protect_step(const struct converge *converge);
 void claim_protected(struct converge *converge);
+
+/* pod_wait.c */
+void choose_pod_wait(struct converge *converge);
 
 /* after_delete.c */
 void choose_terminating(struct converge *converge);

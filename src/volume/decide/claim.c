@@ -355,13 +355,24 @@ static bool is_below(const struct survey *survey, struct candidate *candidate)
     return false;
 }
 
+/* A volume can be larger than its request, as a local disk or after rounding by the driver. */
+static bool has_capacity(const struct survey *survey, const struct candidate *candidate)
+{
+    struct quantity capacity;
+    CLEANUP_FREE char *text = NULL;
+    const cJSON *node = json_path(candidate->status, "capacity", "storage", NULL);
+    return node && str_equal(json_str(candidate->status, "phase"), "Bound") &&
+           quantity_read(node, &capacity, &text, NULL) == 0 &&
+           quantity_compare(&capacity, &survey->targets[candidate->target].template->size) >= 0;
+}
+
 static void look_at(const struct survey *survey, const cJSON *claim)
 {
     struct candidate candidate;
     read_claim(claim, &candidate);
     if (candidate.namespace && !str_equal(candidate.namespace, survey->namespace))
         return;
-    if (find_target(survey, &candidate) && is_below(survey, &candidate))
+    if (find_target(survey, &candidate) && is_below(survey, &candidate) && !has_capacity(survey, &candidate))
         judge(survey, &candidate);
     free(candidate.text);
 }

@@ -104,10 +104,11 @@ void recover_decide(const cJSON *set, const cJSON *desired, const cJSON *claims,
         int above = is_ours ? quantity_compare(&candidate.request, &candidate.declared) : 0;
         if (above > 0 && is_unattended && recover_is_direct_expansion(set, claim))
             above = 0;
-        if (above > 0 && quantity_compare(&candidate.capacity, &candidate.declared) >= 0)
+        bool has_size = is_ours && quantity_compare(&candidate.capacity, &candidate.declared) >= 0;
+        if (above > 0 && has_size)
             buf_addf(&refusal, "%s%s has %s and requests %s", refusal.length > 0 ? "; " : "",
                      kube_object_name(claim), candidate.capacity_text, candidate.request_text);
-        else if (above > 0 || (above < 0 && shrinks))
+        else if (above > 0 || (above < 0 && shrinks && !has_size))
             add_claim(&candidate, &decision->claims);
         candidate_done(&candidate);
     }

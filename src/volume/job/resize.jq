@@ -123,11 +123,12 @@ def protection:
 def patch($wanted):
     {metadata: (.metadata | {uid, resourceVersion}), spec: {resources: {requests: {storage: $wanted}}}} | tojson;
 
-# The PVCs of a template that request less than its size.
+# The PVCs of a template whose request and volume are smaller than its size.
 def claims_of($set; $template; $all):
     ($template | request | size) as $to
     | [claims_named($set; $template.metadata.name; $all)[] | select(.metadata.deletionTimestamp == null)
        | (request // "0" | size) as $from | select($from.nano != null and less($from.nano; $to.nano))
+       | select(.status.phase != "Bound" or less((.status.capacity.storage // "0" | size).nano // "0"; $to.nano))
        | {name: .metadata.name, from: $from.text, to: $to.text, class: class, phase: .status.phase,
           patches: [($from.text, $to.text, ($from | one_more)) as $wanted | patch($wanted)]}];
 

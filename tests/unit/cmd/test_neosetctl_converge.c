@@ -408,6 +408,34 @@ static void apply_leaves_a_new_image_behind_its_partition(void **state)
     assert_string_equal(newest, "mysql:8.1");
 }
 
+static bool last_pod_backs_off(const struct stage *stage)
+{
+    CLEANUP_FREE char *pod = NULL;
+    return stage_ask(stage, "GET", PODS "/db-2", JSON_TYPE, "", &pod) == 200 &&
+           strstr(pod, "ImagePullBackOff");
+}
+
+static void an_image_fix_does_not_wait_for_the_resize_that_comes_with_it(void **state)
+{
+    struct stage *stage = *state;
+    write_manifest(stage, 1, "1Gi", THREE);
+    replace_in_manifest(stage, "mysql:8.0", "mysql:none");
+    kubectl_apply(stage, "me");
+    wait_until(stage, "the bad image stops the rollout", last_pod_backs_off);
+    write_manifest(stage, 1, "2Gi", THREE);
+    expect_resize(stage, "converge", IN_TIME, 1, NULL, "its rollout is stalled, because db-2 is not ready");
+    assert_non_null(strstr(stage->run.errors, "run `neosetctl apply`"));
+    assert_true(last_pod_backs_off(stage));
+
+    CLEANUP_FREE char *line = apply_command(stage);
+    expect_run(stage, line, 0, "statefulset.apps/db  default    converged",
+               "other changes are applied first");
+    CLEANUP_FREE char *image = image_of(stage, "db-2"), *pods = pods_text(stage, false);
+    assert_string_equal(image, "mysql:8.0");
+    assert_converged(stage, pods, "2Gi");
+    expect_run(stage, line, 0, "unchanged", NULL);
+}
+
 /* --- killed at each edge -------------------------------------------------------------------------------- */
 
 struct edge_count {
@@ -585,6 +613,7 @@ int main(int argc, char **argv)
         SCENE(a_canary_stays_one, setup),
         SCENE(a_new_image_is_for_the_next_apply, setup),
         SCENE(apply_leaves_a_new_image_behind_its_partition, setup),
+        SCENE(an_image_fix_does_not_wait_for_the_resize_that_comes_with_it, setup),
         SCENE(apply_converges_what_grew, setup),
         SCENE(apply_converges_what_grew, setup_by_field),
         SCENE(apply_goes_on_with_a_converge_that_was_killed, setup),

@@ -226,6 +226,66 @@ SCENARIO(an_expansion_that_does_not_end_reads_as_stalled)
     run_for(100);
     assert_reason("VolumesConverged", "Resizing");
     assert_contains(message_of("VolumesConverged"), "the expansion has stalled");
+    assert_contains(message_of("VolumesConverged"), "only detached volumes, suspend the GitLabCore");
+}
+
+#define GITALY_POD V1 "/pods/gitlab-gitaly-0"
+#define IMAGE(tag) "name: gitaly\n          image: app:" tag
+
+/* The bad image never reaches the pod, because OrderedReady updates none that is not Ready. */
+static void stall_rollout(void)
+{
+    run_volumes();
+    install("9.9.1");
+    edit(GITALY_POD, "metadata: {annotations: {kubesim.neo.io/behaviour: never-ready}}");
+    run_for(60);
+    chart_replace("9.9.1", IMAGE("v18.9.1"), IMAGE("unready"));
+    change_values();
+    run_for(60);
+}
+
+static void assert_fix_arrives_first(void)
+{
+    assert_string_equal(field(CLAIM, REQUEST), "2Gi");
+    assert_contains(field(GITALY, "spec.template"), "app:fixed");
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
+    assert_contains(message_of("Progressing"), "delete that pod");
+    assert_no_writes_for(120);
+    restart_controller();
+    run_for(30);
+    delete_object(GITALY_POD);
+    assert_converged();
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "2Gi");
+    assert_contains(field(GITALY_POD, "spec.containers"), "app:fixed");
+    assert_int_equal(entries("action = 'repair'"), 0);
+}
+
+SCENARIO(an_image_fix_does_not_wait_for_the_resize_that_comes_with_it)
+{
+    stall_rollout();
+    chart_replace("9.9.1", IMAGE("unready"), IMAGE("fixed"));
+    set_size("1Gi", "2Gi");
+    assert_fix_arrives_first();
+}
+
+SCENARIO(nor_for_one_that_came_before_it)
+{
+    stall_rollout();
+    set_size("1Gi", "2Gi");
+    chart_replace("9.9.1", IMAGE("unready"), IMAGE("fixed"));
+    change_values();
+    run_for(120);
+    assert_fix_arrives_first();
+}
+
+SCENARIO(but_it_waits_for_the_checks_of_the_resize)
+{
+    stall_rollout();
+    create(V1 "/resourcequotas", "{metadata: {name: q}, spec: {hard: {requests.storage: 5Gi}}}");
+    chart_replace("9.9.1", IMAGE("unready"), IMAGE("fixed"));
+    set_size("1Gi", "9Gi");
+    assert_contains(message_of("Available"), "ResourceQuota");
+    assert_contains(field(GITALY, "spec.template"), "app:unready");
 }
 
 /* --- PVCs that the chart renders --- */
@@ -265,6 +325,19 @@ SCENARIO(larger_pvcs_are_left_alone_also_by_an_upgrade)
     assert_string_equal(field(CLAIM, REQUEST), "4Gi");
     set_size("10Gi", "30Gi");
     assert_string_equal(field(OBJECTS, REQUEST), "30Gi");
+}
+
+SCENARIO(a_volume_that_has_the_new_size_is_left_alone)
+{
+    install_with_claim("9.9.1");
+    request("PATCH", OBJECTS "/status", KUBE_MERGE, "status: {capacity: {storage: 100Gi}}");
+    request("PATCH", CLAIM "/status", KUBE_MERGE, "status: {capacity: {storage: 100Gi}}");
+    set_size("10Gi", "50Gi");
+    set_size("1Gi", "5Gi");
+    assert_converged();
+    assert_string_equal(field(OBJECTS, REQUEST), "10Gi");
+    assert_string_equal(field(CLAIM, REQUEST), "1Gi");
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "5Gi");
 }
 
 SCENARIO(the_values_cannot_shrink_a_rendered_pvc)
@@ -525,6 +598,10 @@ int main(int argc, char **argv)
         release_test(a_dry_run_decides_when_the_running_chart_no_longer_renders),
         release_test(a_quota_is_reported_without_a_command_to_rerun),
         release_test(an_expansion_that_does_not_end_reads_as_stalled),
+        release_test(an_image_fix_does_not_wait_for_the_resize_that_comes_with_it),
+        release_test(nor_for_one_that_came_before_it),
+        release_test(but_it_waits_for_the_checks_of_the_resize),
+        release_test(a_volume_that_has_the_new_size_is_left_alone),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

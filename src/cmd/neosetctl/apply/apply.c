@@ -6,6 +6,7 @@
 #include "control/apply_step.h"
 #include "journal/reader.h"
 #include "kube/object.h"
+#include "volume/converge/recreate.h"
 
 enum { TRIES_MAX = 20 };
 #define ESTABLISHED_WAIT_US (30 * US_PER_S)
@@ -258,17 +259,14 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
     return r;
 }
 
-/* Resizes the StatefulSet, then applies the rest of its manifest. */
-static int grow_item(struct apply *apply, struct apply_item *item, struct error **err)
+/* Applies a StatefulSet whose manifest has the live sizes by now. */
+static int write_rest(struct apply *apply, struct apply_item *item, struct error **err)
 {
-    close_session(apply);
-    int r = apply_converge(apply, item, err);
-    /* In an exported manifest, these describe the StatefulSet that has just been replaced. */
+    /* In an exported manifest, these describe a StatefulSet that the resize replaces. */
     static const char *const outdated[] = {"uid", "resourceVersion", "generation", "creationTimestamp"};
     for (size_t i = 0; i < ARRAY_SIZE(outdated); i++)
         json_remove(json_get(item->manifest->object, "metadata"), outdated[i]);
-    if (r == 0)
-        r = open_session(apply, item, err);
+    int r = open_session(apply, item, err);
     if (r == 0)
         r = apply_try_one(apply, item, err);
     if (r == 0 && item->result == APPLY_CHANGED)
@@ -278,6 +276,39 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
                       item->problem ? item->problem : "another writer changed the object during the apply");
     else if (r == 0 && item->tool)
         r = finish_item(apply, item, err);
+    return r;
+}
+
+/* Applies the manifest with the live sizes, because a pod that is not Ready may need its other changes. */
+static int write_other_changes(struct apply *apply, struct apply_item *item, struct error **err)
+{
+    CLEANUP_FREE char *path = kube_path(item->resource, item->namespace, item->name, NULL);
+    CLEANUP_JSON cJSON *live = NULL, *declared = json_copy(item->manifest->object);
+    int r = ctl_get(apply->wanted->server, path, item->name, &live, err);
+    if (r < 0)
+        return r;
+    recreate_put_sizes(item->manifest->object, live);
+    r = write_rest(apply, item, err);
+    recreate_put_sizes(item->manifest->object, declared);
+    /* The table lists only what is finished. */
+    item->result = APPLY_GROWS;
+    item->is_written = false;
+    close_session(apply);
+    return r;
+}
+
+/* Resizes the StatefulSet, and applies the rest of its manifest. */
+static int grow_item(struct apply *apply, struct apply_item *item, struct error **err)
+{
+    close_session(apply);
+    int r = apply_converge(apply, item, OTHER_CHANGES_PENDING, err);
+    if (r == CTL_CONVERGE_NEEDS_APPLY) {
+        r = write_other_changes(apply, item, err);
+        if (r == 0)
+            r = apply_converge(apply, item, OTHER_CHANGES_APPLIED, err);
+    }
+    if (r == 0)
+        r = write_rest(apply, item, err);
     if (r == 0) {
         item->result = APPLY_GROWS;
         item->is_written = true;

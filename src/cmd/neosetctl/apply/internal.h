@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cmd/neosetctl/apply/apply.h"
+#include "cmd/neosetctl/resize/converge.h"
 #include "cmd/neosetctl/session.h"
 
 enum apply_result {
@@ -89,5 +90,6 @@ bool apply_lacks_permission(const struct kube_answer *answer);
  * Fails if the API server is unreachable. */
 int apply_check_growth(struct apply *apply, struct error **err);
 /* Resizes the StatefulSet in a session of its own. No other session may be open: the journal has one
- * writer. */
-int apply_converge(struct apply *apply, struct apply_item *item, struct error **err);
+ * writer. Returns as ctl_converge() does. */
+int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
+                   struct error **err);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/apply/internal.h"
-#include "cmd/neosetctl/resize/converge.h"
 #include "kube/object.h"
 #include "volume/backup.h"
 
@@ -90,11 +89,13 @@ int apply_check_growth(struct apply *apply, struct error **err)
     return 0;
 }
 
-int apply_converge(struct apply *apply, struct apply_item *item, struct error **err)
+int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
+                   struct error **err)
 {
     struct out progress;
     out_init(&progress, STDERR_FILENO);
     struct ctl_converge one = converge_of(apply, item, &progress);
+    one.other_changes = other_changes;
     int r = ctl_converge(&one, err);
     (void)out_flush(&progress, NULL);
     out_done(&progress);

@@ -177,6 +177,8 @@ static int ended(const struct run *run, struct error **err)
 {
     if (run->code == ERROR_NONE)
         return 0;
+    if (run->code == ERROR_CANCELLED && converge_needs_apply(drive_converge(run->drive)))
+        return CTL_CONVERGE_NEEDS_APPLY;
     bool is_refusal =
         run->code == ERROR_REFUSED || run->code == ERROR_INVALID || run->code == ERROR_FORBIDDEN;
     return error_set(err, is_refusal && has_written(run) ? ERROR_FAILED : run->code, "%s", run->sentence);
@@ -223,7 +225,8 @@ static struct drive *start_drive(struct run *run)
                                              .waits_for_file_system = wanted->waits_for_file_system,
                                              .recovers = wanted->recovers,
                                              .quotes_server = !wanted->hides_values,
-                                             .plans_only = run->plans_only},
+                                             .plans_only = run->plans_only,
+                                             .other_changes = wanted->other_changes},
                                 .come_from = wanted->come_from,
                                 .gateway = run->session.gateway,
                                 .journal = run->session.journal,
@@ -282,7 +285,7 @@ int ctl_converge(const struct ctl_converge *wanted, struct error **err)
     struct run run;
     int r = run_drive(&run, wanted, false, err);
     r = r == 0 ? check_namespace(&run, err) : r;
-    if (r == 0)
+    if (r >= 0)
         say(&run, "%s", run.sentence);
     finish(&run, r == 0);
     return r;

@@ -6,6 +6,7 @@
 
 #include "cli/sheet.h"
 #include "cmd/neosetctl/server.h"
+#include "volume/converge/converge.h"
 
 struct ctl_converge {
     struct ctl_server *server;
@@ -24,10 +25,13 @@ struct ctl_converge {
     bool waits_for_file_system;
     bool recovers;    /* lower the sizes after a failed expansion */
     int64_t limit_us; /* timeout; a rerun resumes */
+    enum converge_other_changes other_changes;
 };
 
 /* Errors: -ERROR_REFUSED, -ERROR_INVALID or -ERROR_FORBIDDEN before the first write, with every reason;
- * -ERROR_FAILED with a remedy; -ERROR_TIMED_OUT with what it was waiting for and the command that resumes. */
+ * -ERROR_FAILED with a remedy; -ERROR_TIMED_OUT with what it was waiting for and the command that resumes.
+ * Returns CTL_CONVERGE_NEEDS_APPLY, and no error, for converge_needs_apply(). */
+enum { CTL_CONVERGE_NEEDS_APPLY = 1 };
 int ctl_converge(const struct ctl_converge *wanted, struct error **err);
 /* Returns an error if the resize would be refused. Prints no plan and writes nothing. */
 int ctl_converge_check(const struct ctl_converge *wanted, struct error **err);
