@@ -43,6 +43,8 @@ manifest . | "$build/neosetctl" apply -f - >/dev/null
 "$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/said"
 is "no change" "[[]]" "$(plan . -o json)"
 
+warnings() { plan "$1" >/dev/null; grep -c "No container mounts the claim template data" "$scratch/said"; }
+is "a claim that nothing mounts" "1 1 0" "$(warnings v2) $(warnings plain) $(warnings 'main.volumeMounts = [{name: "data", mountPath: "/data"}]')"
 is "the canary, then batches" "1 db-4 restart|2 db-3 restart|2 db-2 restart|3 db-1 restart|3 db-0 restart|" "$(rows 'v2 | strategy.maxUnavailable = 2')"
 is "a partition" "1 db-4 restart|2 db-3 restart|- db-2 held|- db-1 held|- db-0 held|" "$(rows 'v2 | strategy = {partition: 3, maxUnavailable: 3}')"
 is "OnDelete" "held: OnDelete; then recreate: image db:1 -> db:2" "$(first 'v2 | strategy.type = "OnDelete"')"

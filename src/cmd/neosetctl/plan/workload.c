@@ -477,6 +477,15 @@ static void workload_begin(struct workload *workload, struct plan_shared *shared
     }
 }
 
+static void warn_of_unmounted_claim(const struct workload *workload)
+{
+    const struct ctl_apply *wanted = workload->apply->wanted;
+    CLEANUP_FREE char *text = template_unmounted_warning(json_get(workload->object, "spec"));
+    CLEANUP_FREE char *warning = text ? xasprintf("warning: %s: %s", workload->item->name, text) : NULL;
+    if (warning)
+        wanted->say(wanted->context, warning);
+}
+
 int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                   struct error **err)
 {
@@ -486,6 +495,7 @@ int plan_workload(struct plan_shared *shared, const struct apply_item *item, str
         check_object(&workload);
     if (forecast->count == 0 && workload.result == 0)
         add_rows(&workload);
+    warn_of_unmounted_claim(&workload);
     if (workload.object && workload.result == 0 && item->resource == KUBE_NEOSET)
         other_tools_warn(&shared->tools, workload.object);
     return workload.result;

@@ -238,9 +238,8 @@ void template_diff_make(const char *from, const char *to, struct template_diff *
     ret->to = new;
 }
 
-bool template_mounts(const char *template_text, const char *volume)
+static bool mounts(const cJSON *template, const char *volume)
 {
-    CLEANUP_JSON cJSON *template = parse(template_text);
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
         const cJSON *container = NULL;
         cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL))
@@ -249,6 +248,27 @@ bool template_mounts(const char *template_text, const char *volume)
                 return true;
     }
     return false;
+}
+
+bool template_mounts(const char *template_text, const char *volume)
+{
+    CLEANUP_JSON cJSON *template = parse(template_text);
+    return mounts(template, volume);
+}
+
+char *template_unmounted_warning(const cJSON *spec)
+{
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, json_get(spec, "volumeClaimTemplates")) {
+        const char *name = json_path_str(claim, "metadata", "name", NULL);
+        if (name && !mounts(json_get(spec, "template"), name))
+            return xasprintf(
+                "No container mounts the claim template %.63s, so data that is meant for it stays in "
+                "the container, and a restart or an update erases it. Save that data, then add "
+                "the volume to volumeMounts.",
+                name);
+    }
+    return NULL;
 }
 
 static bool is_config_volume(const cJSON *volume)

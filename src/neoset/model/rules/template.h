@@ -50,3 +50,6 @@ bool template_init_may_write_config(const cJSON *template, const char *name);
 bool template_mounts(const char *template_text, const char *volume);
 /* The path of the first field that differs, or NULL. The caller frees it. */
 char *template_first_difference(const cJSON *a, const cJSON *b);
+/* A warning about the first claim template in the spec of a NeoSet or StatefulSet that its pod template does
+ * not use, or NULL. The caller frees it. */
+char *template_unmounted_warning(const cJSON *spec);
