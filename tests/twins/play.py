@@ -37,6 +37,7 @@ class Pair:
 
     def is_at_rest(self, twin, done_seconds=DONE_SECONDS, quiet_seconds=QUIET_SECONDS):
         twin.cure_restarted_pods()
+        twin.keep_pods_ended()
         view = twin.view()
         if not view.is_observed or view.awaits_garbage_collector:
             return False

@@ -56,6 +56,7 @@ class Twin:
         self.observed = Observed(kind, name, lambda: namespace.cluster.now)
         self.view = self.observed.view
         self.hung = {}  # ordinal: the container that `unready` has hit
+        self.ended = {}  # ordinal: the UID of the pod that `end` has hit
         self.stuck = set()
         self.refused_since = {}
         self.backs_off_until = 0
@@ -98,6 +99,18 @@ class Twin:
                 del self.hung[ordinal]
                 self.set_behaviour(ordinal, None)
 
+    def keep_pods_ended(self):
+        """A silenced kubelet posts one last status, which can overwrite ours, and it finishes no deletion."""
+        for ordinal, uid in self.ended.items():
+            pod, path, outdated = self.observed.pods.get(ordinal), self.pod_path(ordinal), (404, 409, 422)
+            if not pod or pod.uid != uid:
+                continue
+            if pod.is_terminating:
+                self.api.call("DELETE", path, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}, outdated)
+            elif not pod.has_ended:
+                failed = {"metadata": {"uid": uid}, "status": {"phase": "Failed", "reason": "NodeShutdown"}}
+                self.api.call("PATCH", f"{path}/status", failed, outdated)
+
     def clean_up(self):
         """Crash loops would slow down the other pairs."""
         self.heal()
@@ -129,16 +142,24 @@ class Twin:
             # Silence the kubelet first, or it posts Running again.
             self.set_behaviour(ordinal, "node-lost")
             self.namespace.wait_for_whole_tick()
-            # The kubelet also posts one last status, which can overwrite ours.
-            while (now := self.observed.pods.get(ordinal)) and now.uid == pod.uid and not now.has_ended:
-                failed = {"metadata": {"uid": pod.uid}, "status": {"phase": "Failed", "reason": "NodeShutdown"}}
-                self.api.call("PATCH", f"{self.pod_path(ordinal)}/status", failed, allow=(404, 409, 422))
-                self.namespace.wait_for_whole_tick()
+            self.ended[ordinal] = pod.uid
+
+            def has_ended():
+                self.keep_pods_ended()
+                now = self.observed.pods.get(ordinal)
+                return not now or now.uid != pod.uid or now.has_ended
+
+            self.namespace.wait_for(f"the end of pod {ordinal}", has_ended)
 
     def end_often(self, ordinal):
+        def is_replaced():
+            self.keep_pods_ended()
+            pod = self.observed.pods.get(ordinal)
+            return pod and pod.is_ready and pod.uid != self.ended.get(ordinal)
+
         for _ in range(ENDS_IN_A_ROW - 1):
             self.end(ordinal)
-            self.namespace.wait_for(f"the replacement of pod {ordinal}", lambda: ordinal in self.view().ready)
+            self.namespace.wait_for(f"the replacement of pod {ordinal}", is_replaced)
         self.end(ordinal)
 
     def crash(self, ordinal):
