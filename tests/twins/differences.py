@@ -42,7 +42,9 @@ def fix_reaches_failing_pods(comparison, finding):
     first = new.before.pods[ordinal].template if ordinal in new.before.pods else None
     templates = [first, *(run.template for run in new.new_runs(ordinal)), new.after.pods[ordinal].template]
     reached = {later for earlier, later in zip(templates, templates[1:]) if later != earlier}
-    return comparison.extra_stops(ordinal) <= len((due & reached) - {old.after.pods[ordinal].template})
+    if ordinal not in old.before.pods or old.before.pods[ordinal].template != old.after.pods[ordinal].template:
+        reached.discard(old.after.pods[ordinal].template)  # the StatefulSet made that change too
+    return comparison.extra_stops(ordinal) <= len(due & reached)
 
 
 def annotation_restarts_nothing(comparison, finding):

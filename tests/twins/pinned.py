@@ -42,7 +42,7 @@ PINNED = [
 
     Situation("new-pod-in-rollout", "replicas=1; image=2 replicas=2", shows=NEW_POD),
     Situation("fix-where-statefulset-is-stuck", "replicas=2; image=unready2; image=3", shows=FIX),
-    Situation("revert-where-statefulset-is-stuck", "replicas=1; image=unready2 meanwhile revert", shows=FIX),
+    Situation("revert-where-statefulset-is-stuck", "replicas=1; image=unready2 meanwhile revert; revert", shows=FIX),
     Situation("broken-pod-under-parallel", "replicas=3 policy=Parallel; crash=0; image=2", shows=BROKEN_POD),
     Situation("scale-down-past-unready-pods", "replicas=3 whenScaled=Delete; unready=1 unready=2; replicas=1",
               shows=SCALE_DOWN),
