@@ -275,7 +275,7 @@ static bool must_catch_up(const struct judge *judge, const struct seen_pod *pod,
 {
     const struct seen_member *member = &pod->member;
     int64_t owed_us =
-        MAX(MAX(member->joined_us, member->restarted_us), member->hooks[HOOK_BEFORE_UPDATE].decided_us);
+        MAX(MAX(member->unsettled_us, member->restarted_us), member->hooks[HOOK_BEFORE_UPDATE].decided_us);
     return database_of(judge)->after_replacement && owed_us > 0 &&
            (member->caught_up_us < MAX(owed_us, judge->rewound_us) ||
             member->hooks[HOOK_AFTER_UPDATE].ended_us > since_us);
@@ -329,7 +329,7 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     const struct seen_status *status = seen_status_now(set);
     if (!before->there && pod->there &&
         (before->uid[0] || (status && strcmp(status->stable, status->target) != 0)))
-        member->joined_us = now_us;
+        member->unsettled_us = now_us;
     int64_t since_us = judge_since_us(judge, member->replaced_us);
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
         before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < GATE_WAITS_US &&
@@ -369,6 +369,7 @@ void judge_database_update(struct judge *judge, struct seen_set *set, int ordina
             judge_break(judge, 23, "%s goes down (%s) without a reservation in the PDB", pod->name,
                         key->action);
     }
+    pod->member.unsettled_us = judge_now_us(judge);
     if (restarts) {
         pod->member.restarted_us = judge_now_us(judge);
         pod->member.restarted_epoch = set->epoch;

@@ -73,7 +73,7 @@ struct seen_member {
     int restarted_epoch;
     int64_t scaled_down_us;
     int64_t replaced_us;     /* when a pod that was done went away */
-    int64_t joined_us;       /* when a replacement was created */
+    int64_t unsettled_us;    /* when a replacement was created, or we took the pod down */
     int64_t caught_up_us;    /* when we last deleted the pod of an afterUpdate that had succeeded */
     int upgraded_epoch;      /* it has served on the update revision of this epoch, */
     char upgraded_claim[48]; /* with the PVC of this UID */
