@@ -65,9 +65,11 @@ static int check_value(const cJSON *value, const cJSON *schema, const cJSON *met
         /* YAML reads {team:shop} as the key "team:shop" with the value null. */
         if (key && cJSON_IsNull(member) && strchr(key, ':'))
             return error_set(err, ERROR_INVALID, "%s has no value: put a space after the colon", below);
-        const cJSON *own = !key                         ? json_get(schema, "items")
-                           : str_equal(key, "metadata") ? metadata
-                                                        : property(schema, key);
+        const cJSON *own = !key ? json_get(schema, "items")
+                           : str_equal(key, "metadata") && !json_get(schema, "additionalProperties") &&
+                                   (schema || cJSON_IsObject(member))
+                               ? metadata
+                               : property(schema, key);
         int r = check_value(member, own, metadata, below, err);
         if (r < 0)
             return r;

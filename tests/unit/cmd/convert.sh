@@ -134,6 +134,7 @@ patched=$(set_of db '' 'minReadySeconds: 5, updateStrategy: {partition: 1}' |
     convert -p '{"spec":{"minReadySeconds":null,"updateStrategy":{"type":"InPlace"}}}' --patch-file "$scratch/patch.yaml")
 is "patches merge in order" "1 InPlace true 2" "$(values '\(partition\|type\|pause\|replicas\|minReadySeconds\)' <<<"$patched")"
 is "a NeoSet is patched by name" 4 "$(set_of db | convert | convert db -p 'spec: {replicas: 4}' | values replicas)"
+is "a key named metadata" x "$(set_of db | convert -p 'metadata: {annotations: {metadata: x}}' | values metadata)"
 refuses "a patch of a list" "whole list spec.template.spec.containers" "$(set_of db)" \
     -p 'spec: {template: {spec: {containers: [{name: db, image: "db:2"}]}}}'
 refuses "a patch without spec" "sets updateStrategy" "$(set_of db)" -p 'updateStrategy: {type: InPlace}'
