@@ -42,8 +42,7 @@ static const char *difference(const struct plan *plan, const struct slot *slot,
     if (slot->is_desired && standing->is_held != plan_is_held_back(plan, slot))
         return "whether the partition holds it back";
     /* Until the status shows a selected pod as done, a command may take the more careful answer. */
-    bool is_updating = ordinals_has(&plan->stored.selected, slot->ordinal) &&
-                       !ordinals_has(&plan->stored.done, slot->ordinal);
+    bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
     if (standing->unavailable && slot->available && !is_updating)
         return standing->unavailable;
     bool is_early = slot->available_boot_us <= plan->snapshot->boot_us + ROUNDING_US && !slot->settled;

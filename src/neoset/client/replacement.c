@@ -48,14 +48,33 @@ char *replacement_describe_claim(const cJSON *claim)
     return xasprintf("%s%s, %s", *class ? "class " : "no class", class, text ? text : "no size");
 }
 
+static bool class_differs(const cJSON *claim, const cJSON *template)
+{
+    return class_of(template) && !str_equal(class_of(template), class_of(claim) ? class_of(claim) : "");
+}
+
+int replacement_compare_sizes(const cJSON *a, const cJSON *b)
+{
+    struct quantity left = {0}, right = {0};
+    CLEANUP_FREE char *left_text = NULL, *right_text = NULL;
+    (void)quantity_read(a, &left, &left_text, NULL);
+    (void)quantity_read(b, &right, &right_text, NULL);
+    return quantity_compare(&left, &right);
+}
+
 bool replacement_claim_differs(const cJSON *claim, const cJSON *template)
 {
-    struct quantity has = {0}, wanted = {0};
-    CLEANUP_FREE char *has_text = NULL, *wanted_text = NULL;
-    (void)quantity_read(request_of(claim), &has, &has_text, NULL);
-    (void)quantity_read(request_of(template), &wanted, &wanted_text, NULL);
-    return quantity_compare(&has, &wanted) != 0 ||
-           (class_of(template) && !str_equal(class_of(template), class_of(claim) ? class_of(claim) : ""));
+    return replacement_compare_sizes(request_of(claim), request_of(template)) != 0 ||
+           class_differs(claim, template);
+}
+
+/* The PVC only requests less than its volume has, so it was not expanded and needs no new volume. */
+static bool is_large_enough(const cJSON *claim, const cJSON *template)
+{
+    return !class_differs(claim, template) &&
+           replacement_compare_sizes(request_of(claim), request_of(template)) < 0 &&
+           replacement_compare_sizes(json_path(claim, "status", "capacity", "storage", NULL),
+                                     request_of(template)) >= 0;
 }
 
 /* The end of a PVC's name, if it is that of a desired pod and the start is the template's. */
@@ -80,7 +99,7 @@ cJSON *replacement_differences(const struct set_view *set, const cJSON *object, 
     cJSON_ArrayForEach (claim, claims) {
         cJSON_ArrayForEach (template, templates_of(object)) {
             const char *pod = pod_of_claim(set, claim, template);
-            if (!pod || !replacement_claim_differs(claim, template))
+            if (!pod || !replacement_claim_differs(claim, template) || is_large_enough(claim, template))
                 continue;
             CLEANUP_FREE char *has = replacement_describe_claim(claim);
             CLEANUP_FREE char *wanted = replacement_describe_claim(template);

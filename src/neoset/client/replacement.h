@@ -31,6 +31,8 @@ const char *replacement_unavailable(const struct replacement *replacement);
  * entry, or because several members are broken. Deleting the pod then takes nothing from that budget. */
 bool replacement_counts_as_down(const struct replacement *replacement);
 
+/* Compares two quantities. A missing or invalid one counts as 0. */
+int replacement_compare_sizes(const cJSON *a, const cJSON *b);
 /* "class slow, 4Gi", for a PVC or a claim template. */
 char *replacement_describe_claim(const cJSON *claim);
 /* The PVC has another StorageClass or storage request. A template without a class accepts any. */

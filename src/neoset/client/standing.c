@@ -6,8 +6,7 @@
 static const char *why_unavailable(const struct plan *plan, const struct slot *slot)
 {
     /* Only the controller knows when it verified an update, so the status must show that pod as done. */
-    bool is_updating = ordinals_has(&plan->stored.selected, slot->ordinal) &&
-                       !ordinals_has(&plan->stored.done, slot->ordinal);
+    bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
     if (slot->available)
         return is_updating ? "is being updated" : NULL;
     if (!slot_is_live(slot))

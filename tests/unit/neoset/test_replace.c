@@ -243,6 +243,9 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
     (void)state;
     assert_differences("'claims.1.spec.resources.requests.storage':'4096Mi'", "[]");
     assert_differences("'set.spec.volumeClaimTemplates.0.spec.storageClassName':null", "[]");
+    assert_differences(
+        "'claims.1.spec.resources.requests.storage':'1Gi','claims.1.status':{'capacity':{'storage':'9Gi'}}",
+        "[]");
     assert_differences("'claims.2.spec.storageClassName':'fast','set.spec.replicas':2", "[]");
     assert_differences(
         "'claims.1.spec.storageClassName':'fast'",

@@ -7,16 +7,7 @@
 
 #include "kube/object.h"
 #include "neoset/model/rules/selector.h"
-#include "volume/quantity.h"
-
-static int compare_sizes(const cJSON *a, const cJSON *b)
-{
-    struct quantity left = {0}, right = {0};
-    CLEANUP_FREE char *left_text = NULL, *right_text = NULL;
-    (void)quantity_read(a, &left, &left_text, NULL);
-    (void)quantity_read(b, &right, &right_text, NULL);
-    return quantity_compare(&left, &right);
-}
+#include "volume/decide/decide.h"
 
 static const cJSON *request_of(const cJSON *spec)
 {
@@ -57,7 +48,27 @@ static int get_any(struct replace *replace, const char *group, const char *kind,
     return ctl_get(replace->server, object_path, what, ret, err);
 }
 
+/* Either driver may be unknown. */
+static bool is_other_driver(const char *driver, const cJSON *class)
+{
+    return driver && json_str(class, "provisioner") && !str_equal(driver, json_str(class, "provisioner"));
+}
+
 /* --- the data source ------------------------------------------------------------------------------------ */
+
+/* Only the storage driver of a PVC or a snapshot can copy it. */
+static bool has_other_driver(struct replace *replace, const cJSON *source, const cJSON *class)
+{
+    const char *name = json_path_str(source, "status", "boundVolumeSnapshotContentName", NULL);
+    CLEANUP_JSON cJSON *content = NULL;
+    if (name)
+        (void)get_any(replace, "snapshot.storage.k8s.io", "VolumeSnapshotContent", NULL, name, &content,
+                      NULL);
+    return is_other_driver(content
+                               ? json_path_str(content, "spec", "driver", NULL)
+                               : kube_object_annotation(source, "volume.kubernetes.io/storage-provisioner"),
+                           class);
+}
 
 /* Why the source cannot fill the PVC, or NULL. Of a volume populator's source, only its existence shows. */
 static const char *source_obstacle(const struct replace *replace, const cJSON *spec, const char *kind,
@@ -68,7 +79,7 @@ static const char *source_obstacle(const struct replace *replace, const cJSON *s
         return "is being deleted";
     if (str_equal(kind, "VolumeSnapshot"))
         return !json_bool_or(status, "readyToUse", false) ? "is not ready to use"
-               : compare_sizes(json_get(status, "restoreSize"), request_of(spec)) > 0
+               : replacement_compare_sizes(json_get(status, "restoreSize"), request_of(spec)) > 0
                    ? "is larger than the new PVC"
                    : NULL;
     if (!str_equal(kind, "PersistentVolumeClaim"))
@@ -78,13 +89,13 @@ static const char *source_obstacle(const struct replace *replace, const cJSON *s
             return "would be deleted by this command";
     if (!str_equal(json_str(status, "phase"), "Bound"))
         return "is not Bound";
-    if (compare_sizes(request_of(json_get(source, "spec")), request_of(spec)) > 0)
+    if (replacement_compare_sizes(request_of(json_get(source, "spec")), request_of(spec)) > 0)
         return "is larger than the new PVC";
     return have_same(spec, json_get(source, "spec"), "volumeMode", "Filesystem") ? NULL
                                                                                  : "has another volumeMode";
 }
 
-static int check_source(struct replace *replace, const cJSON *spec, struct error **err)
+static int check_source(struct replace *replace, const cJSON *spec, const cJSON *class, struct error **err)
 {
     const cJSON *reference =
         json_get(spec, json_str(json_get(spec, "dataSourceRef"), "name") ? "dataSourceRef" : "dataSource");
@@ -100,6 +111,8 @@ static int check_source(struct replace *replace, const cJSON *spec, struct error
         return error_set(err, own->code, "the data source of the new PVC cannot be checked: %s",
                          error_text(own));
     const char *obstacle = r < 0 ? "does not exist" : source_obstacle(replace, spec, kind, source);
+    if (!obstacle && has_other_driver(replace, source, class))
+        obstacle = "belongs to another storage driver than the new PVC's class";
     if (obstacle)
         return error_set(
             err, ERROR_REFUSED,
@@ -112,63 +125,68 @@ static int check_source(struct replace *replace, const cJSON *spec, struct error
 
 /* --- existing volumes ----------------------------------------------------------------------------------- */
 
+static const char *class_of(const cJSON *object)
+{
+    return volume_class_of(object) ? volume_class_of(object) : "";
+}
+
 static bool has_selector(const cJSON *spec)
 {
     return cJSON_GetArraySize(json_path(spec, "selector", "matchLabels", NULL)) > 0 ||
            cJSON_GetArraySize(json_path(spec, "selector", "matchExpressions", NULL)) > 0;
 }
 
-static bool may_bind(const cJSON *spec, const char *claim, const cJSON *volume)
+static bool may_bind(const cJSON *claim, const cJSON *volume)
 {
-    const cJSON *offer = json_get(volume, "spec"), *mode = NULL;
-    const char *reserved_for = json_path_str(offer, "claimRef", "name", NULL);
+    const cJSON *spec = json_get(claim, "spec"), *offer = json_get(volume, "spec"), *mode = NULL;
+    const cJSON *reserved = json_get(offer, "claimRef");
+    if (reserved && !(str_equal(json_str(reserved, "name"), kube_object_name(claim)) &&
+                      str_equal(json_str(reserved, "namespace"), kube_object_namespace(claim))))
+        return false;
     cJSON_ArrayForEach (mode, json_get(spec, "accessModes"))
         if (!json_has_str(json_get(offer, "accessModes"), cJSON_GetStringValue(mode)))
             return false;
-    return str_equal(json_path_str(volume, "status", "phase", NULL), "Available") &&
-           !kube_object_is_deleting(volume) && (!reserved_for || str_equal(reserved_for, claim)) &&
-           have_same(spec, offer, "storageClassName", "") &&
+    const char *phase = json_path_str(volume, "status", "phase", NULL); /* Pending if it was just created */
+    return (str_equal(phase, "Available") || str_equal(phase, "Pending")) &&
+           !kube_object_is_deleting(volume) && str_equal(class_of(claim), class_of(volume)) &&
            have_same(spec, offer, "volumeMode", "Filesystem") &&
            have_same(spec, offer, "volumeAttributesClassName", "") &&
-           compare_sizes(json_path(offer, "capacity", "storage", NULL), request_of(spec)) >= 0 &&
+           replacement_compare_sizes(json_path(offer, "capacity", "storage", NULL), request_of(spec)) >= 0 &&
            (!has_selector(spec) ||
             selector_matches(json_get(spec, "selector"), json_path(volume, "metadata", "labels", NULL)));
 }
 
-/* 1 if an Available PersistentVolume suits the PVC, 0 if none does, and negative if that is unknown. */
-static int has_free_volume(struct ctl_server *server, const cJSON *spec, const char *claim)
+/* 1 if an Available PersistentVolume suits the PVC, 0 if none does, and negative if that is unknown. Each
+ * volume counts for only one PVC of the pod. */
+static int take_free_volume(struct ctl_server *server, const cJSON *claim, cJSON *taken)
 {
     CLEANUP_JSON cJSON *volumes = NULL;
     int r = ctl_list(server, replace_core_resource("PersistentVolume", "persistentvolumes"), NULL, NULL,
                      "PersistentVolumes", &volumes, NULL);
     const cJSON *volume = NULL;
-    cJSON_ArrayForEach (volume, volumes)
-        if (may_bind(spec, claim, volume))
-            return 1;
+    cJSON_ArrayForEach (volume, volumes) {
+        if (!kube_object_name(volume) || json_has_str(taken, kube_object_name(volume)) ||
+            !may_bind(claim, volume))
+            continue;
+        json_append_str(taken, kube_object_name(volume));
+        return 1;
+    }
     return r;
 }
 
 /* No provisioner serves a PVC that has a selector. A class of local disks may get its next volume only once
  * the old one is released, so there a missing volume is only a warning. */
-static int check_class(struct replace *replace, const cJSON *spec, const char *claim, struct error **err)
+static int check_free_volume(struct replace *replace, const cJSON *claim, bool lacks_class, cJSON *taken,
+                             struct error **err)
 {
-    const char *class = json_str(spec, "storageClassName");
-    CLEANUP_JSON cJSON *object = NULL;
-    int r = 0;
-    if (class && *class) {
-        CLEANUP_FREE char *path = kube_path(KUBE_CLASS, NULL, class, NULL);
-        r = ctl_get(replace->server, path, "the StorageClass", &object, NULL);
-    }
-    if (object && !has_selector(spec) &&
-        !str_equal(json_str(object, "provisioner"), "kubernetes.io/no-provisioner"))
-        return 0;
-    int is_free = has_free_volume(replace->server, spec, claim);
-    if (is_free == 0 && r == -ERROR_NOT_FOUND)
-        return error_set(err, ERROR_REFUSED,
-                         "there is no StorageClass %s, and no Available PersistentVolume of that class. "
-                         "Correct storageClassName in the claim template, or create one of them",
-                         class);
-    if (is_free <= 0 && has_selector(spec))
+    int is_free = take_free_volume(replace->server, claim, taken);
+    if (is_free == 0 && lacks_class)
+        return error_set(
+            err, ERROR_REFUSED,
+            "there is no StorageClass %s, and no Available PersistentVolume that suits the new PVC. "
+            "Correct storageClassName in the claim template, or create one of them",
+            *class_of(claim) ? class_of(claim) : "for the claim template");
+    if (is_free <= 0 && has_selector(json_get(claim, "spec")))
         return error_set(err, ERROR_REFUSED,
                          "the claim template has a selector, so the new PVC needs an Available "
                          "PersistentVolume that matches it. %s",
@@ -185,27 +203,42 @@ static int check_class(struct replace *replace, const cJSON *spec, const char *c
     return 0;
 }
 
-static int check_attributes_class(struct replace *replace, const cJSON *spec, struct error **err)
+/* --- the classes ---------------------------------------------------------------------------------------- */
+
+static int check_attributes_class(struct replace *replace, const cJSON *spec, const cJSON *class,
+                                  struct error **err)
 {
     const char *name = json_str(spec, "volumeAttributesClassName");
-    CLEANUP_JSON cJSON *class = NULL;
+    CLEANUP_JSON cJSON *attributes = NULL;
     int r = name && *name
-                ? get_any(replace, "storage.k8s.io", "VolumeAttributesClass", NULL, name, &class, NULL)
+                ? get_any(replace, "storage.k8s.io", "VolumeAttributesClass", NULL, name, &attributes, NULL)
                 : 0;
     if (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED)
         return error_set(
             err, ERROR_REFUSED,
             "the new PVC would never get a volume: there is no VolumeAttributesClass %s. Create it first",
             name);
+    if (is_other_driver(json_str(attributes, "driverName"), class))
+        return error_set(err, ERROR_REFUSED,
+                         "the new PVC would never get a volume: the VolumeAttributesClass %s is for the "
+                         "driver %s. Choose a StorageClass of that driver",
+                         name, json_str(attributes, "driverName"));
     if (r < 0)
         replace_say(replace, "  warning  you may not check that the VolumeAttributesClass %s exists", name);
     return 0;
 }
 
-int replace_check_binding(struct replace *replace, const char *claim, const cJSON *spec, struct error **err)
+int replace_check_binding(struct replace *replace, const cJSON *claim, cJSON *taken, struct error **err)
 {
-    int r = check_source(replace, spec, err);
+    const cJSON *spec = json_get(claim, "spec");
+    CLEANUP_JSON cJSON *class = NULL;
+    CLEANUP_FREE char *path = *class_of(claim) ? kube_path(KUBE_CLASS, NULL, class_of(claim), NULL) : NULL;
+    bool lacks_class =
+        !path || ctl_get(replace->server, path, "the StorageClass", &class, NULL) == -ERROR_NOT_FOUND;
+    int r = check_source(replace, spec, class, err);
     if (r == 0)
-        r = check_attributes_class(replace, spec, err);
-    return r < 0 ? r : check_class(replace, spec, claim, err);
+        r = check_attributes_class(replace, spec, class, err);
+    bool is_provisioned = class && !has_selector(spec) &&
+                          !str_equal(json_str(class, "provisioner"), "kubernetes.io/no-provisioner");
+    return r < 0 || is_provisioned ? r : check_free_volume(replace, claim, lacks_class, taken, err);
 }

@@ -47,8 +47,9 @@ const cJSON *replace_pod_to_evict(const struct replace *replace);
 enum kube_resource replace_core_resource(const char *kind, const char *plural);
 
 /* binding.c */
-/* Refuses a new PVC with this name and spec if it would never get a volume, and says if that is not empty. */
-int replace_check_binding(struct replace *replace, const char *claim, const cJSON *spec, struct error **err);
+/* Refuses a new PVC that would never get a volume, and says if that may not be empty. taken is an array of
+ * the PersistentVolumes that the pod's other PVCs count on. */
+int replace_check_binding(struct replace *replace, const cJSON *claim, cJSON *taken, struct error **err);
 
 /* preview.c */
 void replace_say(struct replace *replace, const char *format, ...) __attribute__((format(printf, 2, 3)));

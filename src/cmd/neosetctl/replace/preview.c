@@ -64,7 +64,8 @@ static void say_deletion(struct replace *replace, const cJSON *claim)
 }
 
 /* The dry run has another name, because the old PVC still exists. */
-static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *claim, struct error **err)
+static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *claim, cJSON *taken,
+                           struct error **err)
 {
     CLEANUP_FREE char *name = xstrdup(kube_object_name(claim));
     CLEANUP_FREE char *other_name = xasprintf("%s-dry-run", name);
@@ -87,17 +88,19 @@ static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *cla
     CLEANUP_FREE char *gets = replacement_describe_claim(result);
     replace_say(replace, "  create   PVC %s (%s), by neoset-controller", name, gets);
     /* The old PVC shows the default class, if a quota keeps the dry run from showing it. */
-    cJSON *spec = json_get(created ? created : claim, "spec");
+    cJSON *checked = created ? created : claim;
     const char *class = json_path_str(old, "spec", "storageClassName", NULL);
     if (!created && class)
-        json_set_str(spec, "storageClassName", class);
-    return replace_check_binding(replace, name, spec, err);
+        json_set_str(json_get(checked, "spec"), "storageClassName", class);
+    json_set_str(json_get(checked, "metadata"), "name", name);
+    return replace_check_binding(replace, checked, taken, err);
 }
 
 static int check_claims(struct replace *replace, struct error **err)
 {
     struct intern *pool = intern_make();
     struct cached_set *set = cached_set_make(pool, replace->object);
+    CLEANUP_JSON cJSON *taken = json_new_array();
     int r = 0;
     const cJSON *template = NULL;
     cJSON_ArrayForEach (template, replace_templates(replace)) {
@@ -110,7 +113,7 @@ static int check_claims(struct replace *replace, struct error **err)
         say_deletion(replace, old);
         CLEANUP_JSON cJSON *claim = cached ? body_claim(set, cached, ordinal) : NULL;
         r = claim
-                ? check_new_claim(replace, old, claim, err)
+                ? check_new_claim(replace, old, claim, taken, err)
                 : error_set(err, ERROR_INVALID, "the claim template of %s is invalid", kube_object_name(old));
     }
     cached_set_free(set);
