@@ -80,7 +80,7 @@ static bool is_selected(const struct plan *plan, const struct slot *slot)
 
 const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
 {
-    if (is_selected(plan, slot))
+    if (plan->active && rollout_status_is_updating(&plan->stored, slot->ordinal))
         return "rollout";
     return plan->stored.current_was_available && had_pod_before(plan, slot) ? "repair" : "scale";
 }
