@@ -104,7 +104,9 @@ static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_
         return false;
     if (pod->deleting)
         return !plan_is_stuck(plan, slot);
-    return !pod->state && !plan_has_passed(plan, pod->created_us + wait_ready_limit_us(plan->spec, pod));
+    /* The back-off shows that its time is used up even if our clock is behind the API server's. */
+    return !pod->state && !plan_find_wait(plan, WAIT_RETRY, KUBE_POD, pod->name, 0, NULL) &&
+           !plan_has_passed(plan, pod->created_us + wait_ready_limit_us(plan->spec, pod));
 }
 
 void plan_count_retries(struct plan *plan)
