@@ -56,8 +56,12 @@ void plan_select_returned(struct plan *plan)
         const struct slot *slot = plan_find_slot(plan, next->scaled_away.items[i]);
         if (!slot || !slot_is_ours(slot))
             continue;
-        if (!slot_has_revision(slot, next->current_revision))
+        if (!slot_has_revision(slot, next->current_revision)) {
             ordinals_add(&next->selected, slot->ordinal);
+            /* It may have been scaled away before its afterUpdate. */
+            if (plan_has_hook(plan, HOOK_AFTER_UPDATE))
+                plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
+        }
         ordinals_remove(&next->scaled_away, slot->ordinal);
     }
 }
