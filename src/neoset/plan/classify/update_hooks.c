@@ -59,6 +59,13 @@ static void follow_replacement(struct plan *plan, const struct slot *slot, const
     }
 }
 
+/* A pod between two updates keeps its entry in the PodDisruptionBudget until its afterUpdate. Two such
+ * entries can exceed it, and then neither update could start. */
+static bool is_next_update_held(const struct plan *plan)
+{
+    return plan->spec->pause || (plan_budget(plan) && budget_is_exceeded(plan_budget(plan)));
+}
+
 static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -80,7 +87,7 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
     } else if (slot->settled && !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
                (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
                 plan_is_called_off(plan, slot) ||
-                (plan->spec->pause && plan_is_between_updates(plan, slot)))) {
+                (is_next_update_held(plan) && plan_is_between_updates(plan, slot)))) {
         plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);
     }
 }
