@@ -51,6 +51,10 @@ rules:
     # policy. PVCs are never deleted, but OwnerReferencesPermissionEnforcement lets only those who may delete an object
     # change its owners.
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    # To expand no PVC unless all fit. Without it, PVCs are expanded until the API server rejects one.
+    verbs: [list]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     # The one that updateStrategy.podDisruptionBudget names.

@@ -63,6 +63,7 @@ struct forecast_input {
     const cJSON *object;                    /* with the new spec, a UID and the live status */
     const cJSON *live;                      /* NULL: the object is new */
     const cJSON *pods, *claims, *revisions; /* arrays or NULL; they may hold those of other owners */
+    const cJSON *quotas;                    /* the ResourceQuotas, or NULL */
     const struct budget *budget;            /* that a NeoSet names; NULL: none, or unknown */
     bool has_defaults;                      /* `object` comes from the API server */
     int64_t wall_us;

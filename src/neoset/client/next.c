@@ -217,7 +217,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (pods->lacks_primary)
         return set_view_next_of_roles(set);
     if (set->volumes_grow)
-        return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m",
+        return xasprintf("kubectl wait neo/%s -n %s --for=condition=VolumesConverged --timeout=10m   (if the "
+                         "expansion has stalled, follow the message, and see the PVC's Events)",
                          set->name, set->namespace);
     return xasprintf("neosetctl history %s -n %s", set->name, set->namespace);
 }

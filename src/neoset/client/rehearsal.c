@@ -139,6 +139,7 @@ static void read_snapshot(struct rehearsal *rehearsal, const struct forecast_inp
                                          .can_dry_run = input->dry_run != NULL,
                                          .set = rehearsal->set,
                                          .observed = rehearsal->observed,
+                                         .quotas = input->quotas,
                                          .claim = find_claim,
                                          .open_step = no_open_step,
                                          .availability_in_doubt = nothing_in_doubt,

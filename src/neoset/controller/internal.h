@@ -18,6 +18,7 @@ enum { WATCHED_SETS, WATCHED_PODS, WATCHED_CLAIMS, WATCHED_REVISIONS, WATCHED_CO
 
 struct asked;
 struct budget_read;
+struct quota_list;
 
 struct watched {
     struct controller *controller;
@@ -90,6 +91,7 @@ struct set_state {
     unsigned orphans_tried; /* attempts to delete the prefetch pods of a deleted NeoSet */
     int64_t orphans_not_before_boot_us;
     struct budget_read *budget_read; /* in flight, or NULL */
+    struct quota_list *quotas;       /* or NULL */
     struct set_history *history;
     struct after_event *after;
     struct known_wait *waits;
@@ -177,6 +179,13 @@ void follow_budget(struct controller *controller, struct set_group *group,
 /* After a step on the PodDisruptionBudget, whatever was read or requested before it is out of date. */
 void follow_budget_write(struct set_group *group);
 void follow_forget_budget_read(struct set_state *state);
+
+/* quotas.c */
+void follow_quotas(struct controller *controller, struct set_group *group,
+                   const struct neoset_decision *decision);
+void follow_show_quotas(const struct set_state *state, struct neoset_snapshot *snapshot);
+/* Also after an expansion, which uses up quota. */
+void follow_forget_quotas(struct set_state *state);
 
 /* waits.c */
 /* Stops the clocks of the NeoSet's waits until its next reconcile, because the controller cannot observe or

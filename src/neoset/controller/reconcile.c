@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/controller/internal.h"
 
+#include "neoset/model/observed/waits.h"
+
 #include "kube/object.h"
 
 #include <utlist.h>
@@ -156,6 +158,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     CLEANUP_FREE char *parked =
         gateway_parked_text(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     snapshot.parked = parked;
+    follow_show_quotas(controller_state_of(group), &snapshot);
     snapshot.same_selector = cache_find_same_selector(controller->store, group);
     snapshot.journal_went_back = manager_journal_went_back(controller->manager);
     snapshot.journal_is_full = journal_health(controller->journal) == JOURNAL_FULL;
@@ -236,6 +239,13 @@ static bool is_settled_phase(const char *phase)
     return str_equal(phase, "Paused") || str_equal(phase, "Failed");
 }
 
+/* A stalled expansion keeps its wait open, but only the storage driver can end it. */
+static bool has_waits(const struct neoset_decision *decision)
+{
+    return decision->wait_count > 1 ||
+           (decision->wait_count == 1 && !str_equal(decision->waits[0].action, WAIT_DRIVER));
+}
+
 /* Records whether the NeoSet has no work and no wait left, for --once. */
 static void note_idle(struct controller *controller, struct set_group *group,
                       const struct neoset_decision *decision, size_t step_count)
@@ -248,9 +258,9 @@ static void note_idle(struct controller *controller, struct set_group *group,
     str_replace(&state->phase, phase);
     str_replace(&state->message, json_str(decision->status, "message"));
     state->quiet = step_count == 0 && !decision->status_patch && !decision->dry_run_pod &&
-                   !decision->read_budget && decision->admission.kind == ADMISSION_NO_CHECK &&
-                   decision->wait_count == 0 && decision->requeue_boot_us == INT64_MAX &&
-                   (is_converged || is_settled_phase(phase));
+                   !decision->read_budget && !decision->read_quotas &&
+                   decision->admission.kind == ADMISSION_NO_CHECK && !has_waits(decision) &&
+                   decision->requeue_boot_us == INT64_MAX && (is_converged || is_settled_phase(phase));
     manager_check_once(controller->manager);
 }
 
@@ -330,6 +340,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
     follow_admission(controller, group, &decision);
     follow_reads(controller, group, &decision);
     follow_budget(controller, group, &decision);
+    follow_quotas(controller, group, &decision);
     if (decision.requeue_boot_us != INT64_MAX)
         loop_wake_at(controller->loop, group->key, decision.requeue_boot_us);
     note_idle(controller, group, &decision, step_count);
@@ -382,6 +393,8 @@ static void take_outcome_object(struct controller *controller, struct set_group 
                                 const struct step_outcome *outcome)
 {
     const struct kube_ref *target = &outcome->target;
+    if (outcome->step_kind == STEP_GROW_CLAIM && outcome->kind != JOURNAL_REJECTED && group && group->state)
+        follow_forget_quotas(group->state);
     if (target->resource == KUBE_BUDGET) {
         if (group)
             follow_budget_write(group);
@@ -427,6 +440,7 @@ void set_state_free(struct set_state *state)
     follow_forget_events(state);
     follow_forget_waits(state);
     follow_forget_budget_read(state);
+    follow_forget_quotas(state);
     history_free(state->history);
     free(state->set_uid);
     free(state->status_sent);

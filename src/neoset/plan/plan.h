@@ -57,6 +57,8 @@ struct neoset_snapshot {
     size_t orphan_count;
     const struct cached_revision *const *lost; /* recently deleted revisions; an entry may be NULL */
     size_t lost_count;
+    const cJSON *quotas;   /* the namespace's ResourceQuotas; NULL if they are not known */
+    bool quotas_are_stale; /* they must be listed before PVCs are expanded */
 
     /* Lookups in the NeoSet's namespace. Each returns NULL or false if there is no such thing. */
     const struct cached_claim *(*claim)(void *context, const char *name);
@@ -121,6 +123,7 @@ struct neoset_decision {
     struct admission_check admission; /* for neoset_note_admission() */
     bool read_set;                    /* get the NeoSet, then reconcile with set_was_read */
     bool read_budget;                 /* get the PodDisruptionBudget, for neoset_note_budget() */
+    bool read_quotas;                 /* list the ResourceQuotas, then reconcile with them */
     char *read_revision;              /* get this revision, for neoset_note_lookup(); or NULL */
     bool retention_settled;           /* for neoset_note_retention() */
     int64_t requeue_boot_us;          /* reconcile at this time even if nothing changes; INT64_MAX: no need */

@@ -153,5 +153,17 @@ is "and is named" "held: db-0 is on the lost node kubesim-node-0; then restart: 
 is "with room, only its own pod waits" "*db-1 restart|- db-0 held|" "$(rows 'v2 | strategy.maxUnavailable = 2')"
 is "--fail-on counts what follows when the node is back" 4 "$(code v2 --fail-on restart)"
 
+claims=/api/v1/namespaces/default/persistentvolumeclaims
+for claim in data-large-{0,1,2}; do
+    write POST json $claims '{"metadata": {"name": "'"$claim"'", "labels": {"app": "db"}},
+        "spec": {"storageClassName": "std", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}'
+    write PATCH merge-patch+json "$claims/$claim/status" '{"status": {"phase": "Bound", "capacity": {"storage": "1Gi"}}}'
+done
+write POST json /api/v1/namespaces/default/resourcequotas '{"metadata": {"name": "disk"}, "spec": {"hard": {"requests.storage": "7Gi"}}}'
+write PATCH merge-patch+json /api/v1/namespaces/default/resourcequotas/disk/status \
+    '{"status": {"hard": {"requests.storage": "7Gi"}, "used": {"requests.storage": "5Gi"}}}'
+is "a quota with room for some PVCs" "*|refused ResourceQuota disk has * need 3Gi more*" \
+    "$(rows '.metadata.name = "large" | .spec.volumeClaimTemplates[0].spec.resources.requests.storage = "2Gi"' '\(.action) \(.why)')"
+
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The table of cases (tests/volume/cases, see its README) through volume_decide. */
+ * The table of cases (tests/volume/cases, see its README) through volume_decide, a NeoSet's planner and the
+ * survey of a GitLabCore. */
+#include "base/json_make.h"
+#include "neoset/client/forecast.h"
+#include "release/plan/volumes.h"
 #include "volume/decide/decide.h"
+#include "volume/expansion.h"
 #include "whole_file.h"
 
 #include <dirent.h>
@@ -60,17 +65,22 @@ static const cJSON *null_is_none(const cJSON *node)
     return cJSON_IsNull(node) ? NULL : node;
 }
 
+static cJSON *make_claims(const cJSON *test)
+{
+    cJSON *claims = json_copy(member(test, "claims")), *claim;
+    cJSON_ArrayForEach (claim, claims)
+        if (!json_path(claim, "metadata", "labels", NULL))
+            json_add_item(json_get(claim, "metadata"), "labels",
+                          json_copy(json_path(fixture, "spec", "selector", "matchLabels", NULL)));
+    return claims;
+}
+
 static void decide(const cJSON *test, struct volume_decision *ret)
 {
     const cJSON *live_own = null_is_none(member(test, "live"));
     CLEANUP_JSON cJSON *desired = make_set(test, member(test, "declared"), NULL);
     CLEANUP_JSON cJSON *live = live_own ? make_set(test, live_own, member(test, "liveStatus")) : NULL;
-    CLEANUP_JSON cJSON *claims = json_copy(member(test, "claims"));
-    cJSON *claim;
-    cJSON_ArrayForEach (claim, claims)
-        if (!json_path(claim, "metadata", "labels", NULL))
-            json_add_item(json_get(claim, "metadata"), "labels",
-                          json_copy(json_path(fixture, "spec", "selector", "matchLabels", NULL)));
+    CLEANUP_JSON cJSON *claims = make_claims(test);
     CLEANUP_FREE char *before = json_print(claims);
     volume_decide(&(struct volume_input){.desired = desired,
                                          .live = live,
@@ -147,6 +157,116 @@ static size_t check_exit(const cJSON *expect, const struct volume_decision *deci
     return differs != explained;
 }
 
+/* --- a NeoSet and a GitLabCore --- */
+
+/* As the API server lists them. */
+static cJSON *listed_claims(const cJSON *test)
+{
+    CLEANUP_JSON cJSON *all = make_claims(test);
+    cJSON *claims = json_new_array(), *claim;
+    cJSON_ArrayForEach (claim, all) {
+        const char *namespace = kube_object_namespace(claim);
+        if (namespace && !str_equal(namespace, json_str(fixture, "namespace")))
+            continue;
+        json_set_str(json_get(claim, "metadata"), "namespace", json_str(fixture, "namespace"));
+        json_set_str(json_get(claim, "metadata"), "uid", kube_object_name(claim));
+        json_set_str(json_get(claim, "metadata"), "resourceVersion", "1");
+        json_append_item(claims, json_copy(claim));
+    }
+    return claims;
+}
+
+/* The API server expands a PVC only if its class allows that. */
+static bool dry_run(void *test, const struct unjournaled_request *request, kube_done *done, void *context)
+{
+    const char *class = volume_class_of(kube_object_find(member(test, "claims"), request->name));
+    const cJSON *classes = null_is_none(member(test, "classes"));
+    bool is_allowed =
+        !classes || json_bool_or(kube_object_find(classes, class), "allowVolumeExpansion", false);
+    done(context, &(struct kube_answer){.outcome = is_allowed ? KUBE_OK : KUBE_REFUSED, .summary = "403"});
+    return true;
+}
+
+static void forecast_as_neoset(const cJSON *test, struct forecast *ret)
+{
+    CLEANUP_JSON cJSON *accepted = json_new_object(), *claims = listed_claims(test);
+    const cJSON *template;
+    cJSON_ArrayForEach (template, json_get(member(test, "live"), "volumeClaimTemplates"))
+        if (kube_object_name(template) && growth_request(template))
+            json_set_str(accepted, kube_object_name(template), growth_request(template));
+    CLEANUP_JSON cJSON *status = json_make("{acceptedStorage: %p}", STEAL(accepted));
+    CLEANUP_JSON cJSON *set = make_set(test, member(test, "declared"), status);
+    json_set_str(json_get(set, "metadata"), "uid", "set");
+    json_set_str(json_get(set, "metadata"), "resourceVersion", "1");
+    forecast_neoset_volumes(
+        &(struct forecast_input){
+            .object = set, .claims = claims, .dry_run = dry_run, .context = (void *)test},
+        ret);
+}
+
+static bool names(const struct volume_items *items, const char *name)
+{
+    for (size_t i = 0; i < items->count; i++)
+        if (str_equal(items->items[i].name, name))
+            return true;
+    return false;
+}
+
+static bool neoset_agrees(const struct forecast *forecast, const struct volume_decision *decision)
+{
+    size_t expanded = 0, refused = 0, foreign = 0;
+    for (size_t i = 0; i < forecast->count; i++) {
+        const struct forecast_row *row = &forecast->rows[i];
+        bool is_expanded = row->action == FORECAST_GROW;
+        expanded += is_expanded;
+        refused += !is_expanded;
+        if (decision->refused.count == 0)
+            foreign += !names(&decision->claims, row->target) && !names(&decision->lagging, row->target);
+        else if (decision->outcome != VOLUME_SHRINK)
+            foreign += is_expanded == names(&decision->refused, row->target);
+    }
+    if (decision->outcome == VOLUME_BAD_INPUT)
+        return expanded == 0;
+    if (decision->refused.count > 0)
+        return refused > 0 && foreign == 0;
+    return refused == 0 && foreign == 0 && expanded == decision->claims.count + decision->lagging.count;
+}
+
+static size_t check_neoset(const cJSON *test, const struct volume_decision *decision)
+{
+    const char *difference = json_path_str(test, "expect", "neoset", NULL);
+    if (decision->outcome == VOLUME_TEMPLATE_CHANGED || !cJSON_IsString(member(test, "namespace")) ||
+        member(test, "others")->child || member(test, "pods")->child)
+        return difference != NULL;
+    CLEANUP_FORECAST struct forecast forecast = {0};
+    forecast_as_neoset(test, &forecast);
+    if (neoset_agrees(&forecast, decision) == !difference)
+        return 0;
+    print_error("  a NeoSet %s\n", difference ? "does not differ" : "differs");
+    for (size_t i = 0; i < forecast.count; i++)
+        print_error("    %s %s: %s\n", forecast_action_text(forecast.rows[i].action), forecast.rows[i].target,
+                    forecast.rows[i].why);
+    return 1;
+}
+
+/* A GitLabCore resizes with volume_decide. Its status must miss no PVC that is too small, and invent none. */
+static size_t check_gitlabcore(const cJSON *test, const struct volume_decision *decision)
+{
+    if (decision->refused.count > 0 || decision->skipped.count > 0 || member(test, "others")->child ||
+        json_path(test, "expect", "difference", NULL))
+        return 0;
+    CLEANUP_JSON cJSON *set = make_set(test, member(test, "declared"), NULL), *claims = listed_claims(test);
+    CLEANUP_OBJECT_SET struct object_set *plan = object_set_make();
+    object_set_add(plan, release_object_make(KUBE_STATEFULSET, ROLE_PLAIN, set, false));
+    CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
+    volume_survey_add(&survey, plan, plan->items[0], claims);
+    bool differs = (survey.too_small != NULL) != (decision->claims.count + decision->lagging.count > 0);
+    if (differs)
+        print_error("  a GitLabCore differs: %s\n",
+                    survey.too_small ? survey.too_small : "no PVC is too small");
+    return differs;
+}
+
 static size_t check(const cJSON *test)
 {
     const cJSON *expect = json_get(test, "expect");
@@ -165,6 +285,7 @@ static size_t check(const cJSON *test)
     wrong += check_items("protected", json_get(expect, "protected"), &decision.unprotected);
     wrong += check_text(json_get(expect, "says"), &decision);
     wrong += check_exit(expect, &decision);
+    wrong += check_neoset(test, &decision) + check_gitlabcore(test, &decision);
     wrong += decision.recreate != (decision.outcome == VOLUME_GROW);
     wrong += json_bool_or(expect, "recoverable", false) != decision.recoverable;
     if (wrong) {
@@ -197,9 +318,9 @@ static size_t check_members(const cJSON *test)
     static const char *const keys[] = {"name",   "note",       "namespace", "set",    "spec",
                                        "live",   "liveStatus", "declared",  "claims", "classes",
                                        "others", "pods",       "expect",    NULL};
-    static const char *const expected[] = {"outcome",     "items",   "grown",     "lagging",
-                                           "terminating", "says",    "exit",      "difference",
-                                           "recoverable", "skipped", "protected", NULL};
+    static const char *const expected[] = {"outcome",   "items",  "grown",      "lagging",     "terminating",
+                                           "says",      "exit",   "difference", "recoverable", "skipped",
+                                           "protected", "neoset", NULL};
     size_t wrong = !json_str(test, "name") || !json_get(json_get(test, "expect"), "items") ||
                    !json_get(json_get(test, "expect"), "exit");
     const cJSON *part;

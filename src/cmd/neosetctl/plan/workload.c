@@ -110,6 +110,24 @@ static struct budget *read_budget(struct workload *workload)
     return object ? budget_make(name, object, 0, NULL, 0) : NULL;
 }
 
+/* NULL if they cannot be listed, or if the deployment itself changes one. */
+static const cJSON *read_quotas(struct workload *workload)
+{
+    const char *namespace = workload->item->namespace;
+    for (size_t i = 0; i < workload->apply->count; i++) {
+        const struct apply_item *item = &workload->apply->items[i];
+        if (item->resource == KUBE_QUOTA && item->result == APPLY_CHANGED &&
+            str_equal(item->namespace, namespace))
+            return NULL;
+    }
+    CLEANUP_FREE char *key = xasprintf("%s/%s", namespace, kube_resource_id(KUBE_QUOTA));
+    cJSON *items = json_get(workload->shared->lists, key);
+    if (!items &&
+        ctl_list(workload->server, KUBE_QUOTA, namespace, NULL, "ResourceQuotas", &items, NULL) == 0)
+        json_add_item(workload->shared->lists, key, items);
+    return items;
+}
+
 /* --- dry runs ------------------------------------------------------------------------------------------- */
 
 static bool awaits_prerequisite(const struct workload *workload, const struct unjournaled_request *request,
@@ -436,6 +454,7 @@ static void add_rows(struct workload *workload)
     } else {
         if (cJSON_GetArraySize(json_path(input->object, "spec", "volumeClaimTemplates", NULL)) > 0) {
             input->claims = list_once(workload, KUBE_CLAIM);
+            input->quotas = read_quotas(workload);
             forecast_neoset_volumes(input, forecast);
         }
         struct budget *budget = read_budget(workload);

@@ -113,6 +113,7 @@ struct cached_set {
     char *first_image;        /* the first container's, redacted; or "" */
     struct claim_template *claim_templates;
     size_t claim_template_count;
+    char *unmounted;    /* template_unmounted_warning() */
     char *primary;      /* updateStrategy.primary.selector as compact JSON; NULL if unset or invalid */
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */

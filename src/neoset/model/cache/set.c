@@ -5,6 +5,7 @@
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/defaults.h"
 #include "neoset/model/rules/selector.h"
+#include "neoset/model/rules/template.h"
 
 /* --- spec ----------------------------------------------------------------------------------------------- */
 
@@ -103,6 +104,7 @@ static void read_claim_templates(struct cached_set *cached, const cJSON *spec)
         if (cached->claim_template_count < count)
             cached->claim_templates[cached->claim_template_count++] = read_claim_template(name, template);
     }
+    cached->unmounted = template_unmounted_warning(spec);
 }
 
 /* A pod's name is also its hostname and a label value, so it is limited to 63 characters. */
@@ -324,6 +326,7 @@ void cached_set_free(struct cached_set *cached)
         free(cached->claim_templates[i].size);
     }
     free(cached->claim_templates);
+    free(cached->unmounted);
     for (size_t i = 0; i < HOOK_KIND_COUNT; i++) {
         free(cached->hooks[i].template_text);
         free(cached->hooks[i].digest);

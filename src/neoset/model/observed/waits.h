@@ -11,6 +11,7 @@
 #define WAIT_PREFETCH "prefetch"        /* a prefetch pod pulls its images */
 #define WAIT_RESIZE "resize-pod"        /* the kubelet applies new CPU or memory values */
 #define WAIT_EXPANSION "grow"           /* the storage driver responds to the first PVC expansion */
+#define WAIT_DRIVER "storage-driver"    /* it finishes the expansions */
 #define WAIT_RETRY "retry"              /* the back-off before a failed pod is recreated */
 #define WAIT_RETRIES_USED "retried-out" /* open while an earlier leader has used up the recreations */
 #define WAIT_HOOK "hook"                /* a hook pod runs */

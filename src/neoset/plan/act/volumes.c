@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Expands the PVCs that request less than their claim template, also those of ordinals that were scaled away.
+ * Expands the PVCs that are smaller than their claim template, also those of ordinals that were scaled away.
  * src/volume/decide says which ones, and what prevents it. One PVC of each template goes first, so that an
  * impossible size affects one volume. An unmet request follows a lowered template. A template below the size
  * of an existing volume is refused, unless newVolumesMayBeSmaller is set. */
 #include "neoset/plan/act/act.h"
 
-#include "volume/decide/decide.h"
+#include "volume/decide/quota.h"
 
 #define FIRST_RESPONSE_US (30 * US_PER_S)
+#define QUOTA_POLL_US (15 * US_PER_S)
 enum { MESSAGE_MAX = 1000 };
 
 /* The PVCs of one template. */
@@ -28,6 +29,7 @@ struct volumes {
     size_t done;                          /* that are as large as their template says */
     const struct cached_claim *too_small; /* the first by name whose request must change */
     const struct cached_claim *waiting;   /* the first by name that is still expanding */
+    const struct cached_claim *at_driver; /* the same, whose volume the driver has not expanded yet */
     const struct cached_claim *retried;   /* the first by name whose expansion the driver retries */
     const struct cached_claim *excessive; /* the first by name whose unmet request cannot be lowered */
     const struct claims *shrunk;          /* a template that was lowered below one of its volumes */
@@ -83,6 +85,13 @@ static const char *provided_size(const struct cached_claim *claim)
     return is_met ? claim->request : claim->capacity;
 }
 
+/* The request is below the template's size, but the volume is not. */
+static bool is_large_anyway(const struct cached_claim *claim, const struct claim_template *template)
+{
+    return quantity_compare(&claim->request_value, &template->size_value) < 0 &&
+           str_equal(claim->phase, "Bound") && compare_sizes(claim->capacity, template->size) >= 0;
+}
+
 /* The API server allows a lower request only above the capacity. */
 static bool needs_lowering(const struct cached_claim *claim, const struct claim_template *template)
 {
@@ -101,6 +110,10 @@ static void observe_claim(struct volumes *volumes, const struct cached_claim *cl
     if (bound &&
         (!claims->largest || compare_sizes(provided_size(claim), provided_size(claims->largest)) > 0))
         claims->largest = claim;
+    if (is_large_anyway(claim, claims->template)) {
+        volumes->done++;
+        return;
+    }
     if (quantity_compare(&claim->request_value, &claims->template->size_value) < 0) {
         volumes->too_small = first_by_name(volumes->too_small, claim);
         return;
@@ -120,6 +133,8 @@ static void observe_claim(struct volumes *volumes, const struct cached_claim *cl
         volumes->retried = first_by_name(volumes->retried, claim);
     }
     claims->driver_responded = claims->driver_responded || (bound && growth_is_answered(claim->growth));
+    if (bound && claim->growth != GROWTH_INFEASIBLE && !growth_is_provided((enum growth)claim->growth))
+        volumes->at_driver = first_by_name(volumes->at_driver, claim);
     if (claim->growth == GROWTH_INFEASIBLE)
         claims->infeasible = claim;
     else if (has_requested_size(volumes->plan, claim, ordinal))
@@ -194,8 +209,11 @@ static cJSON *claim_json(const struct cached_claim *claim)
     if (claim->request)
         json_add_str(json_add_object(json_add_object(spec, "resources"), "requests"), "storage",
                      claim->request);
+    cJSON *status = json_add_object(object, "status");
     if (claim->phase)
-        json_add_str(json_add_object(object, "status"), "phase", claim->phase);
+        json_add_str(status, "phase", claim->phase);
+    if (claim->capacity)
+        json_add_str(json_add_object(status, "capacity"), "storage", claim->capacity);
     return object;
 }
 
@@ -287,11 +305,28 @@ static bool has_open_step(const struct plan *plan, const char *claim)
     return plan->snapshot->open_step(plan->snapshot->context, KUBE_CLAIM, claim, &open);
 }
 
-static void expand_claims(struct volumes *volumes, const struct volume_items *items)
+/* The API server checks one PVC at a time, and an expansion cannot be undone. So none is expanded unless all
+ * fit. The caller frees *ret_shortage. */
+static bool fits_quotas(struct plan *plan, const struct volume_items *items, char **ret_shortage)
+{
+    /* An open step has passed this check, and the quotas may count it already. */
+    for (size_t i = 0; i < items->count; i++)
+        if (has_open_step(plan, items->items[i].name))
+            return true;
+    if (items->count < 2)
+        return true;
+    plan->out->read_quotas = plan->snapshot->quotas_are_stale;
+    *ret_shortage = quota_shortage(plan->snapshot->quotas, items);
+    if (*ret_shortage)
+        plan_requeue_at(plan, plan->snapshot->boot_us + QUOTA_POLL_US);
+    return !*ret_shortage && !plan->snapshot->quotas_are_stale;
+}
+
+static void expand_claims(struct volumes *volumes, const struct volume_items *items, bool fits)
 {
     struct plan *plan = volumes->plan;
     bool waits = waits_for_driver(volumes);
-    for (size_t i = 0; i < items->count; i++) {
+    for (size_t i = 0; fits && i < items->count; i++) {
         const struct volume_item *item = &items->items[i];
         int ordinal = -1;
         struct claims *claims = claims_of(volumes, item->name, &ordinal);
@@ -396,6 +431,48 @@ static char *expansion_state(const struct cached_claim *claim)
     return growth_describe((enum growth)claim->growth, claim->resize_error);
 }
 
+/* Some drivers report errors only in Events, and some expand no volume that is in use. */
+static bool has_stalled(const struct volumes *volumes)
+{
+    struct plan *plan = volumes->plan;
+    struct neoset_wait_view view;
+    if (volumes->at_driver)
+        return plan_await(plan, WAIT_DRIVER, GROWTH_STALLED_US,
+                          "until the storage driver has expanded the volumes");
+    if (plan_find_wait(plan, WAIT_DRIVER, KUBE_NEOSET, plan->set->name, GROWTH_STALLED_US, &view))
+        plan_end_wait(plan, WAIT_DRIVER, KUBE_NEOSET, plan->set->name);
+    return false;
+}
+
+static void report_stall(const struct volumes *volumes, const char *progress)
+{
+    struct plan *plan = volumes->plan;
+    const struct cached_claim *claim = volumes->retried ? volumes->retried : volumes->at_driver;
+    CLEANUP_FREE char *state = growth_describe_stalled(
+        (enum growth)claim->growth, claim->resize_error,
+        plan->spec->delete_claims_scaled
+            ? "set whenScaled to Retain, because a scale-down now deletes the PVCs, and only then scale to 0"
+            : "scale to 0 until VolumesConverged is True");
+    /* Without the driver's message, which may differ in each attempt. */
+    plan_event(
+        plan, -1, true, "VolumeExpansionStalled", NULL,
+        "The storage driver has not expanded %s within two minutes: see the condition VolumesConverged, and "
+        "`kubectl describe pvc %s -n %s`.",
+        claim->name, claim->name, plan->set->namespace);
+    set_condition(plan, volumes->too_small && !volumes->retried ? "Growing" : "Resizing", MESSAGE_CREATING,
+                  xasprintf("%s; %s: %s", progress, claim->name, state));
+}
+
+static void report_shortage(const struct volumes *volumes, const struct volume_item *first,
+                            const char *shortage)
+{
+    struct plan *plan = volumes->plan;
+    set_condition(
+        plan, "Refused", MESSAGE_BLOCKED,
+        xasprintf("%s. No PVC is expanded until all fit: raise the quota, or lower the request", shortage));
+    set_refused_claim(plan, plan->snapshot->claim(plan->snapshot->context, first->name));
+}
+
 static void report_shrink(struct plan *plan, const struct claims *claims)
 {
     const struct claim_template *template = claims->template;
@@ -415,7 +492,8 @@ static const char *unverified_text(const struct cached_claim *claim, const struc
         return claim && quantity_compare(&claim->request_value, &template->size_value) > 0
                    ? "is not Bound, so its request cannot be lowered: delete it to have it recreated"
                    : "is not Bound";
-    if (quantity_compare(&claim->request_value, &template->size_value) < 0)
+    if (quantity_compare(&claim->request_value, &template->size_value) < 0 &&
+        !is_large_anyway(claim, template))
         return "is too small, but is terminating or may belong to another workload";
     return NULL;
 }
@@ -444,7 +522,7 @@ static void report_idle(const struct volumes *volumes, const char *progress)
             : xstrdup(progress));
 }
 
-static void report_progress(struct volumes *volumes)
+static void report_progress(struct volumes *volumes, bool is_stalled)
 {
     struct plan *plan = volumes->plan;
     const struct cached_claim *infeasible = first_infeasible(volumes);
@@ -463,6 +541,8 @@ static void report_progress(struct volumes *volumes)
                       xasprintf("%s; the API server rejected the expansion of %s: %s", progress,
                                 volumes->too_small->name, refusal_of(volumes)->message));
         set_refused_claim(plan, volumes->too_small);
+    } else if (is_stalled) {
+        report_stall(volumes, progress);
     } else if (volumes->too_small && !volumes->retried) {
         /* The others may be held back for the PVC that went first, so that one is named. */
         CLEANUP_FREE char *state = volumes->waiting ? expansion_state(volumes->waiting) : NULL;
@@ -506,6 +586,8 @@ void plan_volumes(struct plan *plan)
     const struct cached_set *set = plan->set;
     if (set->claim_template_count == 0 || set->waits_for_pods)
         return;
+    if (set->unmounted && set->observed_generation != set->generation)
+        plan_event(plan, -1, true, "ClaimTemplateNotMounted", NULL, "%s", set->unmounted);
     CLEANUP_FREE struct claims *of = xcalloc(set->claim_template_count, sizeof(*of));
     struct volumes volumes = {.plan = plan, .of = of};
     for (size_t i = 0; i < set->claim_template_count; i++)
@@ -517,13 +599,17 @@ void plan_volumes(struct plan *plan)
     CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
     if (volumes.too_small)
         decide(plan, &decision);
-    expand_claims(&volumes, &decision.claims);
+    CLEANUP_FREE char *shortage = NULL;
+    expand_claims(&volumes, &decision.claims, fits_quotas(plan, &decision.claims, &shortage));
+    bool is_stalled = has_stalled(&volumes);
     if (volumes.shrunk)
         report_shrink(plan, volumes.shrunk);
     else if (decision.refused.count > 0)
         set_condition(plan, reason_of(decision.outcome), MESSAGE_BLOCKED, volume_decision_words(&decision));
+    else if (shortage && !first_infeasible(&volumes))
+        report_shortage(&volumes, &decision.claims.items[0], shortage);
     else if (!report_unmounted(plan))
-        report_progress(&volumes);
+        report_progress(&volumes, is_stalled);
     if (!volumes.shrunk && decision.refused.count > 0)
         set_refused_claim(plan,
                           plan->snapshot->claim(plan->snapshot->context, decision.refused.items[0].name));
