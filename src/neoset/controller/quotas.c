@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Lists the namespace's ResourceQuotas before a NeoSet expands several PVCs. If the list fails, as under a
- * role without that permission, the quotas count as unknown and the API server checks each PVC alone. */
+ * Lists the namespace's ResourceQuotas before a NeoSet expands several PVCs. Under a role without that
+ * permission, the quotas count as unknown and the API server checks each PVC alone. After any other failure,
+ * the expansion waits for another list. */
 #include "neoset/controller/internal.h"
 
 #include "kube/list.h"
 
 #define LIST_TIMEOUT_US (10 * US_PER_S)
 #define TRUSTED_US (10 * US_PER_S)
+#define RETRY_US (5 * US_PER_S)
 
 struct quota_list {
     struct controller *controller;
@@ -15,6 +17,7 @@ struct quota_list {
     struct kube_list *call;
     cJSON *items;
     int64_t stale_boot_us;
+    int64_t again_boot_us; /* after a list that failed */
 };
 
 void follow_forget_quotas(struct set_state *state)
@@ -30,11 +33,14 @@ void follow_forget_quotas(struct set_state *state)
 static void listed(void *context, cJSON *items, const struct kube_answer *response)
 {
     struct quota_list *list = context;
-    (void)response;
+    int64_t now_us = env_boot_us(list->controller->env);
     list->call = NULL;
     json_delete(list->items);
     list->items = items;
-    list->stale_boot_us = env_boot_us(list->controller->env) + TRUSTED_US;
+    if (items || response->http == 403)
+        list->stale_boot_us = now_us + TRUSTED_US;
+    else
+        list->again_boot_us = now_us + RETRY_US;
     loop_wake(list->controller->loop, list->group->key);
 }
 
@@ -47,6 +53,10 @@ void follow_quotas(struct controller *controller, struct set_group *group,
     if (!state->quotas) {
         state->quotas = xcalloc(1, sizeof(*state->quotas));
         *state->quotas = (struct quota_list){.controller = controller, .group = group};
+    }
+    if (env_boot_us(controller->env) < state->quotas->again_boot_us) {
+        loop_wake_at(controller->loop, group->key, state->quotas->again_boot_us);
+        return;
     }
     state->quotas->call = kube_list_start(controller->client, KUBE_QUOTA, group->namespace, NULL,
                                           LIST_TIMEOUT_US, listed, state->quotas);

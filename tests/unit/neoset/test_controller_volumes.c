@@ -84,6 +84,17 @@ static void no_pvc_is_expanded_until_the_quota_has_room_for_all(void **state)
     assert_nothing_is_open(scene);
 }
 
+static void a_list_of_quotas_that_fails_is_repeated_first(void **state)
+{
+    struct scene *scene = run_with_claims(state, MOUNT);
+    create_quota(scene);
+    fault(scene, "500,verb=list,resource=resourcequotas,times=8");
+    set_size(scene, "5Gi");
+    pass(scene, 120 * US_PER_S);
+    assert_int_equal(count_requests(scene, "1Gi"), 3);
+    assert_says(scene, "ResourceQuota disk has 8Gi");
+}
+
 static void without_the_permission_to_list_quotas_the_api_server_decides(void **state)
 {
     struct scene *scene = run_with_claims(state, MOUNT);
@@ -151,6 +162,7 @@ int main(void)
     use_memory_for_journals();
     const struct CMUnitTest tests[] = {
         scene_test(no_pvc_is_expanded_until_the_quota_has_room_for_all),
+        scene_test(a_list_of_quotas_that_fails_is_repeated_first),
         scene_test(without_the_permission_to_list_quotas_the_api_server_decides),
         scene_test(a_volume_that_has_the_new_size_is_left_alone),
         scene_test(an_expansion_that_does_not_end_is_called_stalled),
