@@ -231,7 +231,7 @@ struct object_set *resize_other_changes(const struct pass *pass, const struct re
         pass->scope != SCOPE_CONVERGE || !live || kube_object_is_deleting(live))
         return NULL;
     CLEANUP_JSON cJSON *tree = release_object_tree(statefulset);
-    recreate_put_sizes(tree, live);
+    recreate_hold_back(tree, live);
     struct object_set *others = object_set_make();
     object_set_add(others, release_object_make(KUBE_STATEFULSET, statefulset->role, tree, false));
     return others;

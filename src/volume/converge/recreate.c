@@ -70,6 +70,25 @@ void recreate_put_sizes(cJSON *set, const cJSON *declared)
     take_sizes(set, declared, false);
 }
 
+void recreate_hold_back(cJSON *set, const cJSON *live)
+{
+    cJSON *spec = json_get(set, "spec"), *policy = json_get(spec, "persistentVolumeClaimRetentionPolicy");
+    const cJSON *live_spec = json_get(live, "spec");
+    recreate_put_sizes(set, live);
+    int64_t replicas = json_int64_or(live_spec, "replicas", 1);
+    if (json_int64_or(spec, "replicas", 0) > replicas)
+        json_set_item(spec, "replicas", json_new_int64(replicas));
+    int64_t start = json_int64_or(json_get(live_spec, "ordinals"), "start", 0);
+    if (spec && json_int64_or(json_get(spec, "ordinals"), "start", 0) != start) {
+        json_remove(spec, "ordinals");
+        json_add_int64(json_add_object(spec, "ordinals"), "start", start);
+    }
+    if (str_equal(json_str(policy, "whenDeleted"), "Delete") &&
+        !str_equal(json_path_str(live_spec, "persistentVolumeClaimRetentionPolicy", "whenDeleted", NULL),
+                   "Delete"))
+        json_set_str(policy, "whenDeleted", "Retain");
+}
+
 void recreate_raise_sizes(cJSON *set, const cJSON *declared)
 {
     take_sizes(set, declared, true);

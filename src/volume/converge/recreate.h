@@ -11,6 +11,10 @@
 const char *recreate_size(const cJSON *template);
 /* Puts the sizes of declared's templates into set's templates of the same names. */
 void recreate_put_sizes(cJSON *set, const cJSON *declared);
+/* Takes out of a manifest what must wait until its resize has ended: the sizes; new members, whose PVCs would
+ * get the old size; and whenDeleted: Delete, which would give the PVCs an owner that is about to be deleted.
+ */
+void recreate_hold_back(cJSON *set, const cJSON *live);
 /* The same, but only sizes that are larger. */
 void recreate_raise_sizes(cJSON *set, const cJSON *declared);
 /* "data=2Gi,logs=1Gi" */

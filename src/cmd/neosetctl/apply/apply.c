@@ -283,13 +283,13 @@ static int write_rest(struct apply *apply, struct apply_item *item, struct error
 static int write_other_changes(struct apply *apply, struct apply_item *item, struct error **err)
 {
     CLEANUP_FREE char *path = kube_path(item->resource, item->namespace, item->name, NULL);
-    CLEANUP_JSON cJSON *live = NULL, *declared = json_copy(item->manifest->object);
+    CLEANUP_JSON cJSON *live = NULL, *declared = json_copy(json_get(item->manifest->object, "spec"));
     int r = ctl_get(apply->wanted->server, path, item->name, &live, err);
     if (r < 0)
         return r;
-    recreate_put_sizes(item->manifest->object, live);
+    recreate_hold_back(item->manifest->object, live);
     r = write_rest(apply, item, err);
-    recreate_put_sizes(item->manifest->object, declared);
+    json_set_item(item->manifest->object, "spec", STEAL(declared));
     /* The table lists only what is finished. */
     item->result = APPLY_GROWS;
     item->is_written = false;
