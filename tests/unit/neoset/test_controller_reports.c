@@ -358,7 +358,8 @@ static void a_rollout_that_rests_causes_nothing(void **state)
     EXPECT_ROWS("mysql-0 -; mysql-2 -; mysql-1 -", audit_export_failovers, whole_set, "to", "operation");
     EXPECT(postmortem(), "**Who:** No change to the primary was under way", "!During rollout");
     CLEANUP_FREE char *rollout = rows(audit_list, of_kind("rollout"), (const char *const[]){"id", NULL});
-    CLEANUP_FREE char *wanted = xasprintf("Updating %s; Deleted -", rollout);
+    CLEANUP_FREE char *repair = rows(audit_list, of_kind("repair"), (const char *const[]){"id", NULL});
+    CLEANUP_FREE char *wanted = xasprintf("Updating %s; Deleted %s", rollout, repair);
     EXPECT_ROWS(wanted, audit_export_outages, whole_set, "reason", "operation");
     EXPECT_ROWS("4 completed; 3 completed", audit_list, of_kind("scale"), "to", "outcome");
 }
