@@ -141,7 +141,7 @@ static const struct option_command commands[] = {
              "before anything is written. If interrupted, rerun the command to resume.\nA patch takes effect "
              "once the NeoSet has the pods. The plan says if it starts a rollout.\n--undo NAME turns any "
              "NeoSet into a StatefulSet with the same template, also without a restart. It needs neither "
-             "neoset-controller nor healthy pods, and refuses only an unfinished rollout or hook.\nIn the "
+             "neoset-controller nor healthy pods, but refuses an unfinished rollout or hook.\nIn the "
              "plan, `proven` lists the "
              "dry runs that passed, `quiet` says whether the pods are settled enough to orphan, and `kept` "
              "names the manifest backup.",

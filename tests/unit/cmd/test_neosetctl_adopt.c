@@ -174,12 +174,15 @@ static void an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller(
                 "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:8.1'}]}},"
                 "'updateStrategy':{'partition':2}}}");
     expect_run(stage, BACK, 2, "", "a rollout is unfinished: db-0 does not run the template");
+    assert_non_null(strstr(stage->run.errors, "`neosetctl undo`"));
     expect_run(stage, BACK_PLAN " -o yaml", 0, "mysql:8.1", NULL);
     stage_write(stage, "DELETE", PODS "/db-0", AT_ONCE);
     stage_write(stage, "DELETE", PODS "/db-1", AT_ONCE);
     stage_write(stage, "DELETE", PODS "/db-2", AT_ONCE);
     expect_run(stage, BACK, 2, "", "the template that a partition or pause holds back");
-    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'updateStrategy':{'partition':0}}}");
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':0}}");
+    expect_run(stage, BACK, 2, "", "the template that a partition or pause holds back");
+    stage_write(stage, "PATCH", NEOSETS "/db", "{'spec':{'replicas':3,'updateStrategy':{'partition':0}}}");
     expect_run(stage, BACK, 0, "statefulset/db owns its pods again", NULL);
     wait_until(stage, "three ready pods", set_is_ready);
 }
@@ -816,6 +819,8 @@ static void the_plan_says_whether_a_patch_starts_a_rollout(void **state)
                "has the update strategy OnDelete");
     expect_run(stage, PLAN WITH_HOOK " -o yaml", 0, "beforeUpdate:", NULL);
     expect_run(stage, ADOPT " -p {\"spec\":{\"replicas\":1}}", 2, "", "the patch changes spec.replicas");
+    expect_run(stage, ADOPT " -p {\"spec\":{\"podManagementPolicy\":\"OrderedReady\"}}", 2, "",
+               "the patch changes spec.podManagementPolicy");
     expect_run(stage, ADOPT " -p {\"spec\":{\"hoks\":{\"a\":1}}}", 2, "", "spec.hoks");
     expect_run(stage, ADOPT WITH_TYPE("Soon"), 2, "", "updateStrategy.type");
     expect_run(stage, BACK WITH_HOOK, 64, "", "--undo takes no patch");

@@ -170,7 +170,8 @@ static void what_was_not_seen_stable_is_gone_to_only_when_asked(void **state)
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a'"),
          "according to its status, no other revision completed a rollout "
          "(`neosetctl history mysql -n "
-         "prod`). To use revision 4 (mysql-c) anyway: neosetctl undo mysql -n prod --to-revision 4",
+         "prod`). To use revision 4 (mysql-c) anyway, although the old version may not read upgraded data: "
+         "neosetctl undo mysql -n prod --to-revision 4",
          true},
         {TEMPLATE("mysql:8.0"), STATUS("mysql-a", "mysql-a") PROVEN("'mysql-a','gone',7"),
          "no other revision completed a rollout", true},

@@ -89,6 +89,21 @@ static int try_neoset(struct adoption *adoption, const cJSON *neoset, cJSON **re
     return 0;
 }
 
+/* The CRD accepts any pod template, so a StatefulSet of another name shows whether the patched one is valid.
+ */
+static int try_template(struct adoption *adoption, const cJSON *set, const cJSON *patched, struct error **err)
+{
+    CLEANUP_JSON cJSON *other = json_new_object(), *answered = NULL;
+    json_add_str(other, "apiVersion", "apps/v1");
+    json_add_str(other, "kind", "StatefulSet");
+    json_add_str(json_add_object(other, "metadata"), "name", "neoset-dry-run");
+    json_add_item(other, "spec", json_copy(json_get(set, "spec")));
+    json_set_item(json_get(other, "spec"), "template",
+                  json_copy(json_path(patched, "spec", "template", NULL)));
+    int r = adoption_try_create(adoption, KUBE_STATEFULSET, other, &answered, err);
+    return r < 0 ? error_wrap(err, r, "the patched pod template") : 0;
+}
+
 /* Checks the NeoSet as the patches will leave it. `set` is the StatefulSet or its backup. */
 static int prove_patch(struct adoption *adoption, const struct sight *sight, const cJSON *set,
                        struct error **err)
@@ -101,6 +116,10 @@ static int prove_patch(struct adoption *adoption, const struct sight *sight, con
         r = patch_check_result(neoset, patched, err);
     if (r == 0 && !sight->neo && adoption->wanted->patches->child)
         r = try_neoset(adoption, patched, &answered, err);
+    if (r == 0 && !sight->neo &&
+        !json_equal(json_path(neoset, "spec", "template", NULL),
+                    json_path(patched, "spec", "template", NULL)))
+        r = try_template(adoption, set, patched, err);
     return r;
 }
 

@@ -99,15 +99,16 @@ int patch_check_rerun(const struct adoption *adoption, const struct sight *sight
 
 int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error **err)
 {
-    static const char *const kept[] = {"replicas", "ordinals", "selector", "serviceName",
-                                       "volumeClaimTemplates"};
+    static const char *const kept[] = {
+        "replicas", "ordinals", "selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"};
     CLEANUP_JSON cJSON *changes = difference(neoset, patched);
     if (!changes->child)
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
         if (json_path(changes, "spec", kept[i], NULL))
             return error_set(err, ERROR_REFUSED,
-                             "the patch changes spec.%s, but an adoption keeps the same pods and PVCs: "
+                             "the patch changes spec.%s, but an adoption keeps the same pods and PVCs, and "
+                             "what a StatefulSet cannot change: "
                              "remove that field from the patch",
                              kept[i]);
     struct intern *pool = intern_make();

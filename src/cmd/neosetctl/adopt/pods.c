@@ -9,7 +9,8 @@
 
 #include <inttypes.h>
 
-#define REVERT "revert the template (data that the new version has upgraded may not go back)"
+#define REVERT                                                                                               \
+    "revert the template with `neosetctl undo`, which needs no controller (" NEOSET_UNDO_WARNING ")"
 
 /* The pod's ordinal, or -1 if it has another name than the set's pods, or another workload controls it. */
 static int ordinal_in(const cJSON *set, const cJSON *pod)
@@ -68,16 +69,17 @@ static int check_rollout(const struct sight *sight, const struct cached_set *set
     if (example)
         return error_set(
             err, ERROR_REFUSED,
-            "a rollout is unfinished: %s does not run the template (%d such pods in all). Finish the rollout "
-            "or " REVERT ". If neoset-controller is not running, then delete each pod that does not run the "
-            "template: the StatefulSet creates it again",
+            "a rollout is unfinished: %s does not run the template (%d in all). Finish the rollout, "
+            "or " REVERT ". Delete no healthy pod before that. If a pod still differs from the reverted "
+            "template and no controller runs, delete that pod: the StatefulSet creates it again",
             kube_object_name(example), outdated);
     /* The new StatefulSet knows only the template, so a missing pod would skip its turn. */
     const cJSON *current =
         sight_revision(sight, json_path_str(sight->neo, "status", "currentRevisionName", NULL));
     bool holds_pods = set->spec.partition > 0 ||
                       (set->spec.pause && !kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION));
-    if (present < set->spec.replicas && holds_pods && current && !migration_means(current, sight->neo))
+    bool lacks_pod = present < set->spec.replicas || set->spec.replicas == 0;
+    if (lacks_pod && holds_pods && current && !migration_means(current, sight->neo))
         return error_set(err, ERROR_REFUSED,
                          "a pod is missing, and the StatefulSet would create it from the template that a "
                          "partition or pause holds back. Set partition to 0 and pause to false, or " REVERT);
