@@ -169,8 +169,9 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_invalid)
         return next_of_invalid(set);
     if (trouble && is_tied_to_node(trouble))
-        return xasprintf("kubectl get nodes   (a volume ties %s to a node or zone: bring that back; if it is "
-                         "gone for good, `neosetctl replace %s -n %s` gives the pod an empty volume)",
+        return xasprintf("kubectl get nodes   (a volume ties %s to a node or zone: uncordon that, make room "
+                         "there or bring it back; only if it is gone for good, `neosetctl replace %s -n %s` "
+                         "gives the pod an empty volume)",
                          trouble->name, trouble->name, set->namespace);
     if (set->template_waits && set->is_stalled && set->available > 0)
         return xasprintf("kubectl edit neo/%s -n %s   (or fix the cause in the message, or neosetctl undo, "

@@ -249,14 +249,22 @@ static char *refuse_pod(const struct replacement *replacement)
     return NULL;
 }
 
-static char *refuse_terminating_claims(const struct replacement *replacement)
+static char *refuse_other_claims(const struct replacement *replacement)
 {
     const struct set_view *set = replacement->set;
     const cJSON *template = NULL, *claim = NULL;
     cJSON_ArrayForEach (claim, replacement->claims) {
         cJSON_ArrayForEach (template, templates_of(replacement->object)) {
             const char *pod = pod_of_claim(set, claim, template);
-            if (pod && !str_equal(pod, replacement->name) && kube_object_is_deleting(claim))
+            if (!pod || str_equal(pod, replacement->name))
+                continue;
+            /* Its pod may still be Ready. One that is down counts as such already. */
+            if (str_equal(json_path_str(claim, "status", "phase", NULL), "Lost") &&
+                !standings_find(replacement->standings, ordinal_of(pod))->unavailable)
+                return xasprintf(
+                    "the PVC %s has lost its volume, so %s holds no copy of the data. Replace that pod first",
+                    kube_object_name(claim), pod);
+            if (kube_object_is_deleting(claim))
                 return xasprintf(
                     "the PVC %s is being deleted too. Finish that first: neosetctl replace %s -n %s",
                     kube_object_name(claim), pod, set->namespace);
@@ -376,8 +384,8 @@ static char *refuse_claims(const struct replacement *replacement)
 char *replacement_refusal(const struct replacement *replacement)
 {
     static char *(*const checks[])(const struct replacement *) = {
-        refuse_set,    refuse_controller, refuse_pod, refuse_rollout, refuse_terminating_claims,
-        refuse_others, refuse_claims};
+        refuse_set,          refuse_controller, refuse_pod,   refuse_rollout,
+        refuse_other_claims, refuse_others,     refuse_claims};
     char *refusal = NULL;
     for (size_t i = 0; !refusal && i < ARRAY_SIZE(checks); i++)
         refusal = checks[i](replacement);

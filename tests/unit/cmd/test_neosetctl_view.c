@@ -204,8 +204,8 @@ static void names_the_command_that_helps(void **state)
         {"", COMPLETED,
          "'phase':'Pending','conditions':[{'type':'PodScheduled','status':'False','reason':'Unschedulable','"
          "message':'1 node(s) had volume node affinity conflict'}]",
-         "kubectl get nodes   (a volume ties mysql-1 to a node or zone: bring that back; if it is gone for "
-         "good, `neosetctl replace mysql-1 -n prod`"},
+         "kubectl get nodes   (a volume ties mysql-1 to a node or zone: uncordon that, make room there or "
+         "bring it back; only if it is gone for good, `neosetctl replace mysql-1 -n prod`"},
         {"", COMPLETED, READY_POD, "neosetctl history mysql -n prod"},
         {"", COMPLETED, "'phase':'Running'", "neosetctl status mysql -n prod"},
     };

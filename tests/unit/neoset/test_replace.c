@@ -154,6 +154,8 @@ static void each_refusal_names_its_cause(void **state)
         {"'set.spec.minReadySeconds':41", "db-0 has not been Ready for minReadySeconds"},
         {"'set.spec.minReadySeconds':40", NULL},
         {"'claims.1." DELETED, "neosetctl replace db-1 -n shop"},
+        {"'claims.1.status':{'phase':'Lost'}", "data-db-1 has lost its volume"},
+        {"'claims.2.status':{'phase':'Lost'}", NULL},
         {CRASHED("1"), "db-1 has crashed"},
         {"'set.status.availableReplicas':2", "counts only 2"},
         {"'set.status.availableReplicas':2," FAILING("2"), NULL},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Shows what a replacement deletes and creates, and checks that the pod can get new volumes before the old
- * ones are gone. Writes nothing. */
+ * Shows what a replacement deletes and creates, and checks that the pod and its PVCs can be recreated before
+ * the old ones are gone. Writes nothing. */
 #include "cmd/neosetctl/replace/internal.h"
 
 #include "cli/escape.h"
@@ -96,7 +96,36 @@ static int check_new_claim(struct replace *replace, const cJSON *old, cJSON *cla
     return replace_check_binding(replace, checked, taken, err);
 }
 
-static int check_claims(struct replace *replace, struct error **err)
+/* Admission decides before the API server finds that the name is taken, so a conflict means admitted. */
+static int check_new_pod(struct replace *replace, const struct cached_set *set, struct error **err)
+{
+    size_t length = 0;
+    int ordinal = -1;
+    ENSURE(neoset_split_pod_name(replace->pod, &length, &ordinal));
+    CLEANUP_JSON cJSON *pod = body_pod(set, set->template_text, replace->set.update_revision, ordinal, NULL);
+    CLEANUP_JSON cJSON *created = NULL;
+    struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
+                                          .method = "POST",
+                                          .resource = KUBE_POD,
+                                          .namespace = replace->server->namespace,
+                                          .content_type = KUBE_JSON,
+                                          .body = pod,
+                                          .timeout_us = replace->server->timeout_us};
+    CLEANUP_ERROR struct error *own = NULL;
+    if (ctl_session_dry_run(&replace->session, &request, &created, &own) == 0 ||
+        strstr(error_text(own), "already exists"))
+        return 0;
+    const cJSON *old = kube_object_find(replace->pods, replace->pod);
+    CLEANUP_FREE char *usage = old ? quota_usage(json_get(old, "spec")) : NULL;
+    if (strstr(error_text(own), QUOTA_EXCEEDED) && quota_fits_after_delete(error_text(own), usage))
+        return 0;
+    if (!strstr(error_text(own), "cannot create resource"))
+        return error_set(err, own->code, "the pod could not be created again: %s", error_text(own));
+    replace_say(replace, "  warning  you may not check that the new pod would be admitted");
+    return 0;
+}
+
+static int check_new_objects(struct replace *replace, struct error **err)
 {
     struct intern *pool = intern_make();
     struct cached_set *set = cached_set_make(pool, replace->object);
@@ -116,6 +145,8 @@ static int check_claims(struct replace *replace, struct error **err)
                 ? check_new_claim(replace, old, claim, taken, err)
                 : error_set(err, ERROR_INVALID, "the claim template of %s is invalid", kube_object_name(old));
     }
+    if (r == 0 && set && set->template_text)
+        r = check_new_pod(replace, set, err);
     cached_set_free(set);
     intern_free(pool);
     return r;
@@ -125,7 +156,7 @@ int replace_preview(struct replace *replace, struct error **err)
 {
     replace_say(replace, "Replace %s of NeoSet %s in %s:", replace->pod, replace->set_name,
                 replace->server->namespace);
-    int r = check_claims(replace, err);
+    int r = check_new_objects(replace, err);
     const cJSON *pod = replace_pod_to_evict(replace);
     if (r == 0 && pod) {
         if (replacement_counts_as_down(&replace->seen))
