@@ -362,7 +362,7 @@ static void a_template_that_is_deployed_during_the_undo_is_rolled_out(void **sta
 
 static bool has_two_pods(const struct stage *stage)
 {
-    return count_owned(stage, "db-") == 2;
+    return count_owned(stage, "StatefulSet") == 2;
 }
 
 static void what_changed_since_goes_back_with_it(void **state)
