@@ -156,13 +156,14 @@ enum step_verdict step_resolve_gate(const struct step_doubt *doubt, const cJSON 
 }
 
 /* The fields to compare: the deciding ones that were sent, because unjournaled writes may have changed the
- * others since. If none decides, all that were sent. */
-static cJSON *compared_status(const struct step_doubt *doubt)
+ * others since. An optional one counts if the object has it. If none decides, all that were sent. */
+static cJSON *compared_status(const struct step_doubt *doubt, const cJSON *live)
 {
     const cJSON *status = json_get(doubt->sent, "status"), *member = NULL;
     CLEANUP_JSON cJSON *deciding = json_new_object();
     cJSON_ArrayForEach (member, status)
-        if (status_field_decides(doubt->resource, member->string))
+        if (status_field_decides(doubt->resource, member->string) ||
+            (status_field_is_optional(doubt->resource, member->string) && json_get(live, member->string)))
             json_add_item(deciding, member->string, json_copy(member));
     return deciding->child || !status ? STEAL(deciding) : json_copy(status);
 }
@@ -173,7 +174,7 @@ enum step_verdict step_resolve_advance(const struct step_doubt *doubt, const cJS
 {
     if (is_another(doubt, object))
         return STEP_OVERTAKEN;
-    CLEANUP_JSON cJSON *wanted = compared_status(doubt);
+    CLEANUP_JSON cJSON *wanted = compared_status(doubt, json_get(object, "status"));
     if (wanted->child && step_is_contained(wanted, json_get(object, "status")))
         return STEP_APPLIED;
     return open_or_absent(doubt, object);

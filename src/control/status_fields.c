@@ -26,3 +26,10 @@ bool status_field_decides(enum kube_resource resource, const char *field)
             return true;
     return false;
 }
+
+bool status_field_is_optional(enum kube_resource resource, const char *field)
+{
+#define X(type, member, key, is_optional) ((is_optional) && str_equal((key), field)) ||
+    return resource == KUBE_NEOSET && (NEOSET_ROLLOUT_FIELDS(X) false);
+#undef X
+}

@@ -32,3 +32,4 @@
 
 /* False for an optional field. */
 bool status_field_decides(enum kube_resource resource, const char *field);
+bool status_field_is_optional(enum kube_resource resource, const char *field);
