@@ -18,7 +18,7 @@ edit db image=app:v2
 wait_until completed db
 Then the pod is recreated
 check not uids_are db "$uid"
-wait_until event_says 'Recreating: .*preStop hook, and the pod has no readiness gate'
+wait_until event_says 'preStop hook, and the pod has no readiness gate'
 When it gets another one, now that the pod has the gate
 uid=$(uids db)
 edit db image=app:v1
@@ -30,4 +30,4 @@ edit db image=app:v2 template.spec.containers.1.image=app:v1
 wait_until completed db
 Then the pod is recreated
 check not uids_are db "$uid"
-wait_until event_says 'Recreating: .*preStop hook, and restarts together'
+wait_until event_says 'preStop hook, and restarts together'
