@@ -22,7 +22,8 @@ end_plan() {
     [ -e "$folder/plan.open" ] || return 0
     local name finished=false
     name=$(gojq -r .set "$folder/plan.open")
-    if settled "$name" && status_is "$name" 'hooks | length' 0 && ! condition_is "$name" VolumesConverged False; then
+    if settled "$name" && status_is "$name" 'hooks | length' 0 && ! condition_is "$name" VolumesConverged False &&
+        ! condition_is "$name" Stalled True; then
         finished=true
     fi 2>/dev/null
     gojq -c --argjson until "$(journal_head)" --argjson finished "$finished" '. + {$until, $finished}' "$folder/plan.open" >>"$folder/plans.jsonl"
