@@ -4,6 +4,7 @@
  * simulated API server, which runs the StatefulSet and its pods. The same pods all the time, none restarted,
  * also when the command is killed at any edge of any of its steps and run again. */
 #include "set_stage.h"
+#include "side_by_side.h"
 
 #include "control/step.h"
 
@@ -964,5 +965,5 @@ int main(void)
         stage_test(a_patch_of_the_template_is_rolled_out_after_the_adoption),
         stage_test(killed_at_any_edge_it_is_gone_on_with),
     };
-    return cmocka_run_group_tests_name("adopt", tests, NULL, NULL);
+    return run_side_by_side("adopt", tests, ARRAY_SIZE(tests));
 }

@@ -4,6 +4,7 @@
  * against the simulated API server. The same pods all the time, none restarted, also when the command is
  * killed at any edge of any of its steps and somebody goes on. */
 #include "converge_stage.h"
+#include "side_by_side.h"
 
 static int setup(void **state)
 {
@@ -621,5 +622,5 @@ int main(int argc, char **argv)
         SCENE(killed_at_any_edge_a_canary_stays_one, setup),
         SCENE(killed_at_any_edge_with_three_templates_it_is_gone_on_with, setup_three),
     };
-    return cmocka_run_group_tests_name("converge", tests, NULL, NULL);
+    return run_side_by_side("converge", tests, ARRAY_SIZE(tests));
 }
