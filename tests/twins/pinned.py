@@ -32,6 +32,7 @@ PINNED = [
     Situation("pod-ends-again-and-again", "replicas=1; end-often=0", in_ci=True),
     Situation("new-pod-beside-refused-one", "replicas=1 policy=Parallel; refuse=1 replicas=3"),
     Situation("lost-pod-beside-refused-one", "replicas=3 policy=Parallel; refuse=1 delete=1 delete=2"),
+    Situation("parallel-removal-beside-refused-pod", "replicas=2 policy=Parallel whenScaled=Delete; refuse=2 start=2"),
     Situation("lost-pod-after-refusal", "replicas=2; refuse=0 delete=0; lift=0"),
 
     # An edit or a new controller in mid-rollout restarts no pod twice.

@@ -39,6 +39,20 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
     return false;
 }
 
+/* Under Parallel, a StatefulSet deletes no pod while it cannot create one that stays. */
+static bool may_delete_in_parallel(struct plan *plan, const struct slot *victim)
+{
+    for (int i = plan->spec->replicas; i-- > 0;) {
+        if (slot_is_ours(plan->order[i]))
+            continue;
+        CLEANUP_FREE char *victim_name = slot_name(plan, victim), *name = slot_name(plan, plan->order[i]);
+        plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once %s is created.",
+                    victim_name, name);
+        return false;
+    }
+    return true;
+}
+
 static bool waits_for_update(struct plan *plan, const struct slot *victim)
 {
     if (!victim->pod || victim->pod->ready != IS_TRUE || plan_has_room_to_scale_down(plan))
@@ -60,7 +74,8 @@ static bool is_update_hook_running(const struct plan *plan)
 
 static bool is_its_turn(struct plan *plan, const struct slot *slot)
 {
-    return (plan->spec->management != NEOSET_ORDERED_READY || may_delete_in_order(plan, slot)) &&
+    bool is_ordered = plan->spec->management == NEOSET_ORDERED_READY;
+    return (is_ordered ? may_delete_in_order(plan, slot) : may_delete_in_parallel(plan, slot)) &&
            !waits_for_update(plan, slot);
 }
 
