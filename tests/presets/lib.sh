@@ -1,0 +1,208 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Installs, deploys and disturbs one database through its adapter, for tests/presets/run and tests/bench/presets.
+# Source it from the top of the tree. README.md describes an adapter.
+# shellcheck disable=SC2034,SC2119,SC2120 # the adapters and the rows use these variables and arguments
+
+PATIENCE=${PATIENCE:-600}
+# shellcheck source=../databases/lib.sh
+. tests/databases/lib.sh
+export PYTHONDONTWRITEBYTECODE=1
+
+# --- an adapter's defaults ---
+
+set=db container='' replicas=3 shards=1 pod_security=restricted image='' next_image='' old_image='' chart='' extra_rows=()
+declare -A skip=()
+preset() { cat "deploy/presets/$db.yaml"; }
+prepare() { :; }
+initialize() { :; }
+before_rollout() { :; }
+check_rollout() { :; }
+nothing_is_switched_off() { :; }
+
+# --- the cluster ---
+
+databases() { (cd tests/presets && dirname -- */adapter.sh); }
+require_database() {
+    [ -f "tests/presets/$1/adapter.sh" ] || { say "There is no database '$1'. Choose from: $(databases | xargs)"; exit 64; }
+}
+load_adapter() { # DATABASE
+    db=$1 here=tests/presets/$1 driver=tests/presets/$1/driver.py
+    password=yes broken='' drain='' release=0 kind=neoset
+    # shellcheck source=/dev/null
+    . "$here/adapter.sh"
+}
+
+# A cluster in $KEEP_CLUSTER outlives the script. The next run gives it the current CRD and controller.
+rmdir "$state" # so that a usage error leaves nothing behind
+start_cluster() {
+    state=$(realpath -m "${KEEP_CLUSTER:-$state}")
+    export KUBECACHEDIR=$state/kubectl-cache XDG_STATE_HOME=$state/xdg
+    if [ -e "$state/env" ]; then
+        use_cluster "$state"
+        process_pid kube-apiserver >/dev/null || die "the cluster in $state is down: remove that directory"
+        k apply --namespace '' --filename=deploy/{crd,rbac}.yaml >/dev/null
+        stop_controller
+        start_controller
+    else
+        mkdir -m 0700 "$state"
+        start_databases
+        [ -z "${KEEP_CLUSTER:-}" ] || E2E_ON_EXIT=()
+    fi
+    on_exit end_process client 0
+}
+
+# Runs a command in a subshell, which the first failure ends, and sets $code.
+isolated() {
+    set +e
+    (set -e; "$@")
+    code=$?
+    set -e
+    end_process client 0
+}
+
+# --- questions ---
+
+eventually() { wait_for "$PATIENCE" "'$*'" "$@" || fail "$*"; }
+neosetctl() { in_network "$build/neosetctl" --namespace "$ns" "$@"; }
+members() { seq -f "$set-%g" 0 $((replicas - 1)); }
+get_members() { get pods "[.items[] | select(.metadata.name | test(\"^$set-[0-9]+$\"))] | $1"; } # FILTER
+container_ids() { get_members '[.[].status.containerStatuses[]?.containerID]'; }
+leaders() { in_network tests/presets/client leaders "$driver" "$ns" "$set"; }
+is_leader() { [[ " $(leaders | xargs) " == *" $1 "* ]]; } # POD
+READY='(.metadata.deletionTimestamp | not) and any(.status.conditions[]?; .type == "Ready" and .status == "True")'
+all_are_ready() { prints "$replicas" get_members "map(select($READY)) | length"; }
+has_restarted() { # COUNT OLD_CONTAINER_IDS: that many members are Ready with a new container
+    prints true get_members "map(select($READY and
+        any(.status.containerStatuses[]; .name == \"$container\" and .ready and (.containerID | IN($2 | .[]) | not)))) | length >= $1"
+}
+await_health() { eventually all_are_ready; eventually is_healthy; }
+
+# --- deploying ---
+
+render_chart() { # RELEASE HELM_FLAG...
+    "${HELM:-$("$E2E_DIR/tools/build" --version "$E2E_VERSION" helm)/helm}" template "$1" "$CHARTS/$chart" --namespace "$ns" \
+        --kube-version "$E2E_VERSION" --no-hooks "${@:2}"
+}
+
+# Prints the StatefulSet and its companions as JSON. Without a second image, releases differ in a variable.
+render() {
+    "${CHARTS:+chart_}manifest" | gojq --yaml-input --arg set "$set" --arg container "$container" --arg release "$release" '
+        values | if .kind == "StatefulSet" and .metadata.name == $set and $release != "0" then
+            (.spec.template.spec.containers[] | select(.name == $container)).env += [{name: "TEST_RELEASE", value: $release}]
+        end'
+}
+other_release() {
+    local previous=$image
+    if [ -n "$next_image" ]; then image=$next_image next_image=$previous; else release=$((1 - release)); fi
+}
+
+import_image() {
+    local archives
+    archives=$(image_archives "$image")
+    # shellcheck disable=SC2086 # a list of paths
+    import_images $archives
+}
+
+deploy() { # [JQ_FILTER for the NeoSet]
+    import_image
+    if [ "$kind" = statefulset ]; then
+        render | k apply -f -
+    else
+        preset >"$state/preset.yaml"
+        render | gojq --yaml-output . | neosetctl convert --patch-file "$state/preset.yaml" |
+            gojq --yaml-input "values | if .kind == \"NeoSet\" then ${1:-.} end" | k apply -f -
+    fi
+} >/dev/null
+
+await_rollout() {
+    if [ "$kind" = statefulset ]; then
+        k rollout status "statefulset/$set" --timeout "$((3 * PATIENCE))s"
+    else
+        neosetctl status "$set" -w --timeout "$((3 * PATIENCE))s"
+    fi >>"$state/log/$ns.log"
+    await_health
+}
+roll_out() { deploy; await_rollout; }
+
+uninstall() {
+    local ns
+    rm -f "$state/installed"
+    for ns in $(ns=default names namespaces -l presets); do
+        k delete neosets,statefulsets,deployments --all --wait=false
+        k delete pods --all --grace-period=1
+        k label namespace "$ns" presets-
+        k delete namespace "$ns" --wait=false
+    done
+} >/dev/null
+
+install_statefulset() {
+    import_image
+    uninstall
+    ns=$db-$((EPOCHSECONDS % 100000)) kind=statefulset
+    k create namespace "$ns"
+    k label namespace "$ns" "presets=$db" "pod-security.kubernetes.io/enforce=$pod_security"
+    create_volumes '' "$replicas"
+    prepare
+    deploy
+    initialize
+    await_health
+} >/dev/null
+
+adopt() {
+    preset >"$state/preset.yaml"
+    neosetctl adopt "statefulset/$set" --yes --patch-file "$state/preset.yaml" &>>"$state/log/$ns.log"
+    kind=neoset
+    roll_out
+}
+
+# --- disturbing ---
+
+lead_from() { # POD
+    is_leader "$1" && return
+    move_leader "$1" >/dev/null
+    eventually is_leader "$1"
+    await_health
+}
+
+# The controller is stopped until the pod is gone, so only the pod itself can switch over.
+evict() { # POD
+    local uid
+    uid=$(get "pod/$1" .metadata.uid)
+    stop_controller
+    echo "{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}}" >"$state/eviction.json"
+    eventually k create --raw "/api/v1/namespaces/$ns/pods/$1/eviction" -f "$state/eviction.json"
+    eventually prints false get_members "any(.metadata.uid == \"$uid\")"
+    start_controller
+    await_rollout
+}
+
+delete_all() {
+    local before
+    before=$(container_ids)
+    # shellcheck disable=SC2046 # a list of pods
+    k delete pods --wait=false $(members) >/dev/null
+    eventually has_restarted "$replicas" "$before"
+    await_rollout
+}
+
+kill_container() { # POD
+    local before
+    before=$(container_ids)
+    CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=1 node_ctr tasks kill --signal KILL \
+        "$(get "pod/$1" ".status.containerStatuses[] | select(.name == \"$container\").containerID | ltrimstr(\"containerd://\")")"
+    eventually has_restarted 1 "$before"
+    await_health
+}
+
+# Runs a command or a function while the client writes. `result` then reads what the client saw.
+write_during() {
+    rm -f "$state/result.json"
+    start_process client tests/presets/client write "$driver" "$ns" "$set" "$state/result.json"
+    E2E_WAIT_SECONDS=$PATIENCE wait_ready client test -e "$state/result.json"
+    "$@"
+    end_process client "$PATIENCE"
+    [ -s "$state/result.json" ] || fail "the client failed: $(tail -n 5 "$state/log/client.log")"
+    say "  $db $kind $*: $(result .)"
+}
+result() { jq -cr "$1" "$state/result.json"; } # FILTER

@@ -1,0 +1,37 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck disable=SC2034,SC2154 # the variables of ../lib.sh
+
+# shellcheck source=../redis/common.sh
+. tests/presets/redis/common.sh
+replicas=6 shards=3 chart=redis values=deploy/presets/redis-cluster-values.yaml
+[ -z "${CHARTS:-}" ] || set=redis
+
+# The broken release starts without cluster mode.
+manifest() {
+    own_manifest "$here/manifest.yaml" '
+        if $broken != "" then .containers[0].args += ["--cluster-enabled", "no"] end |
+        if $values then .containers[0].lifecycle.preStop.exec.command = $values.customScripts.preStop.command end' \
+        --argjson values "$(drain_values "$values")"
+}
+
+chart_manifest() {
+    render_chart redis --set "image.tag=${image#*:},image.pullPolicy=IfNotPresent,persistence.size=1Gi" \
+        --set architecture=cluster,replicaCount=6,clusterReplicaCount=1,auth.enabled=false \
+        ${password:+--set auth.enabled=true,auth.password=test-password} ${drain:+--values "$values"}
+}
+
+initialize() {
+    eventually all_are_ready
+    # shellcheck disable=SC2046 # a list of addresses
+    redis "$set-0" --cluster create $(get_members '.[].status.podIP + ":6379"') --cluster-replicas 1 --cluster-yes
+}
+
+is_healthy() {
+    local pod
+    for pod in $(members); do
+        [[ $(redis "$pod" cluster info) == *cluster_state:ok* && $(redis "$pod" info replication) =~ state=online|link_status:up ]] || return 1
+    done
+}
+
+move_leader() { redis "$1" cluster failover; }

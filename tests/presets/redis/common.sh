@@ -1,0 +1,59 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# What the adapters of Redis and Valkey share.
+# shellcheck disable=SC2034,SC2154 # the variables of ../lib.sh
+
+container=redis image=redis:7.4 old_image=redis:6.2.6
+[ -z "${CHARTS:-}" ] || image=redis:8.8.0
+next_image=$image-next
+extra_rows=(wrong-password released)
+
+image_archives() {
+    local name=${1%-next}
+    if [ "$name" = redis:7.4 ]; then tests/databases/images redis; else tests/presets/redis/image "${name%:*}" "${name#*:}"; fi
+}
+
+redis() { k exec "$1" -c redis -- env ${password:+REDISCLI_AUTH=test-password} timeout 10 redis-cli -e "${@:2}"; } # POD COMMAND...
+
+# Prints a manifest with $image, and without passwords unless $password is set.
+own_manifest() { # FILE JQ_FILTER for the pod's spec, GOJQ_FLAG...
+    sed "s|DATABASE_IMAGE|$image|" "$1" | gojq --yaml-input --yaml-output --arg password "$password" --arg broken "$broken" "${@:3}" \
+        'if .kind == "StatefulSet" then .spec.template.spec |= (
+            if $password == "" then del(.. | .env?[]? | select(.valueFrom.secretKeyRef)) end | '"$2"') end'
+}
+drain_values() { if [ -n "$drain" ]; then gojq --yaml-input . "$1"; else echo null; fi; } # FILE
+
+# The preStop of our manifests records the role. Every pod must stop once, and as a replica.
+before_rollout() { rm -f "$state/$ns"-?/role-at-stop; }
+check_rollout() {
+    [ -n "${CHARTS:-}$drain" ] || expect "$replicas slave" eval 'cat "$state/$ns"-?/role-at-stop | uniq -c | xargs'
+}
+
+a_hook_says() { [[ $(k logs "$(names pods --field-selector status.phase=Failed)") =~ $1 ]]; } # REGEX
+row_wrong_password() {
+    local before
+    use_installation
+    before=$(container_ids)
+    other_release
+    deploy '.spec.hooks.beforeUpdate.env = [{name: ("AUTH", "REDISCLI_AUTH"), value: "wrong"}]'
+    eventually a_hook_says 'refuses the password'
+    eventually a_hook_failed
+    other_release
+    roll_out
+    expect "$before" container_ids
+    keep_installation
+}
+
+# A user's copy of the preset of 0.4, in which only the image is edited.
+row_released() {
+    git cat-file -e 4d41afe5 || { say "  This needs the git history."; exit 77; }
+    preset() {
+        git show "4d41afe5:deploy/presets/${db/valkey/redis}.yaml" |
+            gojq --yaml-input --arg image "${image%-next}" '.spec.hooks[].template.spec.containers[].image = $image'
+    }
+    install_statefulset
+    adopt
+    other_release
+    lose_nothing_during roll_out
+    check_rollout
+}
