@@ -508,8 +508,55 @@ spec:
                       description: Must succeed before a Ready pod is taken down for an update. It does not run for evictions, deletions or under OnDelete.
                       type: object
                       nullable: true
-                      required: [template]
+                      x-kubernetes-validations: &hook-rules
+                        - rule: "has(self.template) ? !(has(self.fromContainer) || has(self.command) || has(self.env) || has(self.labels) || has(self.resources)) : has(self.fromContainer) && has(self.command)"
+                          message: "a hook needs either template, or fromContainer and command with optional env, labels and resources"
                       properties:
+                        fromContainer: &hook-container
+                          description: >-
+                            A container of spec.template. The hook's pod gets its image, variables, Secrets, ConfigMaps and security
+                            context, but not its PVCs.
+                          type: string
+                          nullable: true
+                          minLength: 1
+                          maxLength: 63
+                        command: &hook-command
+                          description: With fromContainer, the program to run and its arguments. Its exit code is the result.
+                          type: array
+                          nullable: true
+                          minItems: 1
+                          x-kubernetes-list-type: atomic
+                          items: {type: string}
+                        env: &hook-env
+                          description: With fromContainer, further variables, as in a container. One of the same name replaces the inherited one.
+                          type: array
+                          nullable: true
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            required: [name]
+                            x-kubernetes-preserve-unknown-fields: true
+                            properties:
+                              name: {description: The variable's name., type: string}
+                        labels: &hook-labels
+                          description: With fromContainer, labels of the hook's pod, such as for a NetworkPolicy. They must not match the NeoSet's selector.
+                          type: object
+                          nullable: true
+                          additionalProperties: {type: string, maxLength: 63}
+                        resources: &hook-resources
+                          description: With fromContainer, the hook's requests and limits. By default it has none, unless admission demands them.
+                          type: object
+                          nullable: true
+                          x-kubernetes-preserve-unknown-fields: true
+                        postponeExitCode:
+                          description: >-
+                            With this exit code, the hook says that it changed nothing, and sends its pod to the end of the update
+                            order. It is a failure unless NEOSET_MAY_POSTPONE is true. With this field, partition counts pods.
+                          type: integer
+                          format: int32
+                          nullable: true
+                          minimum: 1
+                          maximum: 255
                         primaryOnly:
                           description: Skip the hook for replicas. It needs updateStrategy.primary.
                           type: boolean
@@ -521,8 +568,9 @@ spec:
                           maximum: 604800
                           default: 600
                         template: &hook-template
-                          description: Template of the hook's pod. The exit code of its first container is the result.
+                          description: Template of the hook's pod, instead of fromContainer. The exit code of its first container is the result.
                           type: object
+                          nullable: true
                           required: [spec]
                           properties:
                             metadata:
@@ -552,8 +600,13 @@ spec:
                       description: Must succeed before an updated pod counts as available. It also runs when an update is called off after beforeUpdate.
                       type: object
                       nullable: true
-                      required: [template]
+                      x-kubernetes-validations: *hook-rules
                       properties:
+                        fromContainer: *hook-container
+                        command: *hook-command
+                        env: *hook-env
+                        labels: *hook-labels
+                        resources: *hook-resources
                         timeoutSeconds: *hook-timeout
                         template: *hook-template
                         afterReplacement:
@@ -565,8 +618,13 @@ spec:
                       description: Must succeed before a scale-down deletes a pod. It does not run when scaling to 0.
                       type: object
                       nullable: true
-                      required: [template]
+                      x-kubernetes-validations: *hook-rules
                       properties:
+                        fromContainer: *hook-container
+                        command: *hook-command
+                        env: *hook-env
+                        labels: *hook-labels
+                        resources: *hook-resources
                         timeoutSeconds: *hook-timeout
                         template: *hook-template
                 updateStrategy:
@@ -583,7 +641,7 @@ spec:
                       enum: [InPlace, RollingUpdate, Recreate, OnDelete, ""]
                       default: InPlace
                     partition:
-                      description: Only pods whose index (ordinal minus ordinals.start) is at least this value are updated. With primary, at most replicas minus partition pods are updated instead.
+                      description: Only pods whose index (ordinal minus ordinals.start) is at least this value are updated. With primary or postponeExitCode, at most replicas minus partition pods are updated instead.
                       type: integer
                       format: int32
                       minimum: 0
@@ -635,6 +693,13 @@ spec:
                           type: string
                           enum: [Last, AfterSwitchover]
                           default: Last
+                        count:
+                          description: How many primaries the database has. While more are Ready, no healthy pod is updated.
+                          type: integer
+                          format: int32
+                          nullable: true
+                          minimum: 1
+                          maximum: 100000
                         optional:
                           description: Whether pods may be updated while no Ready pod is the primary.
                           type: boolean
@@ -809,6 +874,11 @@ spec:
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
+                postponedOrdinals:
+                  description: Ordinals that the beforeUpdate hook has sent to the end of this rollout's order.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items: {type: integer, format: int32}
                 primaryPods:
                   description: The pods that match updateStrategy.primary.selector, at most 16.
                   type: array
@@ -823,9 +893,11 @@ spec:
                     properties:
                       ordinal: {description: The ordinal of the pod that the hook is for., type: integer, format: int32}
                       hook: {description: The field of spec.hooks., type: string}
-                      state: {description: "Due, Running, Succeeded or Failed.", type: string}
+                      state: {description: "Due, Running, Succeeded, Postponed or Failed.", type: string}
                       attempt: {description: "From 1, or 0 while the hook is due.", type: integer, format: int32}
                       since: {description: When the state was entered., type: string, format: date-time}
+                      firstAttempt: {description: "When afterUpdate began, which limits how long drains wait for it.", type: string, format: date-time}
+                      mayPostpone: {description: Whether the latest attempt of beforeUpdate may postpone its pod., type: boolean}
                       started: {description: Whether the container of some attempt has run., type: boolean}
                       replacement: {description: "Whether afterUpdate runs for a replaced pod, and not for an update.", type: boolean}
                       revision: {description: The update revision that the hook belongs to., type: string}

@@ -165,6 +165,10 @@ static cJSON *compared_status(const struct step_doubt *doubt, const cJSON *live)
         if (status_field_decides(doubt->resource, member->string) ||
             (status_field_is_optional(doubt->resource, member->string) && json_get(live, member->string)))
             json_add_item(deciding, member->string, json_copy(member));
+    cJSON *run = NULL;
+    cJSON_ArrayForEach (run, json_get(deciding, "hooks"))
+        if (doubt->resource == KUBE_NEOSET && cJSON_IsObject(run))
+            json_remove(run, NEOSET_FIRST_ATTEMPT_FIELD);
     return deciding->child || !status ? STEAL(deciding) : json_copy(status);
 }
 

@@ -27,8 +27,13 @@
     X(ORDINALS, scaled_away, "scaledAwayOrdinals", true)                                                     \
     /* Absent while it is empty. A CRD that prunes it prunes spec.hooks too. */                              \
     X(HOOKS, hooks, "hooks", false)                                                                          \
+    /* Pods that beforeUpdate sent to the end of the order. Likewise, with postponeExitCode. */              \
+    X(ORDINALS, postponed, "postponedOrdinals", false)                                                       \
     X(TEXT, current_image, "currentImage", false)                                                            \
     X(TEXT, target_image, "targetImage", false)
+
+/* An optional field of each item of status.hooks. */
+#define NEOSET_FIRST_ATTEMPT_FIELD "firstAttempt"
 
 /* False for an optional field. */
 bool status_field_decides(enum kube_resource resource, const char *field);

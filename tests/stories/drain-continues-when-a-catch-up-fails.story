@@ -2,7 +2,7 @@
 needs behaviours
 
 Given a hook that fails, and another NeoSet whose PDB does not exist
-neoset db podDisruptionBudget=db "$(hook afterUpdate crash)" hooks.afterUpdate.afterReplacement=true
+neoset db podDisruptionBudget=db "$(hook afterUpdate crash 20)" hooks.afterUpdate.afterReplacement=true
 neoset alone replicas=1 podDisruptionBudget=alone "$(hook afterUpdate done)" hooks.afterUpdate.afterReplacement=true
 neoset invalid replicas=1 "$(hook afterUpdate done)" hooks.afterUpdate.afterReplacement=true
 pdb db 2 db
@@ -15,9 +15,10 @@ Then the pod without a PDB serves and runs its hook, with a warning
 wait_until steps_were alone delete:0 afterUpdate:0
 wait_until settled alone
 check event_says 'EvictionsNotHeld: .*alone-0.*does not exist'
-And the failing hook releases the PDB after three attempts
+And the failing hook releases the PDB after three times its timeout, with a warning
 wait_until 120 reports db Stalled HookFailed
-wait_until allows db 1
+wait_until 120 allows db 1
+wait_until event_says 'EvictionsNotHeld: Drains no longer wait for db-0'
 check pod_ready db-0
 And the field is invalid without a PDB
 check reports invalid Stalled InvalidSpec

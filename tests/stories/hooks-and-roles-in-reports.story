@@ -29,8 +29,8 @@ When the hook times out instead
 edit db "$(hook beforeUpdate hang 5)" 'hooks.beforeUpdate.template.spec.containers.0.env=[{"name":"TOKEN","value":"not-for-reports"}]'
 wait_until pods_show state "held back,in hook,held back"
 wait_until pods_show state "held back,hook failed,held back"
-Then there is no such command
-wait_until not why_says db 'hook log'
+Then its pod is kept for that command
+wait_until why_says db 'hook log'
 
 When the hook is removed, and the partition too
 edit db -hooks partition=0

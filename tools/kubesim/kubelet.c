@@ -236,9 +236,10 @@ static bool run_containers(struct kubelet *kubelet, struct pod *pod)
     for (size_t i = 0; i < pod->container_count; i++) {
         struct container *container = &pod->containers[i];
         if (take_due(kubelet, &container->exit_due_us)) {
+            if ((container->now.image->behaviour | pod->current->behaviour) & BEHAVE_SWITCHOVER &&
+                !container->exit_code)
+                container->exit_code = switchover_run(kubelet, pod);
             const char *reason = container->exit_code ? "Error" : "Completed";
-            if (container->now.image->behaviour & BEHAVE_SWITCHOVER)
-                switchover_run(kubelet, pod);
             container_exit(kubelet, pod, container, container->exit_code, reason);
             return true;
         }

@@ -27,8 +27,11 @@
  *                tag done*             exits with 0 after crash_after_us
  *   finish-jobs                        the same for any image, unless the restartPolicy is Always
  *                tag switchover*       as done*. If NEOSET_ROLE is primary, it first labels NEOSET_POD
- *                                      role=replica, and the set's lowest other Ready pod role=primary
+ *                                      role=replica, and the set's lowest other Ready pod role=primary.
+ *                                      If NEOSET_ROLE is empty, that label decides. If it may postpone
+ *                                      a primary, it exits with 75 instead
  *
+ * The commands hook:done, hook:switchover and hook:crash act as those tags, and hook:postpone exits with 75.
  * A container whose command begins with /neoset-prefetch cannot start: exit code 128, StartError.
  * One that fails under terminationMessagePolicy FallbackToLogsOnError reports "simulated log output". */
 #pragma once

@@ -136,8 +136,9 @@ cJSON *status_json(const struct kubelet *kubelet, const struct pod *pod)
         json_add_int64(status, "observedGeneration", pod->shown_generation);
     json_add_str(status, "phase", pod->shown_phase);
     if (pod->is_evicted && str_equal(pod->shown_phase, "Failed")) {
-        json_add_str(status, "reason", "Evicted");
-        json_add_str(status, "message", "The node was low on resource: memory.");
+        json_add_str(status, "reason", pod->current->is_past_deadline ? "DeadlineExceeded" : "Evicted");
+        if (!pod->current->is_past_deadline)
+            json_add_str(status, "message", "The node was low on resource: memory.");
     }
     add_time(status, "startTime", pod->start_us);
     add_addresses(status, pod);

@@ -24,9 +24,10 @@ enum behaviour {
     BEHAVE_OLD = 1 << 10,
     BEHAVE_DONE = 1 << 11, /* by image, or by finish-jobs */
     BEHAVE_FINISH_JOBS = 1 << 12,
-    BEHAVE_SWITCHOVER = 1 << 13, /* by image */
+    BEHAVE_SWITCHOVER = 1 << 13, /* by image or command */
     BEHAVE_NODE_FULL = 1 << 14,
     BEHAVE_NO_RESIZE = 1 << 15,
+    BEHAVE_POSTPONE = 1 << 16,
 };
 
 enum { NEVER = 0 }; /* a timer that is not set */
@@ -64,6 +65,8 @@ struct pod_spec {
     unsigned behaviour;
     enum restart_policy restart;
     int64_t grace_us;
+    bool is_primary;       /* it has the label role=primary */
+    bool is_past_deadline; /* activeDeadlineSeconds is 1; no other value is simulated */
     bool is_deleting;
     int64_t deletion_grace_us;
     struct container_spec *containers;
@@ -183,7 +186,8 @@ struct pod {
     char *namespace;
     char *name;
     char *node;    /* NULL: not bound */
-    char *primary; /* of a hook pod: the pod that it runs for, if that is the primary */
+    char *primary; /* of a hook pod: the pod that it runs for, if that may be the primary */
+    bool asks_for_role, may_postpone; /* likewise */
     unsigned node_index;
     bool is_ours;
     bool is_listed;           /* of the list under way */
@@ -332,9 +336,10 @@ bool prober_run(struct kubelet *kubelet, struct pod *pod, struct container *cont
 
 /* --- kubelet_switchover.c --- */
 
-/* The value of struct pod's primary; the caller's. */
-char *switchover_read_primary(const cJSON *object);
-void switchover_run(const struct kubelet *kubelet, const struct pod *hook);
+enum { POSTPONE_EXIT_CODE = 75 };
+void switchover_read(struct pod *hook, const cJSON *object);
+/* Returns the hook's exit code. */
+int switchover_run(const struct kubelet *kubelet, const struct pod *hook);
 
 /* --- kubelet_status.c --- */
 

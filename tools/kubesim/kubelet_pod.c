@@ -44,7 +44,7 @@ static struct pod *pod_add(struct kubelet *kubelet, const cJSON *object, const c
     pod->namespace = xstrdup(namespace ? namespace : "default");
     pod->name = xstrdup(name ? name : "");
     pod->current = pod_spec_read(object, kubelet->default_behaviour);
-    pod->primary = switchover_read_primary(object);
+    switchover_read(pod, object);
     pod->container_count = pod->current->container_count;
     pod->containers = xcalloc(MAX(pod->container_count, 1), sizeof(*pod->containers));
     pod->steps = xcalloc(2 * pod->container_count + 1, sizeof(*pod->steps));
@@ -200,6 +200,8 @@ void kubelet_pod(struct kubelet *kubelet, const cJSON *object, int64_t now_us)
         begin(kubelet, pod, object);
     } else if (pod->is_ours && before) {
         follow_lost(kubelet, pod, before->behaviour & BEHAVE_NODE_LOST);
+        if (pod->current->is_past_deadline && !before->is_past_deadline)
+            pod->evict_due_us = kubelet->now_us + US_PER_S;
         if (is_update(before, pod->current) || ready_is_stale(pod, object))
             pod_trigger(kubelet, pod);
     }

@@ -196,7 +196,7 @@ static void plan_exit(struct kubelet *kubelet, struct pod *pod, size_t index)
         container->exit_code = 0;
         container->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.init_us);
     } else if (behaviour & BEHAVE_DONE) {
-        container->exit_code = 0;
+        container->exit_code = behaviour & BEHAVE_POSTPONE ? POSTPONE_EXIT_CODE : 0;
         container->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.crash_after_us);
     }
 }
@@ -348,7 +348,7 @@ static int64_t end_grace_us(const struct pod *pod)
 {
     if (pod->current->is_deleting)
         return pod->current->deletion_grace_us;
-    return pod->is_evicted ? 0 : pod->current->grace_us;
+    return pod->is_evicted && !pod->current->is_past_deadline ? 0 : pod->current->grace_us;
 }
 
 int64_t runtime_stop_all_us(struct kubelet *kubelet, struct pod *pod)

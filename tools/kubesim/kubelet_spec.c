@@ -177,6 +177,17 @@ static uint64_t hash_of_meta(const cJSON *meta)
     return hash;
 }
 
+/* A hook with fromContainer has the database's image, so its command must say what it does. */
+static unsigned behaviour_of_command(const cJSON *tree)
+{
+    const cJSON *command = json_get(cJSON_GetArrayItem(json_get(tree, "containers"), 0), "command");
+    return json_has_str(command, "hook:done")         ? BEHAVE_DONE
+           : json_has_str(command, "hook:switchover") ? BEHAVE_DONE | BEHAVE_SWITCHOVER
+           : json_has_str(command, "hook:postpone")   ? BEHAVE_DONE | BEHAVE_POSTPONE
+           : json_has_str(command, "hook:crash")      ? BEHAVE_CRASH
+                                                      : 0;
+}
+
 struct pod_spec *pod_spec_read(const cJSON *pod, unsigned default_behaviour)
 {
     const cJSON *meta = json_get(pod, "metadata");
@@ -189,7 +200,9 @@ struct pod_spec *pod_spec_read(const cJSON *pod, unsigned default_behaviour)
     const char *behaviour = json_path_str(meta, "annotations", "kubesim.neo.io/behaviour", NULL);
     if (behaviour)
         behaviour_read(behaviour, &spec->behaviour);
-    spec->behaviour |= default_behaviour & BEHAVE_OLD;
+    spec->behaviour |= (default_behaviour & BEHAVE_OLD) | behaviour_of_command(tree);
+    spec->is_primary = str_equal(json_path_str(meta, "labels", "role", NULL), "primary");
+    spec->is_past_deadline = json_int64_or(tree, "activeDeadlineSeconds", 0) == 1;
     const char *restart = json_str(tree, "restartPolicy");
     if (str_equal(restart, "Never"))
         spec->restart = RESTART_NEVER;

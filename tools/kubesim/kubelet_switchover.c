@@ -13,11 +13,12 @@ static const char *variable_of(const cJSON *object, const char *name)
     return NULL;
 }
 
-char *switchover_read_primary(const cJSON *object)
+void switchover_read(struct pod *hook, const cJSON *object)
 {
-    const char *name = variable_of(object, "NEOSET_POD");
-    bool is_primary = str_equal(variable_of(object, "NEOSET_ROLE"), "primary");
-    return is_primary && name && strchr(name, '-') ? xstrdup(name) : NULL;
+    const char *name = variable_of(object, "NEOSET_POD"), *role = variable_of(object, "NEOSET_ROLE");
+    hook->primary = !str_equal(role, "replica") && name && strchr(name, '-') ? xstrdup(name) : NULL;
+    hook->asks_for_role = !str_equal(role, "primary");
+    hook->may_postpone = str_equal(variable_of(object, "NEOSET_MAY_POSTPONE"), "true");
 }
 
 /* -1: the pod is not of the same set as the primary. */
@@ -38,10 +39,10 @@ static void set_role(const struct kubelet *kubelet, const struct pod *pod, const
                                             role);
 }
 
-void switchover_run(const struct kubelet *kubelet, const struct pod *hook)
+int switchover_run(const struct kubelet *kubelet, const struct pod *hook)
 {
     if (!hook->primary)
-        return;
+        return 0;
     const struct pod *old = NULL, *next = NULL;
     for (const struct pod *pod = kubelet->pods; pod; pod = pod->hh.next) {
         long ordinal = ordinal_beside(pod, hook->primary);
@@ -53,8 +54,11 @@ void switchover_run(const struct kubelet *kubelet, const struct pod *hook)
                  (!next || ordinal < ordinal_beside(next, hook->primary)))
             next = pod;
     }
-    if (!old || !next)
-        return;
+    if (!old || !next || (hook->asks_for_role && !old->current->is_primary))
+        return 0;
+    if (hook->may_postpone)
+        return POSTPONE_EXIT_CODE;
     set_role(kubelet, old, "replica");
     set_role(kubelet, next, "primary");
+    return 0;
 }

@@ -37,7 +37,7 @@ void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, stru
     const struct plan *plan = &rehearsal.plan;
     ret->items = xcalloc(plan->slot_count + 1, sizeof(*ret->items));
     ret->count = plan->slot_count;
-    ret->lacks_primary = plan->spec->has_primary && plan_lacks_primary(plan);
+    ret->lacks_primary = plan_lacks_primary(plan);
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         ret->items[i] = (struct standing){

@@ -21,7 +21,7 @@ static void note_images(struct observations *observed, const char *key, const cJ
                         const cJSON *admitted, int64_t now_us)
 {
     CLEANUP_JSON cJSON *images = admission_images(sent, admitted);
-    neoset_note_admission(observed, key, (struct admission){ADMISSION_SAME, NULL, images, now_us});
+    neoset_note_admission(observed, key, (struct admission){ADMISSION_SAME, NULL, images, now_us, 0});
 }
 
 /* --- the dry run of a template -------------------------------------------------------------------------- */
@@ -87,11 +87,11 @@ enum admission_state dry_run_note_check(struct observations *observed, const str
                                         cJSON *responses, const struct kube_answer *response, int64_t boot_us)
 {
     bool admitted = response->outcome == KUBE_OK && cJSON_IsObject(response->body);
-    if (admitted)
-        json_append_item(responses, json_copy(response->body));
-    if (admitted && next_body(check, responses))
+    int size = check->kind == ADMISSION_HOOK && admitted ? cJSON_GetArraySize(responses) : 0;
+    json_append_item(responses, admitted ? json_copy(response->body) : json_new_object());
+    if ((check->kind == ADMISSION_HOOK ? is_rejection(response) : admitted) && next_body(check, responses))
         return ADMISSION_UNCHECKED;
-    struct admission admission = {ADMISSION_FAILING, response->summary, NULL, boot_us};
+    struct admission admission = {ADMISSION_FAILING, response->summary, NULL, boot_us, size};
     CLEANUP_FREE char *difference = admitted ? admission_difference(check, responses) : NULL;
     if (admitted) {
         admission.state = difference ? ADMISSION_DIFFERS : ADMISSION_SAME;

@@ -96,6 +96,7 @@ struct slot {
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
+    bool is_postponed;    /* this rollout has sent the outdated pod to the end of the order */
     bool is_down_in_hook; /* not Ready while its beforeUpdate runs: the hook's timeout applies */
     bool has_update_hook; /* the stored status has a hook of its update; that of a replacement is none */
     bool is_under_way;    /* it has such a hook or is resizing, so it goes before other healthy pods */
@@ -171,10 +172,16 @@ static inline bool slot_restarts_for_resize(const struct slot *slot)
     return slot->resize.restarts && slot->resize.state == RESIZE_PENDING;
 }
 
+/* The pod is updated after the replicas, and alone. */
+static inline bool slot_goes_last(const struct slot *slot)
+{
+    return slot->is_primary || slot->is_postponed;
+}
+
 /* Which of two pods advice names: the first, unless it is NULL or the primary. */
 static inline const struct slot *slot_to_advise(const struct slot *first, const struct slot *second)
 {
-    return !first || (first->is_primary && !second->is_primary) ? second : first;
+    return !first || (slot_goes_last(first) && !slot_goes_last(second)) ? second : first;
 }
 
 /* When the pod was patched or created, on the wall clock. */

@@ -11,6 +11,8 @@ hook() {
     echo "hooks.$1={\"timeoutSeconds\":${3:-600},\"template\":{\"spec\":{\"terminationGracePeriodSeconds\":1,
         \"containers\":[{\"name\":\"hook\",\"image\":\"hook:$2\",\"terminationMessagePolicy\":\"FallbackToLogsOnError\"}]}}}"
 }
+# short_hook NAME WORD [TIMEOUT]: the same with fromContainer. The word is done, switchover, crash, hang or postpone, which always exits with 75.
+short_hook() { echo "hooks.$1={\"timeoutSeconds\":${3:-600},\"fromContainer\":\"app\",\"command\":[\"hook:$2\"]}"; }
 
 # --- what the database and the cluster's administrator do --------------------------------------------------------
 set_role() { patch pod "$1" "{\"metadata\":{\"labels\":{\"role\":\"$2\"}}}"; }

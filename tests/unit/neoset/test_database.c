@@ -134,7 +134,7 @@ static void a_hook_pod_inherits_nothing_and_stays_in_the_namespace(void **state)
     struct hook_run run = {.ordinal = 1, .kind = HOOK_AFTER_UPDATE, .attempt = 2};
     CLEANUP_FREE char *name = hook_pod_name(set, &run);
     run.pod = name;
-    CLEANUP_JSON cJSON *pod = hook_pod(set, &run, target);
+    CLEANUP_JSON cJSON *pod = hook_pod(set, &run, &(struct hook_target){.pod = target});
     CLEANUP_JSON cJSON *wanted = parse(
         "{'metadata':{'namespace':'shop','ownerReferences':[{'uid':'u'}]},'spec':{'restartPolicy':'Never',"
         "'serviceAccountName':null,'volumes':null,'readinessGates':[{'conditionType':'apps.neo.io/"

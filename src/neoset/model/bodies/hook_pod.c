@@ -4,6 +4,10 @@
 #include "base/json_make.h"
 #include "base/sha256.h"
 #include "neoset/model/bodies/body.h"
+#include "neoset/model/bodies/hook_inherit.h"
+
+/* Linux refuses a variable above 128 KiB. */
+enum { PEERS_MAX = 256 };
 
 char *hook_pod_name(const struct cached_set *set, const struct hook_run *run)
 {
@@ -30,6 +34,28 @@ static char *claims_of(const struct cached_set *set, int ordinal)
     return text;
 }
 
+/* "" without a Service, because the pod then has no DNS name. */
+static char *host_of(const struct cached_set *set, int ordinal)
+{
+    return *set->service_name
+               ? xasprintf("%s-%d.%s.%s.svc", set->name, ordinal, set->service_name, set->namespace)
+               : xstrdup("");
+}
+
+/* The other desired members, separated by spaces. */
+static char *peers_of(const struct cached_set *set, int ordinal)
+{
+    char *text = xstrdup("");
+    for (int i = 0, count = 0; i < set->spec.replicas && count < PEERS_MAX; i++) {
+        if (set->spec.start + i == ordinal)
+            continue;
+        CLEANUP_FREE char *before = text, *host = host_of(set, set->spec.start + i);
+        text = xasprintf("%s%s%s", before, *before ? " " : "", host);
+        count++;
+    }
+    return text;
+}
+
 static cJSON *variables_of(const struct cached_set *set, const struct hook_run *run,
                            const struct cached_pod *target)
 {
@@ -37,6 +63,7 @@ static cJSON *variables_of(const struct cached_set *set, const struct hook_run *
     CLEANUP_FREE char *attempt = xasprintf("%d", run->attempt);
     CLEANUP_FREE char *pod = body_pod_name(set, run->ordinal);
     CLEANUP_FREE char *claims = claims_of(set, run->ordinal);
+    CLEANUP_FREE char *host = host_of(set, run->ordinal), *peers = peers_of(set, run->ordinal);
     const char *role = !target || !set->spec.has_primary    ? ""
                        : cached_set_is_primary(set, target) ? "primary"
                                                             : "replica";
@@ -50,6 +77,9 @@ static cJSON *variables_of(const struct cached_set *set, const struct hook_run *
     add_variable(env, "NEOSET_CLAIMS", claims);
     add_variable(env, "NEOSET_ATTEMPT", attempt);
     add_variable(env, "NEOSET_CAUSE", hook_run_cause(run));
+    add_variable(env, "NEOSET_POD_HOST", host);
+    add_variable(env, "NEOSET_PEERS", peers);
+    add_variable(env, "NEOSET_MAY_POSTPONE", run->may_postpone ? "true" : "false");
     return env;
 }
 
@@ -68,7 +98,7 @@ static void add_variables(cJSON *containers, const cJSON *variables)
     }
 }
 
-cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const struct cached_pod *target)
+cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const struct hook_target *target)
 {
     cJSON *pod = body_pod_from_template(set, set->hooks[run->kind].template_text, run->pod);
     cJSON *metadata = json_get(pod, "metadata"), *spec = json_get(pod, "spec");
@@ -77,9 +107,11 @@ cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const 
     PRE(containers && containers->child);
     json_set_str(json_ensure_object(metadata, "annotations"), NEOSET_DEFAULT_CONTAINER_ANNOTATION,
                  json_str(containers->child, "name"));
+    if (set->hooks[run->kind].from_container)
+        hook_inherit(spec, set, run, target);
     json_set_str(spec, "restartPolicy", "Never");
     body_add_gate(spec, NEOSET_HELPER_GATE);
-    CLEANUP_JSON cJSON *variables = variables_of(set, run, target);
+    CLEANUP_JSON cJSON *variables = variables_of(set, run, target->pod);
     add_variables(containers, variables);
     add_variables(json_get(spec, "initContainers"), variables);
     return pod;

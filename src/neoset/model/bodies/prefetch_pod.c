@@ -4,36 +4,17 @@
 #include "base/json_make.h"
 #include "kube/manifest.h"
 #include "neoset/model/bodies/body.h"
+#include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
 
 static const char *const policies[] = {
     [PULL_IF_NOT_PRESENT] = "IfNotPresent", [PULL_ALWAYS] = "Always", [PULL_NEVER] = "Never"};
-/* The fields of a pod spec that decide whether and how an image can be pulled. */
-static const char *const pull_fields[] = {"serviceAccountName", "serviceAccount", "imagePullSecrets",
-                                          "runtimeClassName"};
-static const char *const sides[] = {"requests", "limits"};
-
-static const cJSON *find_container(const cJSON *spec, const char *key, const char *value)
-{
-    const cJSON *container = object_find_item(json_get(spec, "containers"), key, value);
-    return container ? container : object_find_item(json_get(spec, "initContainers"), key, value);
-}
-
-static bool pulls_alike(const cJSON *old_spec, const cJSON *new_spec)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++) {
-        const cJSON *old = json_get(old_spec, pull_fields[i]), *new = json_get(new_spec, pull_fields[i]);
-        if (old && new ? !json_equal(old, new) : old != new)
-            return false;
-    }
-    return true;
-}
 
 struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON *to, size_t *ret_count)
 {
     static const char *const lists[] = {"containers", "initContainers"};
     const cJSON *old_spec = json_get(from, "spec"), *new_spec = json_get(to, "spec");
-    bool alike = pulls_alike(old_spec, new_spec);
+    bool alike = helper_pulls_alike(old_spec, new_spec);
     struct prefetch_image *images = NULL;
     *ret_count = 0;
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
@@ -43,7 +24,7 @@ struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON
                                            object_read_pull_policy(container)};
             if (!image.container || !image.image)
                 continue;
-            const cJSON *old = find_container(old_spec, "image", image.image);
+            const cJSON *old = helper_find_container(old_spec, "image", image.image);
             if (alike && old && (image.policy != PULL_ALWAYS || object_read_pull_policy(old) == PULL_ALWAYS))
                 continue;
             APPEND(images, *ret_count, image);
@@ -52,30 +33,14 @@ struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON
     return images;
 }
 
-static void copy_field(cJSON *to, const cJSON *from, const char *key)
+bool prefetch_may_share_node(const cJSON *hook, const cJSON *workload)
 {
-    const cJSON *value = json_get(from, key);
-    if (value && !cJSON_IsNull(value))
-        json_set_item(to, key, json_copy(value));
-}
-
-static void set_resources(cJSON *container, const char *cpu, const char *memory)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(sides); i++)
-        json_add_item(json_ensure_object(container, "resources"), sides[i],
-                      json_make("{cpu: %s, memory: %s}", cpu, memory));
-}
-
-/* Leaves out devices and huge pages, which the running pod still holds. */
-static void copy_resources(cJSON *container, const cJSON *original)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
-        const cJSON *from = json_path(original, "resources", sides[i], NULL);
-        cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
-        copy_field(side, from, "cpu");
-        copy_field(side, from, "memory");
-        copy_field(side, from, "ephemeral-storage");
-    }
+    const cJSON *spec = json_get(hook, "spec"), *label = NULL;
+    cJSON_ArrayForEach (label, json_get(spec, "nodeSelector"))
+        if (!label->string || !str_equal(label->valuestring, json_path_str(workload, "spec", "nodeSelector",
+                                                                           label->string, NULL)))
+            return false;
+    return !json_str(spec, "nodeName") && !json_path(spec, "affinity", "nodeAffinity", NULL);
 }
 
 /* Meets the "restricted" Pod Security Standard. */
@@ -92,29 +57,23 @@ static void make_minimal(cJSON *spec, const struct cached_pod *workload)
         json_add_item(container, "securityContext",
                       json_make("{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, "
                                 "capabilities: {drop: [ALL]}}"));
-        /* A compute quota demands explicit values. Zero fits a full quota and a full node. */
         if (workload->usage)
-            set_resources(container, "0", "0");
+            helper_set_size(container, NULL, HELPER_SIZE_ZERO);
     }
 }
 
 static void imitate_template(cJSON *spec, const cJSON *template_spec, enum prefetch_form form)
 {
-    static const char *const fields[] = {"securityContext", "tolerations", "nodeSelector", "hostUsers", "os"};
-    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        copy_field(spec, template_spec, fields[i]);
+    helper_copy_placement(spec, template_spec);
     if (form == PREFETCH_FULL)
-        copy_field(spec, template_spec, "resources");
+        helper_copy_field(spec, template_spec, "resources");
     cJSON *container = NULL;
     cJSON_ArrayForEach (container, json_get(spec, "containers")) {
-        const cJSON *original = find_container(template_spec, "name", json_str(container, "name"));
-        copy_field(container, original, "securityContext");
-        copy_field(container, original, "readinessProbe");
-        copy_field(container, original, "livenessProbe");
-        if (form == PREFETCH_FULL)
-            copy_resources(container, original);
-        else
-            set_resources(container, "100m", "128Mi");
+        const cJSON *original = helper_find_container(template_spec, "name", json_str(container, "name"));
+        helper_copy_field(container, original, "securityContext");
+        helper_copy_field(container, original, "readinessProbe");
+        helper_copy_field(container, original, "livenessProbe");
+        helper_set_size(container, original, form == PREFETCH_FULL ? HELPER_SIZE_FULL : HELPER_SIZE_SMALL);
     }
 }
 
@@ -154,13 +113,8 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
                             "enableServiceLinks: false, terminationGracePeriodSeconds: 0}",
                             workload->node, NEOSET_HELPER_GATE);
     json_add_item(pod, "spec", spec);
-    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++)
-        copy_field(spec, template_spec, pull_fields[i]);
-    /* Quotas are scoped by the class. But a kubelet kills other pods to admit one of a system class. */
-    const char *class = json_str(template_spec, "priorityClassName");
-    if (class && !str_starts_with(class, "system-"))
-        json_add_str(spec, "priorityClassName", class);
-    copy_field(spec, template_spec, "hostNetwork"); /* the node may have no pod network */
+    helper_copy_credentials(spec, template_spec);
+    helper_copy_field(spec, template_spec, "hostNetwork"); /* the node may have no pod network */
     cJSON *containers = json_add_array(spec, "containers");
     for (size_t i = 0; i < count; i++)
         add_container(containers, &images[i]);

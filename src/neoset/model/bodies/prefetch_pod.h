@@ -26,3 +26,5 @@ cJSON *prefetch_pod(const struct cached_set *set, const cJSON *template, const c
 /* The images to pull before a pod of template `from` (NULL: unknown) is recreated from `to`. The caller frees
  * the array; its strings belong to `to`. */
 struct prefetch_image *prefetch_recreation_images(const cJSON *from, const cJSON *to, size_t *ret_count);
+/* A pod of the hook's template may be scheduled to any node that runs a pod of the workload's. */
+bool prefetch_may_share_node(const cJSON *hook, const cJSON *workload);

@@ -5,7 +5,19 @@
 #include "neoset/model/cache/object_read.h"
 
 static const char *const kinds[HOOK_KIND_COUNT] = {"beforeUpdate", "afterUpdate", "beforeScaleDown"};
-static const char *const states[HOOK_STATE_COUNT] = {"Due", "Running", "Succeeded", "Failed"};
+
+#define TO(state) (1U << HOOK_##state)
+static const struct {
+    const char *text;
+    unsigned successors;
+    bool is_final;
+} states[HOOK_STATE_COUNT] = {
+    [HOOK_DUE] = {"Due", TO(DUE) | TO(RUNNING), false},
+    [HOOK_RUNNING] = {"Running", TO(DUE) | TO(SUCCEEDED) | TO(POSTPONED) | TO(FAILED), false},
+    [HOOK_SUCCEEDED] = {"Succeeded", TO(DUE) | TO(FAILED), true},
+    [HOOK_POSTPONED] = {"Postponed", 0, true},
+    [HOOK_FAILED] = {"Failed", TO(DUE) | TO(RUNNING), false},
+};
 
 static const struct {
     const char *key;
@@ -26,7 +38,17 @@ const char *hook_kind_text(enum hook_kind kind)
 const char *hook_state_text(enum hook_state state)
 {
     PRE(state < HOOK_STATE_COUNT);
-    return states[state];
+    return states[state].text;
+}
+
+bool hook_state_may_follow(enum hook_state from, enum hook_state to)
+{
+    return (states[from].successors & 1U << to) != 0;
+}
+
+bool hook_state_is_final(enum hook_state state)
+{
+    return states[state].is_final;
 }
 
 /* The index of the run, or where it would be inserted. */
@@ -106,30 +128,28 @@ bool hook_run_equal(const struct hook_run *a, const struct hook_run *b)
             return false;
     return a->ordinal == b->ordinal && a->kind == b->kind && a->state == b->state &&
            a->attempt == b->attempt && a->has_started == b->has_started &&
-           a->is_replacement == b->is_replacement;
-}
-
-static int index_of(const char *const *words, int count, const char *text)
-{
-    while (count-- > 0 && !str_equal(words[count], text))
-        continue;
-    return count;
+           a->is_replacement == b->is_replacement && a->may_postpone == b->may_postpone;
 }
 
 static void read_run(struct hook_runs *runs, const cJSON *item)
 {
     int ordinal = object_read_int(item, "ordinal", 0, -1);
-    int kind = index_of(kinds, HOOK_KIND_COUNT, json_str(item, "hook"));
-    int state = index_of(states, HOOK_STATE_COUNT, json_str(item, "state"));
+    int kind = HOOK_KIND_COUNT - 1, state = HOOK_STATE_COUNT - 1;
+    while (kind >= 0 && !str_equal(kinds[kind], json_str(item, "hook")))
+        kind--;
+    while (state >= 0 && !str_equal(states[state].text, json_str(item, "state")))
+        state--;
     const char *pod = json_str(item, "pod");
     size_t length = 0;
-    if (ordinal < 0 || kind < 0 || state < 0 ||
+    if (ordinal < 0 || kind < 0 || state < 0 || (state == HOOK_POSTPONED && kind != HOOK_BEFORE_UPDATE) ||
         (state != HOOK_DUE && !(pod && neoset_split_hook_name(pod, &length))))
         return;
     struct hook_run *run = hook_runs_need(runs, ordinal, (enum hook_kind)kind);
     run->state = (enum hook_state)state;
     run->attempt = MIN(object_read_int(item, "attempt", 0, 0), INT32_MAX - 1);
     run->since_us = object_read_time(json_str(item, "since"));
+    run->first_attempt_us = object_read_time(json_str(item, NEOSET_FIRST_ATTEMPT_FIELD));
+    run->may_postpone = kind == HOOK_BEFORE_UPDATE && json_bool_or(item, "mayPostpone", false);
     run->has_started = json_bool_or(item, "started", false);
     run->is_replacement = kind == HOOK_AFTER_UPDATE && json_bool_or(item, "replacement", false);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
@@ -162,19 +182,28 @@ bool hook_runs_equal(const struct hook_runs *a, const struct hook_runs *b)
     return a->count == b->count;
 }
 
+static void add_time(cJSON *item, const char *key, int64_t wall_us)
+{
+    char text[TIME_TEXT_SIZE];
+    time_format_seconds(wall_us, text);
+    json_add_str(item, key, text);
+}
+
 cJSON *hook_runs_json(const struct hook_runs *runs)
 {
     cJSON *array = json_new_array();
     for (size_t k = 0; k < runs->count; k++) {
         const struct hook_run *run = &runs->items[k];
         cJSON *item = json_new_object();
-        char since[TIME_TEXT_SIZE];
-        time_format_seconds(run->since_us, since);
         json_add_int64(item, "ordinal", run->ordinal);
         json_add_str(item, "hook", kinds[run->kind]);
-        json_add_str(item, "state", states[run->state]);
+        json_add_str(item, "state", states[run->state].text);
         json_add_int64(item, "attempt", run->attempt);
-        json_add_str(item, "since", since);
+        add_time(item, "since", run->since_us);
+        if (run->first_attempt_us)
+            add_time(item, NEOSET_FIRST_ATTEMPT_FIELD, run->first_attempt_us);
+        if (run->may_postpone)
+            json_add_bool(item, "mayPostpone", true);
         if (run->has_started)
             json_add_bool(item, "started", true);
         if (run->is_replacement)

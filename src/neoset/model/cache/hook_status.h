@@ -9,8 +9,25 @@ enum hook_kind { HOOK_BEFORE_UPDATE, HOOK_AFTER_UPDATE, HOOK_BEFORE_SCALE_DOWN, 
 /* The field of spec.hooks. */
 const char *hook_kind_text(enum hook_kind kind);
 
-enum hook_state { HOOK_DUE, HOOK_RUNNING, HOOK_SUCCEEDED, HOOK_FAILED, HOOK_STATE_COUNT };
+/* The life cycle of one hook for one pod. hook_status.c has it as a table.
+ *
+ *                +------> Postponed    beforeUpdate exited with postponeExitCode
+ *                |
+ *   Due ----> Running --> Succeeded
+ *              ^   |          |
+ *     back-off |   v          | the pod is still the primary
+ *              Failed <-------+
+ *
+ * An edit of the hook, a new template or a new pod leads back to Due. A run is removed once its pod's update
+ * or removal is over or called off.
+ *
+ * Each state is stored before it is acted on. Running names the pod before it is created, and the pod is
+ * deleted only once its result is stored, so a crash repeats no attempt. */
+enum hook_state { HOOK_DUE, HOOK_RUNNING, HOOK_SUCCEEDED, HOOK_POSTPONED, HOOK_FAILED, HOOK_STATE_COUNT };
 const char *hook_state_text(enum hook_state state);
+bool hook_state_may_follow(enum hook_state from, enum hook_state to);
+/* The hook has given its answer, so no further attempt is needed. */
+bool hook_state_is_final(enum hook_state state);
 
 enum {
     HOOK_DIGEST_LENGTH = 10,
@@ -22,15 +39,17 @@ struct hook_run {
     int ordinal;
     enum hook_kind kind;
     enum hook_state state;
-    int attempt;         /* from 1; 0 while it is due */
-    int64_t since_us;    /* when the state was entered, in whole seconds of the wall clock */
-    bool has_started;    /* the container of some attempt has run */
-    bool is_replacement; /* an afterUpdate for a pod that replaces a lost one, and not for an update */
-    char *revision;      /* the update revision that it belongs to */
-    char *pod;           /* of the latest attempt */
-    char *digest;        /* of the hook's spec in the latest attempt */
-    char *failed_pod;    /* of the last attempt that failed */
-    char *failure;       /* why it failed, for people; never the hook's output */
+    int attempt;              /* from 1; 0 while it is due */
+    int64_t since_us;         /* when the state was entered, in whole seconds of the wall clock */
+    int64_t first_attempt_us; /* likewise, when an afterUpdate under a PodDisruptionBudget began; or 0 */
+    bool may_postpone;        /* what the latest attempt was told in NEOSET_MAY_POSTPONE */
+    bool has_started;         /* the container of some attempt has run */
+    bool is_replacement;      /* an afterUpdate for a pod that replaces a lost one, and not for an update */
+    char *revision;           /* the update revision that it belongs to */
+    char *pod;                /* of the latest attempt */
+    char *digest;             /* of the hook's spec in the latest attempt */
+    char *failed_pod;         /* of the last attempt that failed */
+    char *failure;            /* why it failed, for people; never the hook's output */
 };
 
 /* Sorted by ordinal, then kind. Adding or removing a run moves the others. */
@@ -49,7 +68,7 @@ const char *hook_run_cause(const struct hook_run *run);
 bool hook_run_is_for_update(const struct hook_run *run);
 /* How many attempts in a row have failed. */
 int hook_run_failures(const struct hook_run *run);
-/* Equal but for the time. Either may be NULL. */
+/* Equal but for the times. Either may be NULL. */
 bool hook_run_equal(const struct hook_run *a, const struct hook_run *b);
 
 /* Skips malformed items. */

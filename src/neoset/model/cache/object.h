@@ -55,6 +55,7 @@
 #define NEOSET_NODE_LOST "NodeLost"
 #define NEOSET_NO_PRIMARY "NoPrimary"
 #define NEOSET_NO_REPLICA "NoReplica"
+#define NEOSET_TOO_MANY_PRIMARIES "TooManyPrimaries"
 #define NEOSET_AWAITING_SWITCHOVER "AwaitingSwitchover"
 #define NEOSET_DISRUPTION_BUDGET "DisruptionBudget"
 /* In status.message. Under a CRD that prunes retriesExhaustedGeneration, the next leader looks for it. */
@@ -80,8 +81,10 @@ struct claim_template {
 
 /* One of spec.hooks. */
 struct hook_spec {
-    char *template_text; /* as compact JSON; NULL if the hook is not set, or invalid */
-    char *digest;        /* of the whole hook; NULL if it is not set */
+    char *template_text;  /* as compact JSON; NULL if the hook is not set, or invalid */
+    char *digest;         /* of the whole hook; NULL if it is not set */
+    char *from_container; /* if not NULL, the template has only the hook's own fields (hook_inherit.h) */
+    bool needs_size;      /* it inherits and names no resources, so admission decides on them */
     int64_t timeout_seconds;
 };
 
@@ -205,7 +208,7 @@ struct pod_trouble {
 struct cached_pod {
     struct intern *pool;
     const char *namespace;         /* pool */
-    const char *name;              /* inline, and followed by cached_pod_ip() */
+    const char *name;              /* inline, and followed by its two addresses */
     const char *uid;               /* inline */
     const char *version;           /* resourceVersion; inline */
     const char *step;              /* the annotation apps.neo.io/step; inline */
@@ -242,6 +245,7 @@ struct cached_pod {
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
     bool deleting : 1;
+    bool is_told_to_stop : 1;          /* its activeDeadlineSeconds is 1 */
     bool tolerates_out_of_service : 1; /* that taint on its node would not delete it */
     bool node_lost : 1; /* the node controller has set Ready False; rules/lost_node.h has further signs */
     bool lacks_identity : 1; /* its pod-name or pod-index label is missing or wrong */
@@ -265,6 +269,12 @@ struct cached_pod {
 static inline const char *cached_pod_ip(const struct cached_pod *pod)
 {
     return pod->name + strlen(pod->name) + 1;
+}
+
+/* status.hostIP, or "". */
+static inline const char *cached_pod_host_ip(const struct cached_pod *pod)
+{
+    return cached_pod_ip(pod) + strlen(cached_pod_ip(pod)) + 1;
 }
 
 /* text_hash64() of the witness_count container IDs that our condition lists. */

@@ -367,7 +367,9 @@ static void read_metadata(struct cached_pod *cached, struct block *block, const 
     const cJSON *annotations = json_get(metadata, "annotations");
     cached->name = block_add(block, json_str(metadata, "name"));
     const char *ip = json_path_str(object, "status", "podIP", NULL);
+    const char *host_ip = json_path_str(object, "status", "hostIP", NULL);
     (void)block_add(block, ip ? ip : "");
+    (void)block_add(block, host_ip ? host_ip : "");
     cached->uid = block_add(block, json_str(metadata, "uid"));
     cached->version = block_add(block, json_str(metadata, "resourceVersion"));
     cached->step = block_add(block, json_str(annotations, NEOSET_STEP_ANNOTATION));
@@ -472,6 +474,7 @@ static void read_rest(struct cached_pod *cached, const cJSON *object)
     cached->created_us = object_read_time(json_str(metadata, "creationTimestamp"));
     cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
     cached->deletion_us = object_read_time(json_str(metadata, "deletionTimestamp"));
+    cached->is_told_to_stop = json_int64_or(spec, "activeDeadlineSeconds", 0) == 1;
     cached->grace_seconds = object_read_int(spec, "terminationGracePeriodSeconds", 0, 30);
     cached->tolerates_out_of_service = tolerates_out_of_service(spec);
     cached->phase = (uint8_t)read_phase(status);

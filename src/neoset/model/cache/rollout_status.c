@@ -166,7 +166,7 @@ bool rollout_status_equal(const struct rollout_status *a, const struct rollout_s
 static void add_ordinals(cJSON *status, const struct rollout_status *rollout, const struct field *field)
 {
     const struct ordinals *list = &VALUE(ORDINALS, rollout, field);
-    if (list == &rollout->scaled_away && list->count == 0)
+    if ((list == &rollout->scaled_away || list == &rollout->postponed) && list->count == 0)
         return;
     cJSON *array = json_add_array(status, field->key);
     for (size_t i = 0; i < list->count; i++)

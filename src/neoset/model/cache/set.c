@@ -329,6 +329,7 @@ void cached_set_free(struct cached_set *cached)
     free(cached->unmounted);
     for (size_t i = 0; i < HOOK_KIND_COUNT; i++) {
         free(cached->hooks[i].template_text);
+        free(cached->hooks[i].from_container);
         free(cached->hooks[i].digest);
     }
     forget_changing(cached);

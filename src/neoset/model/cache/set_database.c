@@ -2,7 +2,9 @@
  *
  * Reads the parts of a NeoSet's spec that describe its database: the primary, the hooks and the
  * PodDisruptionBudget. None belongs to a revision. */
+#include "base/json_make.h"
 #include "base/sha256.h"
+#include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/selector.h"
 
@@ -62,7 +64,7 @@ static bool check_hook(struct cached_set *cached, const cJSON *spec, const char 
         spec_complain(&cached->bad_setting, "spec.hooks.%s.template.spec.restartPolicy must be Never.", name);
     else if (selector_matches(json_get(spec, "selector"), labels))
         spec_complain(&cached->bad_setting,
-                      "the labels of spec.hooks.%s.template match spec.selector, so its pod would be taken "
+                      "the labels of spec.hooks.%s match spec.selector, so its pod would be taken "
                       "for a member: give it other labels.",
                       name);
     else
@@ -70,13 +72,54 @@ static bool check_hook(struct cached_set *cached, const cJSON *spec, const char 
     return false;
 }
 
+static bool is_set(const cJSON *hook, const char *key)
+{
+    return json_get(hook, key) && !cJSON_IsNull(json_get(hook, key));
+}
+
+static bool check_form(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *hook)
+{
+    const char *container = json_str(hook, "fromContainer");
+    const cJSON *command = json_get(hook, "command");
+    bool is_short = container || is_set(hook, "command") || is_set(hook, "env") || is_set(hook, "labels") ||
+                    is_set(hook, "resources");
+    if (is_set(hook, "template") ? is_short : !container || !cJSON_IsArray(command) || !command->child)
+        spec_complain(&cached->bad_setting,
+                      "spec.hooks.%s needs either template, or fromContainer and command with optional env, "
+                      "labels and resources.",
+                      name);
+    else if (container &&
+             !helper_find_container(json_path(spec, "template", "spec", NULL), "name", container))
+        spec_complain(
+            &cached->bad_setting,
+            "spec.hooks.%s.fromContainer is \"%.63s\", but spec.template has no such container: name "
+            "the database's container.",
+            name, container);
+    else
+        return true;
+    return false;
+}
+
+static cJSON *template_of(const cJSON *hook)
+{
+    if (is_set(hook, "template"))
+        return json_copy(json_get(hook, "template"));
+    cJSON *metadata = json_new_object(), *container = json_make("{name: hook}");
+    helper_copy_field(metadata, hook, "labels");
+    helper_copy_field(container, hook, "command");
+    helper_copy_field(container, hook, "env");
+    helper_copy_field(container, hook, "resources");
+    return json_make("{metadata: %p, spec: {containers: [%p]}}", metadata, container);
+}
+
 static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_kind kind)
 {
     const char *name = hook_kind_text(kind);
-    const cJSON *node = json_path(spec, "hooks", name, NULL), *template = json_get(node, "template");
+    const cJSON *node = json_path(spec, "hooks", name, NULL);
     if (!node || cJSON_IsNull(node))
         return;
-    bool is_valid = check_hook(cached, spec, name, template);
+    CLEANUP_JSON cJSON *template = template_of(node);
+    bool is_valid = check_form(cached, spec, name, node) && check_hook(cached, spec, name, template);
     struct hook_spec *hook = &cached->hooks[kind];
     hook->timeout_seconds = json_int64_or(node, "timeoutSeconds", HOOK_TIMEOUT_S);
     if (hook->timeout_seconds < 1 || hook->timeout_seconds > HOOK_TIMEOUT_MAX_S) {
@@ -86,6 +129,8 @@ static void read_hook(struct cached_set *cached, const cJSON *spec, enum hook_ki
         is_valid = false;
     }
     hook->template_text = is_valid ? json_print(template) : NULL;
+    hook->from_container = xstrdup_or_null(json_str(node, "fromContainer"));
+    hook->needs_size = hook->from_container && cJSON_GetArraySize(json_get(node, "resources")) == 0;
     CLEANUP_FREE char *text = json_print_sorted(node);
     uint8_t digest[SHA256_SIZE];
     sha256_once(text, strlen(text), digest);

@@ -238,6 +238,7 @@ static void read_primary(struct neoset_spec *spec, char **problem, const cJSON *
     spec->has_primary = primary != NULL;
     spec->awaits_switchover = read_second(problem, primary, "update", "Last", "AfterSwitchover",
                                           "spec.updateStrategy.primary.update");
+    spec->primary_count = read_int(problem, primary, "count", 1, 0, "spec.updateStrategy.primary.count");
     spec->primary_is_optional =
         read_bool(problem, primary, "optional", "spec.updateStrategy.primary.optional");
 }
@@ -299,7 +300,9 @@ static void read_settings(struct neoset_spec *spec, char **problem, const cJSON 
     spec->new_volumes_may_be_smaller =
         read_bool(problem, node, "newVolumesMayBeSmaller", "spec.newVolumesMayBeSmaller");
     read_strategy(spec, problem, node);
-    (void)read_object(problem, node, "hooks", "spec.hooks");
+    const cJSON *hooks = read_object(problem, node, "hooks", "spec.hooks");
+    spec->postpone_exit_code = read_int_up_to(problem, json_get(hooks, "beforeUpdate"), "postponeExitCode", 1,
+                                              UINT8_MAX, 0, "spec.hooks.beforeUpdate.postponeExitCode");
 }
 
 void neoset_spec_read(const cJSON *node, struct neoset_spec *spec, char **problem, char **bad_setting)

@@ -46,6 +46,8 @@ struct neoset_spec {
     struct in_place_options in_place;
     bool no_gate; /* readinessGate is Never */
     bool pause;
+    int postpone_exit_code; /* of hooks.beforeUpdate; 0 if it is not set */
+    int primary_count;      /* updateStrategy.primary.count; 0 if it is not set */
     bool has_primary;       /* updateStrategy.primary is set */
     bool awaits_switchover; /* its `update` is AfterSwitchover */
     bool primary_is_optional;

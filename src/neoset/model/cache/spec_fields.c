@@ -11,9 +11,11 @@ static const struct kube_known_fields objects[] = {
              " podManagementPolicy replicas revisionHistoryLimit selector serviceName template updateStrategy"
              " volumeClaimTemplates "},
     {"spec.hooks", " afterUpdate beforeScaleDown beforeUpdate "},
-    {"spec.hooks.afterUpdate", " afterReplacement template timeoutSeconds "},
-    {"spec.hooks.beforeScaleDown", " template timeoutSeconds "},
-    {"spec.hooks.beforeUpdate", " primaryOnly template timeoutSeconds "},
+    {"spec.hooks.afterUpdate",
+     " afterReplacement command env fromContainer labels resources template timeoutSeconds "},
+    {"spec.hooks.beforeScaleDown", " command env fromContainer labels resources template timeoutSeconds "},
+    {"spec.hooks.beforeUpdate",
+     " command env fromContainer labels postponeExitCode primaryOnly resources template timeoutSeconds "},
     {"spec.ordinals", " start "},
     {"spec.persistentVolumeClaimRetentionPolicy", " whenDeleted whenScaled "},
     {"spec.selector", " matchExpressions matchLabels "},
@@ -22,7 +24,7 @@ static const struct kube_known_fields objects[] = {
     {"spec.updateStrategy.inPlaceUpdateStrategy",
      " gracePeriodSeconds keepInitResults onChecksumChange prefetch readiness readinessGate"
      " readinessTimeoutSeconds resize "},
-    {"spec.updateStrategy.primary", " optional selector update "},
+    {"spec.updateStrategy.primary", " count optional selector update "},
     {"spec.updateStrategy.primary.selector", " matchExpressions matchLabels "},
     {"spec.updateStrategy.rollingUpdate", " maxUnavailable partition "},
 };

@@ -19,7 +19,7 @@ enum admission_kind {
     /* The same for pods/resize, which must also change CPU and memory as sent, and in no other way. A
      * LimitRange that is newer than the pod adds its defaults to every container. */
     ADMISSION_RESIZE,
-    /* One create of a hook's pod. Finds out whether it is accepted. */
+    /* Creates of a hook's pod in each of its sizes, until one is accepted. */
     ADMISSION_HOOK,
 };
 
@@ -48,6 +48,7 @@ struct admission {
     const char *detail;    /* the field or container that differs, or the API server's error; or NULL */
     const cJSON *images;   /* the result of ADMISSION_IMAGES, by container name; or NULL */
     int64_t since_boot_us; /* when the result came; for ADMISSION_FAILING, the first failure in a row */
+    int size;              /* the result of ADMISSION_HOOK: an enum helper_size */
 };
 
 /* The API server's message is that of a quota or a LimitRange, which would reject a new pod too. Their

@@ -6,13 +6,22 @@
 enum { UNPLACED = -1, HELD = -2 };
 
 /* Within a rank, the highest ordinal goes first. */
-enum rank { RANK_UPDATED, RANK_UNDER_WAY, RANK_FAILING, RANK_LEFT, RANK_REPLICA, RANK_PRIMARY, RANK_COUNT };
+enum rank {
+    RANK_UPDATED,
+    RANK_UNDER_WAY,
+    RANK_FAILING,
+    RANK_LEFT,
+    RANK_REPLICA,
+    RANK_POSTPONED,
+    RANK_PRIMARY,
+    RANK_COUNT
+};
 
 /* The label of a failing pod may be stale. */
 static enum rank rank_of_outdated(const struct ordered_pod *pod)
 {
-    if (pod->is_primary && !pod->is_failing)
-        return RANK_PRIMARY;
+    if ((pod->is_primary || pod->is_postponed) && !pod->is_failing)
+        return pod->is_primary ? RANK_PRIMARY : RANK_POSTPONED;
     if (pod->is_under_way)
         return RANK_UNDER_WAY;
     return pod->is_failing ? RANK_FAILING : pod->has_left ? RANK_LEFT : RANK_REPLICA;

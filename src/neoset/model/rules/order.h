@@ -18,14 +18,15 @@ static inline bool partition_allows(const struct neoset_spec *spec, int partitio
     return position < spec->replicas - partition;
 }
 
-/* Whether roles change the order. */
+/* Whether roles change the order. A label or beforeUpdate's exit code tells them. */
 static inline bool order_uses_roles(const struct neoset_spec *spec)
 {
-    return spec->has_primary && spec->strategy != NEOSET_ON_DELETE;
+    return (spec->has_primary || spec->postpone_exit_code) && spec->strategy != NEOSET_ON_DELETE;
 }
 
 struct ordered_pod {
     bool is_primary;
+    bool is_postponed;
     bool is_failing;
     bool is_updated;
     bool is_under_way; /* its update has begun, or its hook has */
@@ -33,7 +34,7 @@ struct ordered_pod {
     int position;      /* the result */
 };
 
-/* The order under updateStrategy.primary: replicas first, the primary last, then the pods that are held back.
+/* The order by roles: replicas, postponed pods, the primary, then the pods that are held back.
  * pods are the desired replicas, by ordinal. Returns how many are held back. That is fewer than spec's
  * partition if more pods have left the current revision already. With holds_by_ordinal, the partition holds
  * back the lowest ordinals. */

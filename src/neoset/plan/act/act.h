@@ -3,6 +3,7 @@
  * The tasks that make steps, and the checks that precede them. */
 #pragma once
 
+#include "neoset/model/bodies/hook_pod.h"
 #include "neoset/plan/classify/classify.h"
 
 /* admission.c: each check requests its dry runs, and returns false until they have passed. */
@@ -10,6 +11,8 @@ bool plan_check_images(struct plan *plan, const struct slot *slot);
 bool plan_check_injection(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
+/* Sets the first size of the hook's pod that admission accepts. False until a recent dry run has told. */
+bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_target *target);
 bool plan_restarts_nothing(struct plan *plan, const struct slot *slot, const cJSON *patch);
 /* True once plan_new_pod_images() has a result. */
 bool plan_request_images(struct plan *plan);

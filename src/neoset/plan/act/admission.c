@@ -4,8 +4,6 @@
  * until a real write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/act/act.h"
 
-#include "neoset/model/bodies/hook_pod.h"
-
 #define RECHECK_US (15 * US_PER_S)
 
 static cJSON *dry_run_pod(const struct plan *plan, const struct cached_revision *revision, int ordinal)
@@ -100,12 +98,41 @@ static bool is_any_hook_running(const struct plan *plan)
     return false;
 }
 
+static char *hook_key(enum hook_kind kind)
+{
+    return xasprintf("hook/%s", hook_kind_text(kind));
+}
+
+static void request_hook(struct plan *plan, const struct hook_run *run, struct hook_target target)
+{
+    CLEANUP_FREE char *key = hook_key(run->kind);
+    struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
+    enum helper_size last = plan->set->hooks[run->kind].needs_size ? HELPER_SIZE_FULL : HELPER_SIZE_NONE;
+    for (target.size = HELPER_SIZE_NONE; check && target.size <= last; target.size++)
+        json_append_item(check->bodies, hook_pod(plan->set, run, &target));
+}
+
+bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_target *target)
+{
+    CLEANUP_FREE char *key = hook_key(run->kind);
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    target->size = (enum helper_size)admission.size;
+    /* The pod of an open step may exist, and would fail the dry run. */
+    struct neoset_open_step open;
+    if (!plan->snapshot->can_dry_run || !plan->set->hooks[run->kind].needs_size ||
+        plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open) ||
+        (has_result(admission) && plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US))
+        return true;
+    request_hook(plan, run, *target);
+    return admission.state == ADMISSION_FAILING;
+}
+
 bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     if (!plan->snapshot->can_dry_run || !plan->set->hooks[kind].template_text || is_any_hook_running(plan))
         return true;
     const char *hook = hook_kind_text(kind);
-    CLEANUP_FREE char *key = xasprintf("hook/%s", hook);
+    CLEANUP_FREE char *key = hook_key(kind);
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     if (admission.state == ADMISSION_SAME)
         return true;
@@ -120,12 +147,12 @@ bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
         if (plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US)
             return false;
     }
-    struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
     struct hook_run run = {.ordinal = slot->ordinal, .kind = kind, .attempt = 1};
     CLEANUP_FREE char *name = hook_pod_name(plan->set, &run);
     run.pod = name;
-    if (check)
-        json_append_item(check->bodies, hook_pod(plan->set, &run, slot->pod));
+    const struct cached_revision *revision =
+        kind == HOOK_BEFORE_SCALE_DOWN ? slot->revision : plan->update_revision;
+    request_hook(plan, &run, (struct hook_target){.pod = slot->pod, .revision = revision});
     CLEANUP_FREE char *what = xasprintf("%s hook", hook);
     return plan_wait_for_result(plan, slot, admission, what);
 }

@@ -54,6 +54,8 @@ static char *describe(const struct plan *plan)
         return xasprintf("%zu updated members remain scaled away", next->scaled_away.count);
     if (!hook_runs_equal(&stored->hooks, &next->hooks))
         return xasprintf("%zu hooks remain", next->hooks.count);
+    if (!ordinals_equal(&stored->postponed, &next->postponed))
+        return xasprintf("%zu pods remain postponed", next->postponed.count);
     return xasprintf("collision count %d -> %d", stored->collision_count, next->collision_count);
 }
 
@@ -166,8 +168,10 @@ static char *fingerprint_of(const cJSON *status)
 {
     CLEANUP_JSON cJSON *decision = json_copy(status);
     cJSON *run = NULL;
-    cJSON_ArrayForEach (run, json_get(decision, "hooks"))
+    cJSON_ArrayForEach (run, json_get(decision, "hooks")) {
         json_remove(run, "since");
+        json_remove(run, NEOSET_FIRST_ATTEMPT_FIELD);
+    }
     CLEANUP_FREE char *text = json_print_sorted(decision);
     uint8_t digest[SHA256_SIZE];
     sha256_once(text, strlen(text), digest);
@@ -191,6 +195,8 @@ void plan_advance(struct plan *plan)
         json_add_item(status, "hooks", cJSON_CreateNull());
     if (plan->next.scaled_away.count == 0 && plan->stored.scaled_away.count > 0)
         json_add_item(status, "scaledAwayOrdinals", cJSON_CreateNull());
+    if (plan->next.postponed.count == 0 && plan->stored.postponed.count > 0)
+        json_add_item(status, "postponedOrdinals", cJSON_CreateNull());
     request->reason = describe(plan);
     report_pruned_field(plan, request, changed);
     int step = plan_emit(plan, request);

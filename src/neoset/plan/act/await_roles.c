@@ -17,29 +17,44 @@ void plan_await_switchover(struct plan *plan, const struct slot *slot, const cha
                "%s is the primary, and is %s after a switchover.", name, action);
 }
 
+static char *describe_labels(const struct plan *plan, const char *reason)
+{
+    const struct cached_set *set = plan->set;
+    if (str_equal(reason, NEOSET_TOO_MANY_PRIMARIES))
+        return xasprintf(
+            "%d Ready pods match the primary's selector %s, but spec.updateStrategy.primary.count is "
+            "%d. A restart could discard the writes of one of them. Demote the wrong primary in the "
+            "database, or raise the count.",
+            plan->healthy_primaries, set->primary_text, set->spec.primary_count);
+    if (str_equal(reason, NEOSET_NO_REPLICA))
+        return xasprintf("every pod matches the primary's selector %s. Correct "
+                         "spec.updateStrategy.primary.selector, or the pods' labels.",
+                         set->primary_text);
+    return xasprintf(
+        "no Ready pod matches the primary's selector %s. Check the database and the labels (kubectl "
+        "get pods -n %s --show-labels), or set spec.updateStrategy.primary.optional to true.",
+        set->primary_text, set->namespace);
+}
+
 /* Labels lag behind the database, so this is normal for a while. */
 static void await_labels(struct plan *plan, const struct slot *next)
 {
-    const char *reason = plan_lacks_replica(plan) ? NEOSET_NO_REPLICA : NEOSET_NO_PRIMARY;
-    if (!plan_await(plan, WAIT_PRIMARY, PRIMARY_GRACE_US, "until there is a primary and a replica")) {
-        plan_report_as(plan, MESSAGE_WAITING, reason,
-                       "%s will be updated once a %s the primary's selector %s.", next->pod->name,
-                       plan_lacks_replica(plan) ? "pod does not match" : "Ready pod matches",
+    const char *reason = plan_role_problem(plan);
+    bool has_too_many = str_equal(reason, NEOSET_TOO_MANY_PRIMARIES);
+    if (!plan_await(plan, WAIT_PRIMARY, PRIMARY_GRACE_US,
+                    has_too_many ? "until there are fewer primaries"
+                                 : "until there is a primary and a replica")) {
+        plan_report_as(plan, MESSAGE_WAITING, reason, "%s will be updated once %s the primary's selector %s.",
+                       next->pod->name,
+                       has_too_many               ? "fewer pods match"
+                       : plan_lacks_primary(plan) ? "a Ready pod matches"
+                                                  : "a pod does not match",
                        plan->set->primary_text);
         return;
     }
-    CLEANUP_FREE char *text =
-        plan_lacks_replica(plan)
-            ? xasprintf("%s is not updated: every pod matches the primary's selector %s. Correct "
-                        "spec.updateStrategy.primary.selector, or the pods' labels.",
-                        next->pod->name, plan->set->primary_text)
-            : xasprintf(
-                  "%s is not updated: no Ready pod matches the primary's selector %s. Check the database "
-                  "and the labels (kubectl get pods -n %s --show-labels), or set "
-                  "spec.updateStrategy.primary.optional to true.",
-                  next->pod->name, plan->set->primary_text, plan->set->namespace);
-    plan_report_as(plan, MESSAGE_BLOCKED, reason, "%s", text);
-    plan_event(plan, -1, true, reason, NULL, "%s", text);
+    CLEANUP_FREE char *text = describe_labels(plan, reason);
+    plan_report_as(plan, MESSAGE_BLOCKED, reason, "%s is not updated: %s", next->pod->name, text);
+    plan_event(plan, -1, true, reason, NULL, "%s is not updated: %s", next->pod->name, text);
 }
 
 /* By now the pod that was waited for may not be the next one, or there may be none. */
@@ -47,7 +62,7 @@ static void end_waits(struct plan *plan)
 {
     if (!plan->snapshot->has_waits || !plan->spec->has_primary)
         return;
-    if (!plan_lacks_primary(plan) && !plan_lacks_replica(plan))
+    if (!plan_role_problem(plan))
         plan_end_wait(plan, WAIT_PRIMARY, KUBE_NEOSET, plan->set->name);
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
@@ -70,7 +85,7 @@ void plan_await_roles(struct plan *plan)
     }
     if (!next || !plan_takes_down(plan, next))
         return;
-    if (plan_lacks_primary(plan) || plan_lacks_replica(plan)) {
+    if (plan_role_problem(plan)) {
         await_labels(plan, next);
         return;
     }

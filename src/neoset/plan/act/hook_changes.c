@@ -25,6 +25,8 @@ char *describe_hook_change(const struct plan *plan)
         return xasprintf("%s failed (attempt %d): %s", title, shown->attempt, shown->failure);
     if (shown->state == HOOK_RUNNING)
         return xasprintf("%s begins (attempt %d)", title, shown->attempt);
+    if (shown->state == HOOK_POSTPONED)
+        return xasprintf("%s postponed its update", title);
     if (shown->state == HOOK_DUE)
         return xasprintf("%s is due%s", title, shown->is_replacement ? ", because the pod is replaced" : "");
     return xasprintf("%s succeeded", title);
@@ -37,6 +39,10 @@ void announce_hooks(struct plan *plan, int step)
         if (run && run->state == HOOK_SUCCEEDED)
             plan_event(plan, step, false, "HookSucceeded", NULL, "The %s hook for %s-%d succeeded.",
                        hook_kind_text(run->kind), plan->set->name, run->ordinal);
+        else if (run && run->state == HOOK_POSTPONED)
+            plan_event(plan, step, false, "UpdatePostponed", NULL,
+                       "The beforeUpdate hook postponed %s-%d; it is updated after the other pods.",
+                       plan->set->name, run->ordinal);
         else if (run && run->state == HOOK_FAILED)
             plan_event(plan, step, true, NEOSET_HOOK_FAILED, NULL,
                        "The %s hook for %s-%d failed (attempt %d, pod %s): %s.", hook_kind_text(run->kind),

@@ -3,7 +3,10 @@
  * Creates the pod of each hook attempt that the stored status shows as running, and deletes it afterwards. */
 #include "neoset/plan/act/act.h"
 
-#include "neoset/model/bodies/hook_pod.h"
+#include "base/json_make.h"
+
+/* A working kubelet has stopped a pod this long after its grace period. */
+enum { STOP_MARGIN_S = 30 };
 
 static const char *operation_of(const struct plan *plan, const struct hook_run *run)
 {
@@ -12,11 +15,37 @@ static const char *operation_of(const struct plan *plan, const struct hook_run *
     return plan->active ? "rollout" : "cleanup";
 }
 
+/* Has the kubelet stop a pod that timed out, which keeps its log. The deadline is not set at the creation,
+ * because timeoutSeconds may be raised during an attempt. False if the pod must be deleted instead. */
+static bool stop_and_keep(struct plan *plan, const struct cached_pod *pod)
+{
+    const struct hook_run *run = plan_run_of(plan, pod);
+    const struct cached_container *container = hook_pod_container(pod);
+    const struct refusal *refusal =
+        observed_refusal(plan->snapshot->observed, KUBE_POD, pod->name, STEP_PATCH);
+    bool has_log = pod->runs_init || (container && container->state == CONTAINER_RUNNING);
+    if (!run || !has_log || hook_pod_has_stopped(pod) || pod->node_lost || (refusal && refusal->http != 409))
+        return false;
+    int64_t timed_out_us = str_equal(run->pod, pod->name)
+                               ? run->since_us
+                               : pod->created_us + plan->set->hooks[run->kind].timeout_seconds * US_PER_S;
+    if (plan_has_passed(plan, timed_out_us + ((int64_t)pod->grace_seconds + STOP_MARGIN_S) * US_PER_S))
+        return false;
+    if (pod->is_told_to_stop)
+        return true;
+    struct step_request *request = plan_pod_request(plan, STEP_PATCH, pod, hook_operation(run));
+    request->body = json_make("{spec: {activeDeadlineSeconds: 1}}");
+    request->fingerprint = xstrdup("hook/stop");
+    request->reason = xasprintf("%s: stop the hook, and keep its log", pod->name);
+    plan_emit(plan, request);
+    return true;
+}
+
 static void delete_unwanted(struct plan *plan)
 {
     for (size_t i = 0; i < plan->snapshot->hook_pod_count; i++) {
         const struct cached_pod *pod = plan->snapshot->hook_pods[i];
-        if (pod->deleting || !plan_hook_pod_is_unwanted(plan, pod))
+        if (pod->deleting || !plan_hook_pod_is_unwanted(plan, pod) || stop_and_keep(plan, pod))
             continue;
         struct step_request *request =
             plan_pod_request(plan, STEP_DELETE, pod, operation_of(plan, plan_run_of(plan, pod)));
@@ -27,13 +56,27 @@ static void delete_unwanted(struct plan *plan)
     }
 }
 
-static void create(struct plan *plan, const struct hook_run *run)
+/* beforeUpdate inherits from the revision that the pod is going to, so that a bad image cannot block its own
+ * rollback. */
+static struct hook_target target_of(const struct plan *plan, const struct hook_run *run)
 {
     const struct slot *slot = plan_find_slot(plan, run->ordinal);
+    struct hook_target target = {.pod = slot && slot_is_live(slot) ? slot->pod : NULL,
+                                 .revision = plan->update_revision};
+    if (slot && run->kind != HOOK_BEFORE_UPDATE)
+        target.revision = target.pod ? slot->revision : plan_revision_for(plan, slot);
+    return target;
+}
+
+static void create(struct plan *plan, const struct hook_run *run)
+{
+    struct hook_target target = target_of(plan, run);
+    if (!plan_size_hook(plan, run, &target))
+        return;
     CLEANUP_FREE char *title = hook_title(plan, run);
     struct step_request *request =
         plan_request(plan, STEP_CREATE_POD, KUBE_POD, run->pod, NULL, NULL, operation_of(plan, run));
-    request->body = hook_pod(plan->set, run, slot && slot_is_live(slot) ? slot->pod : NULL);
+    request->body = hook_pod(plan->set, run, &target);
     request->is_strict = true;
     request->fingerprint = xasprintf("hook/%s/%d/%d", hook_kind_text(run->kind), run->ordinal, run->attempt);
     request->reason = xasprintf("run %s, attempt %d", title, run->attempt);

@@ -53,8 +53,12 @@ char *prefetch_name(const struct cached_set *set, const char *node, const struct
 
 /* --- what an update needs ------------------------------------------------------------------------------- */
 
+/* A hook has credentials of its own, so its images get a prefetch pod of their own. */
+enum purpose { FOR_POD, FOR_AFTER_UPDATE, FOR_BEFORE_UPDATE, PURPOSE_COUNT };
+
 struct need {
-    char *name; /* of the prefetch pod */
+    const char *hook; /* whose images they are, or NULL */
+    char *name;       /* of the prefetch pod */
     const char *node;
     cJSON *template;
     size_t image_count;
@@ -116,15 +120,35 @@ static void need_for_recreation(const struct plan *plan, const struct slot *slot
     need->name = prefetch_name(plan->set, scope, need->images, need->image_count);
 }
 
+/* A hook that runs only after a pod has restarted would show a wrong tag too late. One pull before the canary
+ * is enough for that. It would prove nothing for a hook that chooses other nodes. */
+static void need_for_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind, struct need *need)
+{
+    const struct hook_spec *hook = &plan->set->hooks[kind];
+    if (!plan->canary_due || !hook->template_text || hook->from_container || !slot_is_healthy(slot) ||
+        (kind == HOOK_BEFORE_UPDATE && !plan->set->primary_only) || !plan_takes_down(plan, slot))
+        return;
+    CLEANUP_JSON cJSON *workload = body_parse(plan->update_revision->template_text);
+    need->hook = hook_kind_text(kind);
+    need->template = body_parse(hook->template_text);
+    if (!prefetch_may_share_node(need->template, workload))
+        return;
+    need->images = prefetch_recreation_images(workload, need->template, &need->image_count);
+    CLEANUP_FREE char *scope = xasprintf("%s/%s", need->node, hook->digest);
+    need->name = prefetch_name(plan->set, scope, need->images, need->image_count);
+}
+
 /* False if there is nothing to pull, or prefetch is off. Call need_done() in any case. */
-static bool need_make(struct plan *plan, const struct slot *slot, struct need *ret)
+static bool need_make(struct plan *plan, const struct slot *slot, enum purpose purpose, struct need *ret)
 {
     *ret = (struct need){0};
     if (plan->spec->prefetch == NEOSET_PREFETCH_NEVER || !slot_is_live(slot) || !slot->pod->node)
         return false;
     ret->node = slot->pod->node;
     const struct pod_change *change = &plan_next_for(plan, slot)->change;
-    if (change->method == CHANGE_RECREATE)
+    if (purpose != FOR_POD)
+        need_for_hook(plan, slot, purpose == FOR_AFTER_UPDATE ? HOOK_AFTER_UPDATE : HOOK_BEFORE_UPDATE, ret);
+    else if (change->method == CHANGE_RECREATE)
         need_for_recreation(plan, slot, ret);
     else if (change->patch.image_count > 0)
         need_for_patch(plan, slot->pod, &change->patch, ret);
@@ -148,7 +172,8 @@ static char *images_text(const struct need *need)
             same++;
         others += same == i;
     }
-    return others > 0 ? xasprintf("%s and %zu more", first, others) : STEAL(first);
+    CLEANUP_FREE char *all = others > 0 ? xasprintf("%s and %zu more", first, others) : STEAL(first);
+    return need->hook ? xasprintf("%s (of spec.hooks.%s)", all, need->hook) : STEAL(all);
 }
 
 /* An updated pod already runs the images there. */
@@ -265,9 +290,10 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
                 "%s was not changed: %s could not be pulled to node %s %s: %.*s. Push the image, or apply a "
                 "corrected template.%s",
                 slot->pod->name, images, need->node, within, ERROR_LENGTH_MAX, message,
-                need->template ? " If the pod is moving to other nodes (another CPU architecture), set "
-                                 "spec.updateStrategy.inPlaceUpdateStrategy.prefetch to Never."
-                               : "");
+                need->template && !need->hook
+                    ? " If the pod is moving to other nodes (another CPU architecture), set "
+                      "spec.updateStrategy.inPlaceUpdateStrategy.prefetch to Never."
+                    : "");
     plan_event(plan, -1, true, "PrefetchFailed", slot, "%s could not be pulled to node %s: %.*s.", images,
                need->node, ERROR_LENGTH_MAX, message);
 }
@@ -297,7 +323,8 @@ static void create(struct plan *plan, const struct slot *slot, const struct need
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, need->name, STEP_CREATE_POD);
     int rejected = rejected_forms(refusal);
-    CLEANUP_JSON cJSON *template = body_parse(plan->update_revision->template_text);
+    CLEANUP_JSON cJSON *template =
+        need->hook ? json_copy(need->template) : body_parse(plan->update_revision->template_text);
     request->body = prefetch_pod(plan->set, template, need->name, slot->pod, need->images, need->image_count,
                                  (enum prefetch_form)(rejected % PREFETCH_FORM_COUNT));
     request->fingerprint = xstrdup(fingerprints[MIN(rejected, (int)PREFETCH_FULL)]);
@@ -378,16 +405,18 @@ static void keep_needed(struct plan *plan, bool *kept)
     bool is_first = plan->snapshot->has_waits; /* the next pod may have a wait without a prefetch pod */
     for (int i = 0; i < plan->spec->replicas && (left > 0 || is_first); i++) {
         const struct slot *slot = plan->order[i];
-        struct need need = {0};
-        if (is_candidate(plan, slot) && need_make(plan, slot, &need)) {
-            bool wanted = (need.pod || is_first) && keep_waiting(plan, slot, &need);
-            is_first = false;
+        bool may_wait = is_first;
+        for (enum purpose purpose = 0; purpose < PURPOSE_COUNT && is_candidate(plan, slot); purpose++) {
+            struct need need;
+            bool is_needed = need_make(plan, slot, purpose, &need);
+            bool wanted = is_needed && (need.pod || may_wait) && keep_waiting(plan, slot, &need);
+            is_first &= !is_needed;
             for (size_t k = 0; wanted && k < plan->snapshot->prefetch_count; k++) {
                 left -= plan->snapshot->prefetches[k] == need.pod && !kept[k];
                 kept[k] = kept[k] || plan->snapshot->prefetches[k] == need.pod;
             }
+            need_done(&need);
         }
-        need_done(&need);
     }
 }
 
@@ -435,7 +464,7 @@ static void pull_for_batch(struct plan *plan, const struct slot *first)
         struct need need = {0};
         if (is_candidate(plan, slot) && slot->available) {
             room--;
-            if (need_make(plan, slot, &need) && !need.pod && !is_pulled(plan, &need)) {
+            if (need_make(plan, slot, FOR_POD, &need) && !need.pod && !is_pulled(plan, &need)) {
                 CLEANUP_FREE char *why = obstacle(plan, &need);
                 if (!why)
                     create(plan, slot, &need);
@@ -469,12 +498,10 @@ static void report_skipped(struct plan *plan, const struct slot *slot, const str
                   slot->pod->name, images, need->node, ERROR_LENGTH_MAX, why);
 }
 
-bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool start)
+static bool is_ready(struct plan *plan, const struct slot *slot, enum purpose purpose, bool start)
 {
-    if (slot->failing) /* it has no service to protect, and its fix must not wait */
-        return true;
     struct need need;
-    bool ready = !need_make(plan, slot, &need) || is_pulled(plan, &need);
+    bool ready = !need_make(plan, slot, purpose, &need) || is_pulled(plan, &need);
     CLEANUP_FREE char *why = ready ? NULL : obstacle(plan, &need);
     if (why && plan->spec->prefetch == NEOSET_PREFETCH_IF_POSSIBLE) {
         if (start)
@@ -484,5 +511,15 @@ bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool star
     if (!ready && start)
         start_pull(plan, slot, &need, why);
     need_done(&need);
+    return ready;
+}
+
+bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool start)
+{
+    if (slot->failing) /* it has no service to protect, and its fix must not wait */
+        return true;
+    bool ready = true;
+    for (enum purpose purpose = 0; purpose < PURPOSE_COUNT; purpose++)
+        ready &= is_ready(plan, slot, purpose, start);
     return ready;
 }

@@ -66,7 +66,13 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
                                                          : "reserve a";
     request->reason = xasprintf("%s: %s disruption in the PodDisruptionBudget %s", pod, verb, budget->name);
     request->restores_service = kind == STEP_UNRESERVE;
-    plan_emit(plan, request);
+    int step = plan_emit(plan, request);
+    if (step >= 0 && kind == STEP_UNRESERVE && plan_owes_after_update(plan, slot) &&
+        !plan_awaits_catch_up(plan, slot))
+        plan_event(plan, step, true, "EvictionsNotHeld", slot,
+                   "Drains no longer wait for %s, although its afterUpdate hook has not succeeded. Check the "
+                   "database before another pod is evicted: neosetctl why %s -n %s",
+                   pod, plan->set->name, plan->set->namespace);
 }
 
 /* --- reservations that exist ---------------------------------------------------------------------------- */
@@ -88,8 +94,7 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
         return !slot_is_verified(slot) && !slot->failing && slot->verification != VERIFICATION_TIMED_OUT;
     if (!slot->settled)
         return plan->failure == FAILURE_NONE;
-    return plan_owes_after_update(plan, slot) &&
-           hook_run_failures(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE)) < HOOK_FAILURES_REPORTED;
+    return plan_awaits_catch_up(plan, slot);
 }
 
 static void keep_or_release(struct plan *plan, const struct slot *slot)

@@ -87,7 +87,7 @@ static void remove_with_hook(struct plan *plan, const struct slot *slot)
     if (!plan_keeps_pod(plan, slot)) {
         if (slot_is_ours(slot) && !slot->pod->deleting && plan_retain_claims(plan, slot))
             delete_pod(plan, slot);
-    } else if ((run->state == HOOK_DUE || run->state == HOOK_FAILED) && !plan->set->bad_setting &&
+    } else if (hook_state_may_follow(run->state, HOOK_RUNNING) && !plan->set->bad_setting &&
                is_its_turn(plan, slot) && !is_update_hook_running(plan)) {
         plan_start_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
         plan->disruptions.departing += run->state == HOOK_RUNNING;

@@ -1,14 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The state of each hook in status.hooks. act/prepare.c and act/scale.c decide which hook starts when.
- *
- *   Due --> Running --> Succeeded
- *            ^   |          | (the pod is still the primary)
- *            |   v          |
- *            Failed <-------+
- *
- * Each state is stored before it is acted on. Running names the pod before it is created, and the pod is
- * deleted only once its result is stored, so a crash repeats no attempt. */
+ * Every change of state in status.hooks; model/cache/hook_status.h has the drawing. act/prepare.c,
+ * act/scale.c and update_hooks.c decide which hook starts when. */
 #include "neoset/plan/classify/classify.h"
 
 #include "neoset/model/bodies/hook_pod.h"
@@ -20,6 +13,7 @@
 
 static void enter(const struct plan *plan, struct hook_run *run, enum hook_state state)
 {
+    PRE(hook_state_may_follow(run->state, state));
     run->state = state;
     run->since_us = plan->snapshot->wall_us - plan->snapshot->wall_us % US_PER_S;
 }
@@ -28,6 +22,7 @@ void plan_reset_hook(const struct plan *plan, struct hook_run *run)
 {
     enter(plan, run, HOOK_DUE);
     run->attempt = 0;
+    run->first_attempt_us = 0;
     str_replace(&run->pod, NULL);
     str_replace(&run->digest, NULL);
 }
@@ -43,16 +38,34 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind)
         str_replace(&run->revision, plan->next.update_revision);
 }
 
+/* Each pod is postponed at most once, and the last one never, so a rollout always ends. */
+static bool may_postpone(const struct plan *plan, const struct slot *slot)
+{
+    if (!plan->spec->postpone_exit_code || slot->updated || slot->is_postponed)
+        return false;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (plan->order[i] != slot && !plan->order[i]->updated && !plan->order[i]->is_postponed)
+            return true;
+    return false;
+}
+
 void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     if (!hook_runs_find(&plan->next.hooks, slot->ordinal, kind))
         plan_owe_hook(plan, slot->ordinal, kind);
     struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
-    if (run->state == HOOK_RUNNING || run->state == HOOK_SUCCEEDED || plan_hook_backs_off(plan, slot, kind) ||
+    if (!hook_state_may_follow(run->state, HOOK_RUNNING) || plan_hook_backs_off(plan, slot, kind) ||
         !plan->set->hooks[kind].template_text)
         return;
     enter(plan, run, HOOK_RUNNING);
     run->attempt++;
+    if (run->attempt == 1 && kind == HOOK_AFTER_UPDATE && plan->set->budget)
+        run->first_attempt_us = run->since_us;
+    run->may_postpone = kind == HOOK_BEFORE_UPDATE && may_postpone(plan, slot);
+    /* An attempt for an earlier template may have left something to undo. A pod on an abandoned revision is
+     * spared, because afterUpdate may never pass there. */
+    run->has_started |= run->may_postpone && plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE) &&
+                        slot_has_revision(slot, plan->next.current_revision);
     free(run->pod);
     run->pod = hook_pod_name(plan->set, run);
     str_replace(&run->digest, plan->set->hooks[kind].digest);
@@ -64,7 +77,9 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
 static void fail(const struct plan *plan, struct hook_run *run, char *failure)
 {
     enter(plan, run, HOOK_FAILED);
-    str_replace(&run->failed_pod, run->pod);
+    const struct cached_pod *previous = plan_find_hook_pod(plan, run->failed_pod);
+    if (!previous || hook_pod_has_stopped(previous)) /* otherwise this attempt never got a pod, or a log */
+        str_replace(&run->failed_pod, run->pod);
     free(run->failure);
     run->failure = failure;
 }
@@ -75,6 +90,21 @@ static void succeed(const struct plan *plan, struct hook_run *run)
     run->has_started = true;
 }
 
+/* The program chose its exit code, and not the container runtime. */
+static bool is_plain_exit(const struct cached_container *container)
+{
+    return !container->reason || str_equal(container->reason, "Error");
+}
+
+/* This attempt changed nothing, so only an earlier one can have left work for afterUpdate. */
+static void postpone(struct plan *plan, struct hook_run *run)
+{
+    enter(plan, run, HOOK_POSTPONED);
+    ordinals_add(&plan->next.postponed, run->ordinal);
+    if (!run->has_started && !run->failed_pod)
+        hook_runs_remove(&plan->next.hooks, run->ordinal, HOOK_AFTER_UPDATE);
+}
+
 static char *describe_end(const struct cached_pod *pod, const struct cached_container *container)
 {
     if (pod->deleting)
@@ -83,7 +113,7 @@ static char *describe_end(const struct cached_pod *pod, const struct cached_cont
         return xasprintf("its pod was stopped (%s)", pod->reason);
     if (!container || container->state != CONTAINER_TERMINATED)
         return xstrdup("an init container failed");
-    bool is_plain = !container->reason || str_equal(container->reason, "Error");
+    bool is_plain = is_plain_exit(container);
     return xasprintf("it exited with code %d%s%s", pod->exit_code, is_plain ? "" : ", ",
                      is_plain ? "" : container->reason);
 }
@@ -94,7 +124,7 @@ static void check_creation(struct plan *plan, struct hook_run *run, bool is_open
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, run->pod, STEP_CREATE_POD);
     int64_t seconds = plan->set->hooks[run->kind].timeout_seconds;
-    /* Three quick failures would end the hold on drains before anything was checked. */
+    /* A quota that is full during a drain says nothing about the database. */
     bool is_retried = run->kind == HOOK_AFTER_UPDATE && plan->set->after_replacement;
     if (refusal && refusal->http != 409 &&
         (!is_retried || plan_has_passed(plan, run->since_us + seconds * US_PER_S)))
@@ -130,8 +160,12 @@ static void check_running(struct plan *plan, struct hook_run *run)
     bool has_exited = container && container->state == CONTAINER_TERMINATED;
     bool has_started = has_exited || (container && container->state == CONTAINER_RUNNING);
     /* A program that is told to stop may exit with 0 before its work is done. */
-    if (has_exited && pod->exit_code == 0 && !pod->deleting && !pod->reason) {
+    bool has_result = has_exited && !pod->deleting && !pod->reason;
+    if (has_result && pod->exit_code == 0) {
         succeed(plan, run);
+    } else if (has_result && run->may_postpone && pod->exit_code == plan->spec->postpone_exit_code &&
+               is_plain_exit(container)) {
+        postpone(plan, run);
     } else if (hook_pod_has_stopped(pod)) {
         run->has_started |= has_started;
         fail(plan, run, describe_end(pod, container));
@@ -158,10 +192,12 @@ static void check_switchover(struct plan *plan, struct hook_run *run)
 
 void plan_follow_hooks(struct plan *plan)
 {
+    if (!plan->spec->postpone_exit_code && !plan->set->bad_setting)
+        ordinals_done(&plan->next.postponed);
     for (size_t i = 0; i < plan->stored.hooks.count; i++) {
         const struct hook_run *stored = &plan->stored.hooks.items[i];
         struct hook_run *run = hook_runs_find(&plan->next.hooks, stored->ordinal, stored->kind);
-        if (!plan_has_hook(plan, stored->kind))
+        if (!plan_has_hook(plan, stored->kind) || stored->state == HOOK_POSTPONED)
             hook_runs_remove(&plan->next.hooks, stored->ordinal, stored->kind);
         else if (!hook_run_equal(stored, run))
             continue;

@@ -45,7 +45,7 @@ void plan_deselect_untouched(struct plan *plan)
 
 void plan_deselect_out_of_turn(struct plan *plan)
 {
-    for (size_t i = 0; plan->spec->has_primary && i < plan->slot_count; i++) {
+    for (size_t i = 0; order_uses_roles(plan->spec) && i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (ordinals_has(&plan->next.selected, slot->ordinal) && !slot->updated && is_untouched(plan, slot) &&
             (plan_primary_is_early(plan, slot) || plan_is_held_back(plan, slot)))
@@ -180,6 +180,7 @@ static void finish_if_complete(struct plan *plan)
     str_replace(&next->current_revision, next->update_revision);
     next->current_was_available = true;
     ordinals_done(&next->scaled_away);
+    ordinals_done(&next->postponed);
     /* An unfinished pod that is being scaled away stays selected: if replicas rises, it must be verified. */
     for (size_t i = next->selected.count; i-- > 0;) {
         int ordinal = next->selected.items[i];
@@ -240,6 +241,7 @@ static void start_if_template_changed(struct plan *plan)
         next->current_was_available = false; /* it starts like a new NeoSet */
     next->current_partition = first_partition(plan, plan->template_revision->name);
     ordinals_done(&next->done);
+    ordinals_done(&next->postponed);
     str_replace(&next->update_revision, plan->template_revision->name);
     next->present = true;
 }

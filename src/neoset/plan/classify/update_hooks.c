@@ -16,7 +16,7 @@ static bool awaits_update(const struct slot *slot)
 static bool follow_before(struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
-    if (!run)
+    if (!run || run->state == HOOK_POSTPONED) /* that result is stored once, for the history */
         return false;
     bool has_expired = run->state == HOOK_SUCCEEDED && slot->phase != PHASE_LEAVING_SERVICE &&
                        plan_hook_state_lasted(plan, run, RESULT_VALID_US);
@@ -49,10 +49,8 @@ static void follow_replacement(struct plan *plan, const struct slot *slot, const
     if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE) || is_unset) {
         if (!slot->is_reserved)
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    } else if (hook_run_failures(run) >= HOOK_FAILURES_REPORTED && !slot->is_reserved && !slot->updated &&
-               !str_equal(run->revision, plan->next.update_revision) && !plan->spec->pause &&
-               plan->spec->strategy != NEOSET_ON_DELETE) {
-        /* A new template may be the remedy. The pod gets it first, and the hook follows that update. */
+    } else if (plan_has_remedy(plan, slot, run) && !slot->is_reserved) {
+        /* The pod gets the new template first, and the hook follows that update. */
         plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (slot->settled) {
         plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);

@@ -152,6 +152,10 @@ const struct hook_run *plan_replacement_hook(const struct plan *plan, const stru
 bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot);
 /* Under afterReplacement: a new template has stopped the hook of the pod's previous update, or may have. */
 bool plan_is_between_updates(const struct plan *plan, const struct slot *slot);
+/* The hook of a replacement keeps failing, and a new template may be the remedy. */
+bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const struct hook_run *run);
+/* The pod owes afterUpdate, and drains have not waited too long for that yet. */
+bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot);
 /* Under afterReplacement: the pod has yet to catch up, after a replacement or after its update. */
 bool plan_holds_evictions(const struct plan *plan, const struct slot *slot);
 
@@ -165,14 +169,15 @@ void plan_observe_roles(struct plan *plan);
 void plan_order(struct plan *plan);
 /* Under AfterSwitchover, the pod may not be taken down while it has the primary's label. */
 bool plan_must_switch_over(const struct plan *plan, const struct slot *slot);
-/* The pod is a primary, and a replica that the partition allows is outdated. */
+/* The pod is a primary or postponed, and a replica that the partition allows is outdated. */
 bool plan_primary_is_early(const struct plan *plan, const struct slot *slot);
 /* Under primaryOnly, it is the primary and beforeUpdate has not succeeded for it. */
 bool plan_primary_skipped_hook(const struct plan *plan, const struct slot *slot);
 /* Roles allow the pod to be prepared and taken down while that many other pods are unavailable. */
 bool plan_roles_allow(const struct plan *plan, const struct slot *slot, int others_down);
 bool plan_lacks_primary(const struct plan *plan);
-bool plan_lacks_replica(const struct plan *plan);
+/* The reason why the pods' labels allow no healthy pod's update, such as NoPrimary; static, or NULL. */
+const char *plan_role_problem(const struct plan *plan);
 bool plan_awaits_manual_switchover(const struct plan *plan, const struct slot *slot);
 
 /* trouble.c */

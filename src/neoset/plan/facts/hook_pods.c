@@ -49,7 +49,7 @@ static bool is_kept(const struct plan *plan, const struct hook_run *run, const s
     if (!run || is_running(run, pod) || !hook_pod_has_stopped(pod))
         return is_running(run, pod);
     const struct slot *slot = plan_find_slot(plan, run->ordinal);
-    return run->state != HOOK_SUCCEEDED ||
+    return !hook_state_is_final(run->state) ||
            (run->kind != HOOK_AFTER_UPDATE && slot && plan_must_switch_over(plan, slot));
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Questions about the hooks in status.hooks. classify/hooks.c has the states. */
+ * Questions about the hooks in status.hooks. model/cache/hook_status.h has the states. */
 #include "neoset/plan/facts/facts.h"
 
 #define RETRY_FIRST_US (10 * US_PER_S)

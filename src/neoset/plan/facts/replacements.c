@@ -4,6 +4,9 @@
  * counts as available, and before the PodDisruptionBudget counts it as healthy. */
 #include "neoset/plan/facts/facts.h"
 
+/* Drains wait for afterUpdate this many times its timeoutSeconds. */
+enum { HOLD_TIMEOUTS = 3 };
+
 /* The done and selected ordinals lack the pods that a rollout has not reached. status.replicas counts those.
  */
 static bool had_pod(const struct plan *plan, const struct slot *slot)
@@ -42,10 +45,30 @@ bool plan_is_between_updates(const struct plan *plan, const struct slot *slot)
            hook_run_is_for_update(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE));
 }
 
+bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const struct hook_run *run)
+{
+    return run->is_replacement && hook_run_failures(run) >= HOOK_FAILURES_REPORTED &&
+           !slot_has_revision(slot, plan->next.update_revision) &&
+           !str_equal(run->revision, plan->next.update_revision) && !plan->spec->pause &&
+           plan->spec->strategy != NEOSET_ON_DELETE;
+}
+
+/* The limit is a time, because a drain also ends attempts: it evicts the hook's own pod. Attempts count only
+ * if the CRD prunes that time, or the clock was set back. */
+bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    if (!plan_owes_after_update(plan, slot) || plan_has_remedy(plan, slot, run))
+        return false;
+    int64_t spent_us = plan->snapshot->wall_us - run->first_attempt_us;
+    if (!run->first_attempt_us || spent_us < 0)
+        return hook_run_failures(run) < HOOK_FAILURES_REPORTED;
+    return spent_us < HOLD_TIMEOUTS * plan->set->hooks[HOOK_AFTER_UPDATE].timeout_seconds * US_PER_S;
+}
+
 /* A pod whose update cannot be verified never gets its hook, so it would hold drains for ever. */
 bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
 {
     return plan->set->after_replacement && slot->is_desired && slot_is_live(slot) &&
-           slot->verification != VERIFICATION_TIMED_OUT && plan_owes_after_update(plan, slot) &&
-           hook_run_failures(plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE)) < HOOK_FAILURES_REPORTED;
+           slot->verification != VERIFICATION_TIMED_OUT && plan_awaits_catch_up(plan, slot);
 }

@@ -2,7 +2,7 @@
  *
  * updateStrategy.primary: the order of the pods, and when a role keeps a healthy pod from being taken down.
  * Roles are read from the labels in each reconcile and never stored. A pod write that races with a change of
- * its label fails on the resourceVersion. */
+ * its label fails on the resourceVersion. A postponed pod takes its turn as a primary does. */
 #include "neoset/plan/facts/facts.h"
 
 void plan_observe_roles(struct plan *plan)
@@ -28,6 +28,7 @@ static struct ordered_pod describe(const struct rollout_status *rollout, const s
                         !slot_has_revision(slot, rollout->current_revision);
     return (struct ordered_pod){
         .is_primary = slot->is_primary,
+        .is_postponed = slot->is_postponed && slot_is_live(slot),
         .is_failing = slot->failing && !slot_is_healthy(slot),
         .is_updated = is_updated,
         .is_under_way = is_coming || (is_selected && is_out_of_service) || slot->is_under_way,
@@ -45,8 +46,11 @@ void plan_order(struct plan *plan)
     while (!first->is_desired)
         first++;
     CLEANUP_FREE struct ordered_pod *pods = xcalloc((size_t)spec->replicas, sizeof(*pods));
-    for (int i = 0; i < spec->replicas; i++)
+    for (int i = 0; i < spec->replicas; i++) {
+        first[i].is_postponed = ordinals_has(&plan->next.postponed, first[i].ordinal) &&
+                                !slot_has_revision(&first[i], plan->next.update_revision);
         pods[i] = describe(&plan->next, &first[i]);
+    }
     plan->partition = order_by_role(spec, !plan->next.current_was_available, pods);
     for (int i = 0; i < spec->replicas; i++) {
         first[i].position = pods[i].position;
@@ -57,11 +61,21 @@ void plan_order(struct plan *plan)
 /* --- who may go ----------------------------------------------------------------------------------------- */
 
 /* A pod that left service while it was a replica, or as the last one, is not Ready any more. */
-static bool is_acting_primary(const struct slot *slot)
+static bool is_acting(const struct slot *slot)
 {
-    return slot->is_primary && !slot->node_lost &&
+    return slot_is_live(slot) && !slot->node_lost &&
            (slot_is_healthy(slot) || !slot->failing ||
             (slot->phase == PHASE_LEAVING_SERVICE && cached_pod_probes_ready(slot->pod)));
+}
+
+static bool is_acting_primary(const struct slot *slot)
+{
+    return slot->is_primary && is_acting(slot);
+}
+
+static bool goes_before(const struct slot *slot, const struct slot *late)
+{
+    return !is_acting(slot) || !(late->is_primary ? slot->is_primary : slot_goes_last(slot));
 }
 
 bool plan_must_switch_over(const struct plan *plan, const struct slot *slot)
@@ -72,10 +86,10 @@ bool plan_must_switch_over(const struct plan *plan, const struct slot *slot)
 
 bool plan_primary_is_early(const struct plan *plan, const struct slot *slot)
 {
-    if (!order_uses_roles(plan->spec) || !is_acting_primary(slot))
+    if (!order_uses_roles(plan->spec) || !slot_goes_last(slot) || !is_acting(slot))
         return false;
     for (int i = 0; i < plan->spec->replicas && !plan_is_held_back(plan, plan->order[i]); i++)
-        if (!plan->order[i]->updated && !is_acting_primary(plan->order[i]))
+        if (!plan->order[i]->updated && goes_before(plan->order[i], slot))
             return true;
     return false;
 }
@@ -89,14 +103,17 @@ bool plan_primary_skipped_hook(const struct plan *plan, const struct slot *slot)
 
 bool plan_lacks_primary(const struct plan *plan)
 {
-    return plan->healthy_primaries == 0 && !plan->spec->primary_is_optional;
+    return plan->spec->has_primary && plan->healthy_primaries == 0 && !plan->spec->primary_is_optional;
 }
 
-/* The selector tells nothing apart. */
-bool plan_lacks_replica(const struct plan *plan)
+const char *plan_role_problem(const struct plan *plan)
 {
-    return plan->spec->replicas > 1 && plan->healthy_primaries >= plan->spec->replicas &&
-           plan->replica_count == 0;
+    const struct neoset_spec *spec = plan->spec;
+    if (spec->primary_count > 0 && plan->healthy_primaries > spec->primary_count)
+        return NEOSET_TOO_MANY_PRIMARIES;
+    if (spec->replicas > 1 && plan->healthy_primaries >= spec->replicas && plan->replica_count == 0)
+        return NEOSET_NO_REPLICA; /* the selector tells nothing apart */
+    return plan_lacks_primary(plan) ? NEOSET_NO_PRIMARY : NULL;
 }
 
 bool plan_awaits_manual_switchover(const struct plan *plan, const struct slot *slot)
@@ -110,8 +127,8 @@ bool plan_roles_allow(const struct plan *plan, const struct slot *slot, int othe
         return true;
     if (!slot_is_healthy(slot))
         return !plan_must_switch_over(plan, slot) && !plan_primary_is_early(plan, slot);
-    if (plan_lacks_primary(plan) || plan_lacks_replica(plan))
+    if (plan_role_problem(plan))
         return false;
-    return !slot->is_primary || (others_down == 0 && !plan_primary_is_early(plan, slot) &&
-                                 !plan_awaits_manual_switchover(plan, slot));
+    return !slot_goes_last(slot) || (others_down == 0 && !plan_primary_is_early(plan, slot) &&
+                                     !plan_awaits_manual_switchover(plan, slot));
 }

@@ -80,7 +80,7 @@ static void record(struct plan *plan, const struct hook_run *stored)
     if (stored->state == HOOK_RUNNING)
         plan_keep_pod_wait(plan, WAIT_HOOK, stored->pod,
                            plan->set->hooks[stored->kind].timeout_seconds * US_PER_S, reason);
-    else if (stored->state == HOOK_SUCCEEDED || (next && next->state == HOOK_SUCCEEDED))
+    else if (hook_state_is_final(stored->state) || (next && hook_state_is_final(next->state)))
         plan_end_wait(plan, WAIT_HOOK, KUBE_POD, stored->pod ? stored->pod : "");
 }
 

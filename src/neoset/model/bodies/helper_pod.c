@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/bodies/helper_pod.h"
+
+#include "base/json_make.h"
+#include "neoset/model/cache/object_read.h"
+
+/* The fields of a pod spec that decide whether and how an image can be pulled. */
+static const char *const pull_fields[] = {"serviceAccountName", "serviceAccount", "imagePullSecrets",
+                                          "runtimeClassName"};
+static const char *const sides[] = {"requests", "limits"};
+
+const cJSON *helper_find_container(const cJSON *spec, const char *key, const char *value)
+{
+    const cJSON *container = object_find_item(json_get(spec, "containers"), key, value);
+    return container ? container : object_find_item(json_get(spec, "initContainers"), key, value);
+}
+
+bool helper_pulls_alike(const cJSON *one, const cJSON *other)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++) {
+        const cJSON *old = json_get(one, pull_fields[i]), *new = json_get(other, pull_fields[i]);
+        if (old && new ? !json_equal(old, new) : old != new)
+            return false;
+    }
+    return true;
+}
+
+void helper_copy_field(cJSON *to, const cJSON *from, const char *key)
+{
+    const cJSON *value = json_get(from, key);
+    if (value && !cJSON_IsNull(value))
+        json_set_item(to, key, json_copy(value));
+}
+
+static void set_resources(cJSON *container, const char *cpu, const char *memory)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(sides); i++)
+        json_add_item(json_ensure_object(container, "resources"), sides[i],
+                      json_make("{cpu: %s, memory: %s}", cpu, memory));
+}
+
+/* Leaves out devices and huge pages, which the running pod still holds. */
+static void copy_resources(cJSON *container, const cJSON *original)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(sides); i++) {
+        const cJSON *from = json_path(original, "resources", sides[i], NULL);
+        cJSON *side = json_add_object(json_ensure_object(container, "resources"), sides[i]);
+        helper_copy_field(side, from, "cpu");
+        helper_copy_field(side, from, "memory");
+        helper_copy_field(side, from, "ephemeral-storage");
+    }
+}
+
+void helper_set_size(cJSON *container, const cJSON *original, enum helper_size size)
+{
+    if (size == HELPER_SIZE_ZERO)
+        set_resources(container, "0", "0");
+    else if (size == HELPER_SIZE_SMALL)
+        set_resources(container, "100m", "128Mi");
+    else if (size == HELPER_SIZE_FULL)
+        copy_resources(container, original);
+}
+
+void helper_copy_credentials(cJSON *to, const cJSON *from)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(pull_fields); i++)
+        helper_copy_field(to, from, pull_fields[i]);
+    /* Quotas are scoped by the class. But a kubelet kills other pods to admit one of a system class. */
+    const char *class = json_str(from, "priorityClassName");
+    if (class && !str_starts_with(class, "system-"))
+        json_add_str(to, "priorityClassName", class);
+}
+
+void helper_copy_placement(cJSON *to, const cJSON *from)
+{
+    static const char *const fields[] = {"securityContext", "tolerations", "nodeSelector", "hostUsers", "os"};
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+        helper_copy_field(to, from, fields[i]);
+}
