@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "database.h"
 
+#include "base/json_make.h"
 #include "base/time_text.h"
 #include "kube/object.h"
 
@@ -96,14 +97,18 @@ static void hold_elections(void *context)
 
 void database_note_change(struct world *world)
 {
-    if (world->draw->database.has_primary && !world->election)
+    if (database_has_roles(&world->draw->database) && !world->election)
         world->election = env_timer_start(world->env, ELECTION_US, hold_elections, world);
 }
 
 /* --- hooks and the PDB ---------------------------------------------------------------------------------- */
 
-static cJSON *make_hook(const char *image)
+static cJSON *make_hook(const struct world *world, const char *image)
 {
+    if (world->draw->database.hooks_inherit)
+        return json_make("{timeoutSeconds: %d, fromContainer: db, command: [%s], env: [{name: A, value: b}], "
+                         "labels: {client: hook}, resources: %p}", HOOK_TIMEOUT_S, image,
+                         world->draw->seed % 2 ? json_make("{requests: {cpu: 10m}}") : NULL);
     cJSON *hook = json_new_object(), *container = json_new_object();
     json_add_int64(hook, "timeoutSeconds", HOOK_TIMEOUT_S);
     json_add_str(container, "name", "hook");
@@ -122,6 +127,8 @@ void database_add_fields(const struct world *world, cJSON *spec)
         cJSON *primary = json_add_object(strategy, "primary");
         json_add_str(json_add_object(json_add_object(primary, "selector"), "matchLabels"), "role", "primary");
         json_add_str(primary, "update", database->after_switchover ? "AfterSwitchover" : "Last");
+        if (database->counts_primaries)
+            json_add_int64(primary, "count", 1);
         if (database->primary_is_optional)
             json_add_bool(primary, "optional", true);
     }
@@ -129,7 +136,9 @@ void database_add_fields(const struct world *world, cJSON *spec)
         json_add_str(strategy, "podDisruptionBudget", DATABASE_BUDGET);
     for (int i = 0; i < HOOK_KIND_COUNT; i++)
         if (database->has_hook[i])
-            json_add_item(json_ensure_object(spec, "hooks"), hook_kind_name(i), make_hook(HOOK_IMAGE));
+            json_add_item(json_ensure_object(spec, "hooks"), hook_kind_name(i), make_hook(world, HOOK_IMAGE));
+    if (database->postpones)
+        json_add_int64(json_path(spec, "hooks", "beforeUpdate", NULL), "postponeExitCode", 75);
     if (database->primary_only)
         json_add_bool(json_path(spec, "hooks", "beforeUpdate", NULL), "primaryOnly", true);
     if (database->after_replacement)
@@ -142,7 +151,7 @@ static void set_hook_image(struct world *world, int set, enum hook_kind kind, co
         return;
     CLEANUP_JSON cJSON *patch = json_new_object();
     json_add_item(json_add_object(json_add_object(patch, "spec"), "hooks"), hook_kind_name(kind),
-                  make_hook(image));
+                  make_hook(world, image));
     CLEANUP_FREE char *path = xasprintf(SETS_PATH "/%s", set_name(set));
     CLEANUP_FREE char *body = json_print(patch);
     (void)world_ask(world, "PATCH", path, MERGE, body);
@@ -193,7 +202,7 @@ static void set_bad_setting(struct world *world, int set, bool is_bad)
         enum hook_kind kind = (enum hook_kind)((world->draw->seed + (uint64_t)i) % HOOK_KIND_COUNT);
         if (database->has_hook[kind] &&
             !(database->has_primary && dice_one_in(&(struct dice){world->draw->seed}, 3)))
-            body = xasprintf(
+            body = xasprintf(database->hooks_inherit ? "{\"spec\":{\"hooks\":{\"%s\":{\"labels\":{\"app\":%s}}}}" :
                 "{\"spec\":{\"hooks\":{\"%s\":{\"template\":{\"metadata\":{\"labels\":{\"app\":%s}}}}}}}",
                 hook_kind_name(kind), app);
     }
@@ -210,7 +219,7 @@ bool database_has_bad_setting(const cJSON *spec)
 {
     const cJSON *hook = NULL;
     cJSON_ArrayForEach (hook, json_get(spec, "hooks"))
-        if (json_path(hook, "template", "metadata", "labels", "app", NULL))
+        if (json_path(hook, "template", "metadata", "labels", "app", NULL) || json_path(hook, "labels", "app", NULL))
             return true;
     return json_path(spec, "updateStrategy", "primary", "selector", "matchLabels", "app", NULL) != NULL;
 }

@@ -135,8 +135,16 @@ struct database_draw {
     bool has_hook[HOOK_KIND_COUNT];
     bool has_budget;
     bool after_replacement;
-    bool primary_only, primary_is_optional;
+    bool primary_only, primary_is_optional, counts_primaries;
+    bool hooks_inherit;
+    bool postpones; /* beforeUpdate postpones the primary, also one that the spec has no selector for */
 };
+
+/* The database elects a primary, and a partition counts pods. */
+static inline bool database_has_roles(const struct database_draw *database)
+{
+    return database->has_primary || database->postpones;
+}
 
 enum world_kind { WORLDS_ALL, WORLDS_NEOSET, WORLDS_RESIZE, WORLDS_DATABASE };
 

@@ -79,6 +79,11 @@ static bool has_optional_primary(const struct draw *draw)
     return draw->database.primary_is_optional;
 }
 
+static bool has_postponement(const struct draw *draw)
+{
+    return draw->database.postpones;
+}
+
 static bool has_primary_only(const struct draw *draw)
 {
     return draw->database.primary_only;
@@ -179,6 +184,7 @@ static const struct exemption exemptions[] = {
     {"afterReplacement", WORLDS_DATABASE, has_after_replacement, NULL},
     {"primaryOnly", WORLDS_DATABASE, has_primary_only, NULL},
     {"optional", WORLDS_DATABASE, has_optional_primary, NULL},
+    {"postponeExitCode", WORLDS_DATABASE, has_postponement, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},
     {"readinessGate", WORLDS_ALL, NULL, NULL},
     {"keepInitResults", WORLDS_ALL, NULL, NULL},

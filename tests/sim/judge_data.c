@@ -88,7 +88,7 @@ static bool may_be_held_back(const struct judge *judge, const struct seen_set *s
     unsigned at = 0;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
         if (spec->fence > 0 &&
-            (judge->world->draw->database.has_primary || ordinal - spec->start < spec->fence))
+            (database_has_roles(&judge->world->draw->database) || ordinal - spec->start < spec->fence))
             return true;
     return false;
 }

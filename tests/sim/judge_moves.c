@@ -257,7 +257,7 @@ static void check_retry(const struct move *move)
 /* With a primary a partition counts pods, and judge_database_selection() checks it. */
 static bool is_below(const struct move *move, int partition)
 {
-    return !move->judge->world->draw->database.has_primary &&
+    return !database_has_roles(&move->judge->world->draw->database) &&
            bounds_of(move->set, move->ordinal, move->since_us).index_most < partition;
 }
 

@@ -103,6 +103,7 @@ static void read_status(const cJSON *status, struct seen_status *ret)
     ret->stage = (int)json_int64_or(status, "currentPartition", 0);
     ret->done = bits_of(json_get(status, "doneOrdinals"));
     ret->left = bits_of(json_get(status, "leftStableOrdinals"));
+    ret->postponed = bits_of(json_get(status, "postponedOrdinals"));
     ret->owed = owed_of(status);
 }
 
@@ -110,7 +111,7 @@ static bool same_decision(const struct seen_status *a, const struct seen_status 
 {
     return a->present == b->present && strcmp(a->target, b->target) == 0 &&
            strcmp(a->stable, b->stable) == 0 && a->proven == b->proven && a->stage == b->stage &&
-           a->done == b->done && a->left == b->left;
+           a->done == b->done && a->left == b->left && a->postponed == b->postponed;
 }
 
 /* Called done: what runs is what the spec asks for, and the kubelet will not restart it. */
@@ -216,7 +217,7 @@ static void check_fall(struct judge *judge, struct seen_set *set, const struct s
     if (!now->done)
         judge_break(judge, 10, "the stage of %s falls from %d to %d, and nothing is done",
                     set_name(set->index), old->stage, now->stage);
-    if (judge->world->draw->database.has_primary)
+    if (database_has_roles(&judge->world->draw->database))
         return; /* the pods do not go by ordinal */
     int missing = -1;
     at = 0;

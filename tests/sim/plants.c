@@ -116,6 +116,7 @@ static const struct plant plants[] = {
     {"switchover-not-awaited@AfterSwitchover", 23, "the primary goes down without a switchover"},
     {"removal-hook-not-awaited@beforeScaleDown", 23, "a pod is scaled away before its hook has succeeded"},
     {"hook-not-awaited@primaryOnly", 23, "the primary goes down before its beforeUpdate hook has succeeded"},
+    {"postponed-not-last@postponeExitCode", 23, "a postponed pod keeps its place in the order"},
     {"primary-not-last@optional", 23, "the primary is updated like any other pod"},
     {"on-delete-ignored@OnDelete", 9, "the controller starts updates under OnDelete"},
     {"others-not-counted@readinessGate", 1, "an update starts however many other pods are down"},

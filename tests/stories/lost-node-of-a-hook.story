@@ -26,9 +26,9 @@ stays 70 allows before 1
 wait_until reports before Stalled NodeLost
 check message_says before "hook pod ${lost[1]} .* node .*out-of-service"
 check images_are before app:v1 app:v1
-And the updated pod is released after three attempts, each of which ends
+And the updated pod is released after three times the timeout, and each attempt ends
 wait_until 120 reports after Stalled HookFailed
-check message_says after "did not start within 20 s.*hook pod ${lost[0]} .* node"
+wait_until message_says after "did not start within 20 s.*hook pod ${lost[0]} .* node"
 wait_until allows after 1
 When those pods are removed, as by the taint
 from_now

@@ -93,6 +93,13 @@ static void an_invalid_setting_is_named(void **state)
         {"'updateStrategy':{'podDisruptionBudget':'../pods/db-0'}", "must be the name"},
         {"'updateStrategy':{'podDisruptionBudget':1}", "must be the name"},
         {"'hooks':[]", "spec.hooks must be an object"},
+        {"'hooks':{'afterUpdate':{}}", "either template"},
+        {"'hooks':{'afterUpdate':{'fromContainer':'db','command':[]}}", "either template"},
+        {"'hooks':{'afterUpdate':{'command':['a'],'template':{'spec':{" CHECK "}}}}", "either template"},
+        {"'hooks':{'afterUpdate':{'fromContainer':'bd','command':['a']}}", "no such container"},
+        {"'hooks':{'afterUpdate':{'fromContainer':'db','command':['a'],'labels':{'app':'db'}}}", "match spec.selector"},
+        {"'hooks':{'beforeUpdate':{'fromContainer':'db','command':['a'],'postponeExitCode':0}}", "postponeExitCode"},
+        {"'updateStrategy':{'primary':{'selector':{'matchLabels':{'a':'b'}},'count':0}}", "primary.count"},
         {HOOK("'spec':{}"), "needs a container"},
         {HOOK("'spec':{'restartPolicy':'OnFailure'," CHECK "}"), "must be Never"},
         {HOOK("'metadata':{'labels':{'app':'db'}},'spec':{" CHECK "}"), "match spec.selector"},
@@ -144,7 +151,9 @@ static void a_hook_pod_inherits_nothing_and_stays_in_the_namespace(void **state)
         "{'name':'NEOSET_REPLICAS','value':'3'},{'name':'NEOSET_POD','value':'db-1'},"
         "{'name':'NEOSET_POD_IP','value':'10.0.0.5'},{'name':'NEOSET_ROLE','value':'primary'},"
         "{'name':'NEOSET_CLAIMS','value':'data-db-1 wal-db-1'},{'name':'NEOSET_ATTEMPT','value':'2'},"
-        "{'name':'NEOSET_CAUSE','value':'update'},{'name':'OWN','value':'a'}]}]}}");
+        "{'name':'NEOSET_CAUSE','value':'update'},{'name':'NEOSET_POD_HOST','value':''},"
+        "{'name':'NEOSET_PEERS','value':''},{'name':'NEOSET_MAY_POSTPONE','value':'false'},"
+        "{'name':'OWN','value':'a'}]}]}}");
     size_t length = 0;
     assert_true(step_is_contained(wanted, pod));
     assert_string_equal(kube_object_name(pod), name);
