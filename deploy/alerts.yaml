@@ -91,6 +91,13 @@ groups:
         annotations:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has no Ready primary.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
+      - alert: NeoSetTooManyPrimaries
+        expr: max by (namespace, name) (neoset_set_excess_primaries) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has more Ready primaries than primary.count, so writes can be lost.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then check the database and the pods' labels.
       - alert: NeoSetStalled
         expr: max by (namespace, name) (neoset_set_stalled) == 1
         for: 5m

@@ -90,6 +90,7 @@ spec:
   updateStrategy:
     primary:
       selector: {matchLabels: {role: master}}
+      count: 1
       update: AfterSwitchover
     podDisruptionBudget: postgres
   template:

@@ -149,6 +149,7 @@ spec:
   updateStrategy:
     primary:
       selector: {matchLabels: {role: primary}}
+      count: 1
       update: AfterSwitchover
     podDisruptionBudget: redis
   template:

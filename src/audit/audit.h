@@ -105,6 +105,7 @@ int audit_export_steps(struct audit *audit, const struct audit_filter *filter, s
 int audit_export_waits(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_failovers(struct audit *audit, const struct audit_filter *filter, struct error **err);
+int audit_export_overlaps(struct audit *audit, const struct audit_filter *filter, struct error **err);
 /* Grouped by kind of operation, and by object or week. */
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err);
 /* *ret_found: in-doubt steps of at least older_than_us (those under way are shown and not counted). */

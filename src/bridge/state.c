@@ -105,6 +105,7 @@ static cJSON *set_row(const struct bridge_state *state, const cJSON *object)
     json_add_str(row, "name", set.name);
     json_add_str(row, "phase", set.is_deleting ? "Deleting" : phase);
     json_add_str(row, "message", set.message);
+    json_add_str(row, "overlap", set.overlap ? set.overlap : "");
     json_add_bool(row, "observed", set_view_is_observed(&set));
     json_add_bool(row, "stalled", set.is_stalled);
     json_add_str(row, "current_image", set.current_image);

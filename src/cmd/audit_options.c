@@ -35,7 +35,7 @@ static const struct option_command commands[] = {
                     .more = "--since also shows operations that began earlier and were still running. "
                             "--troubled, --reason and --kind outage "
                             "also show outages and trouble outside any operation. --kind failover shows the "
-                            "changes of a primary."},
+                            "changes of a primary, and --kind overlap the times with too many."},
     [INDEX_SHOW] = {.name = "show",
                     .arguments = "OP",
                     .help = "show the steps, waits and runs of one operation",
@@ -56,7 +56,7 @@ static const struct option_command commands[] = {
                           .arguments_max = 1},
     [INDEX_EXPORT] =
         {.name = "export",
-         .arguments = "[entries|operations|steps|outages|failovers|waits]",
+         .arguments = "[entries|operations|steps|outages|failovers|overlaps|waits]",
          .help = "export the history as CSV or JSON lines, oldest first",
          .more = "Text that a spreadsheet could run as a formula gets a leading ' (not with --csv-raw); "
                  "control characters are escaped. Times are RFC 3339, durations are seconds, and missing "
@@ -71,7 +71,8 @@ static const struct option_command commands[] = {
                  "attempts, reason, outcome_reason, version_after, digest, age_s, journal\noutages: pod, "
                  "namespace, owner, down, up, duration_s, bound, end, ready, replicas, operation, "
                  "journal, reason, exit_code, node\nfailovers: id, owner, namespace, kind, from, to, down, "
-                 "up, duration_s, bound, end, reason, exit_code, node, operation, journal\nwaits: wait, "
+                 "up, duration_s, bound, end, reason, exit_code, node, operation, journal\noverlaps: id, "
+                 "owner, namespace, primaries, begun, ended, duration_s, bound, journal\nwaits: wait, "
                  "operation, for, object, namespace, name, begun, "
                  "ended, duration_s, "
                  "outcome, budget_s, spent_s, held, reason, journal",

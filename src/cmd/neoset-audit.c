@@ -124,10 +124,13 @@ static int run_export(struct audit *audit, const struct options *options, const 
         return audit_export_outages(audit, filter, err);
     if (str_equal(what, "failovers"))
         return audit_export_failovers(audit, filter, err);
+    if (str_equal(what, "overlaps"))
+        return audit_export_overlaps(audit, filter, err);
     if (str_equal(what, "waits"))
         return audit_export_waits(audit, filter, err);
     return error_set(err, ERROR_USAGE,
-                     "export takes entries, operations, steps, outages, failovers or waits, not %s", what);
+                     "export takes entries, operations, steps, outages, failovers, overlaps or waits, not %s",
+                     what);
 }
 
 static int run_postmortem(struct audit *audit, const struct options *options,

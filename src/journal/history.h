@@ -48,6 +48,11 @@ enum { HISTORY_CHANGES_MAX = 32 };
  * `up`, and name the pods in "from" and "to". */
 #define HISTORY_NOTE_PRIMARY_DOWN "primary-down"
 #define HISTORY_NOTE_PRIMARY_UP "primary-up"
+/* The same for a time with more Ready primaries than expected. "to" lists them. */
+#define HISTORY_NOTE_OVERLAP "overlap"
+#define HISTORY_NOTE_OVERLAP_END "overlap-end"
+/* A shorter overlap is no trouble, because labels lag behind a switchover. */
+enum { HISTORY_LONG_OVERLAP_S = 5 };
 
 /* Reasons of an outage without trouble. */
 #define HISTORY_REASON_UPDATING "Updating"
@@ -63,6 +68,7 @@ enum { HISTORY_CHANGES_MAX = 32 };
 #define HISTORY_REASON_HOOK_FAILED "HookFailed"
 #define HISTORY_REASON_NO_LEADER                                                                             \
     "NoLeader" /* the pod waited for the controller while no replica was the leader */
+#define HISTORY_REASON_OVERLAP "MultiplePrimaries"
 #define HISTORY_REASON_NODE_LOST "NodeLost"
 
 /* Members of these notes' detail. */

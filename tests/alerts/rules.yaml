@@ -154,6 +154,20 @@ tests:
               summary: NeoSet shop/db has no Ready primary.
               runbook: Run `neosetctl -n shop why db`, then check the database and the pods' labels.
   - interval: 1m
+    input_series: # a label that lags, then two primaries; and shards without a count
+      - {series: 'neoset_set_excess_primaries{namespace="shop",name="db"}', values: 0x9 1 0x18 1x40}
+      - {series: 'neoset_set_primaries{namespace="shop",name="shards"}', values: 3x70}
+    alert_rule_test:
+      - {alertname: NeoSetTooManyPrimaries, eval_time: 10m, exp_alerts: []}
+      - {alertname: NeoSetTooManyPrimaries, eval_time: 11m, exp_alerts: []}
+      - alertname: NeoSetTooManyPrimaries
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: shop, name: db}
+            exp_annotations:
+              summary: NeoSet shop/db has more Ready primaries than primary.count, so writes can be lost.
+              runbook: Run `neosetctl -n shop why db`, then check the database and the pods' labels.
+  - interval: 1m
     input_series:
       - {series: 'neoset_set_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
     alert_rule_test:

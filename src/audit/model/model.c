@@ -328,6 +328,10 @@ bool model_is_troubled(const struct model_operation *operation)
     const struct model_outage *failover = model_failover_of(operation);
     if (failover)
         return model_failover_may_be_long(failover) || model_outage_has_trouble(failover);
+    const struct model_outage *overlap = model_overlap_of(operation);
+    if (overlap)
+        return overlap->bound != BOUND_EXACT ||
+               overlap->up_us - overlap->down_us >= HISTORY_LONG_OVERLAP_S * US_PER_S;
     return operation->is_unplanned || (operation->reason && !only_awaited_volumes(operation)) ||
            operation->failures > 0 || operation->recreations > 0;
 }

@@ -42,6 +42,7 @@ struct model_outage {
     const char *pod; /* of a failover: the NeoSet */
     const char *node;
     bool is_failover;
+    bool is_overlap;       /* with is_failover: the NeoSet had too many primaries instead, which `to` lists */
     const char *from, *to; /* of a failover: the primaries */
     const char *owner;     /* Kind/name */
     int64_t down_us;
@@ -106,6 +107,8 @@ struct model_notes {
     size_t outage_count;
     struct model_outage *failovers;
     size_t failover_count;
+    struct model_outage *overlaps;
+    size_t overlap_count;
     struct model_trouble *troubles;
     size_t trouble_count;
     struct arena arena;
@@ -114,7 +117,7 @@ struct model_notes {
  * The filter's object is a pod or its owner. Call model_notes_done() in any case. */
 int model_read_notes(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                      struct error **err);
-/* The same if only the failovers are wanted. */
+/* The same if only the failovers and overlaps are wanted. */
 int model_read_failovers(struct audit *audit, const struct audit_filter *filter, struct model_notes *ret,
                          struct error **err);
 void model_notes_done(struct model_notes *notes);
@@ -168,6 +171,7 @@ bool model_matches(const struct audit_filter *filter, const struct model_operati
 #define MODEL_KIND_TROUBLE "trouble"
 #define MODEL_KIND_FAILOVER "failover"
 #define MODEL_KIND_NO_PRIMARY "no-primary"
+#define MODEL_KIND_OVERLAP "overlap"
 static inline bool model_is_failover_kind(const char *kind)
 {
     return str_equal(kind, MODEL_KIND_FAILOVER) || str_equal(kind, MODEL_KIND_NO_PRIMARY);
@@ -177,14 +181,19 @@ static inline const struct model_outage *model_failover_of(const struct model_op
 {
     return event->is_unplanned && event->notes.failover_count > 0 ? event->notes.failovers : NULL;
 }
+/* The same for an overlap. */
+static inline const struct model_outage *model_overlap_of(const struct model_operation *event)
+{
+    return event->is_unplanned && event->notes.overlap_count > 0 ? event->notes.overlaps : NULL;
+}
 /* The event for one of these notes' failovers, which has their strings. Call model_operation_done() on it. */
 struct model_operation model_failover_event(struct model_notes *notes, const struct model_outage *failover);
 /* Each failover outside a rollout that matches, as an event, oldest first; the others are in their rollout's
  * notes. Times select as in model_each_operation(). each must not keep the event. */
 int model_each_failover(struct audit *audit, const struct audit_filter *filter, model_operation_each *each,
                         void *context, struct error **err);
-/* Each failover, and each outage and trouble outside any operation, in the shape of an operation without
- * steps, oldest first. Its id is that of its first note, and its strings belong to notes. Call
+/* Each failover and overlap, and each outage and trouble outside any operation, in the shape of an operation
+ * without steps, oldest first. Its id is that of its first note, and its strings belong to notes. Call
  * model_operation_done() on each, then free(). */
 struct model_operation *model_find_unplanned(struct model_notes *notes, size_t *ret_count);
 /* model_each_operation(), newest first. A filter for trouble, a reason or one of MODEL_KIND_* also finds what

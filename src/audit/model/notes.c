@@ -63,6 +63,7 @@ void model_notes_done(struct model_notes *notes)
 {
     free(notes->outages);
     free(notes->failovers);
+    free(notes->overlaps);
     free(notes->troubles);
     arena_done(&notes->arena);
     *notes = (struct model_notes){0};
@@ -118,6 +119,7 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
                .pod = arena_copy_text(&notes->arena, entry->name),
                .node = arena_copy_text(&notes->arena, json_str(detail, HISTORY_NODE)),
                .is_failover = str_equal(entry->object, "NeoSet"),
+               .is_overlap = str_starts_with(entry->action, HISTORY_NOTE_OVERLAP),
                .from = arena_copy_text(&notes->arena, json_str(detail, HISTORY_FROM)),
                .to = arena_copy_text(&notes->arena, json_str(detail, HISTORY_TO)),
                .owner = arena_copy_text(&notes->arena, json_str(detail, HISTORY_OWNER)),
@@ -145,10 +147,12 @@ void notes_add(struct model_notes *notes, const struct audit_journal *journal,
 {
     if (!entry->object || !entry->namespace || !entry->name)
         return;
-    bool is_down =
-        str_equal(entry->action, HISTORY_NOTE_DOWN) || str_equal(entry->action, HISTORY_NOTE_PRIMARY_DOWN);
+    bool is_down = str_equal(entry->action, HISTORY_NOTE_DOWN) ||
+                   str_equal(entry->action, HISTORY_NOTE_PRIMARY_DOWN) ||
+                   str_equal(entry->action, HISTORY_NOTE_OVERLAP);
     if (is_down || str_equal(entry->action, HISTORY_NOTE_UP) ||
-        str_equal(entry->action, HISTORY_NOTE_PRIMARY_UP))
+        str_equal(entry->action, HISTORY_NOTE_PRIMARY_UP) ||
+        str_equal(entry->action, HISTORY_NOTE_OVERLAP_END))
         add_transition(notes, journal, entry, is_down);
     else if (str_equal(entry->action, HISTORY_NOTE_TROUBLE) || str_equal(entry->action, HISTORY_NOTE_STALLED))
         add_trouble(notes, journal, entry);
@@ -187,6 +191,8 @@ int notes_compare_pods(const void *a, const void *b)
     const struct model_outage *left = a;
     const struct model_outage *right = b;
     int order = left->is_failover - right->is_failover;
+    if (order == 0)
+        order = left->is_overlap - right->is_overlap;
     if (order == 0)
         order = strcmp(left->pod, right->pod);
     return order != 0 ? order : strcmp(left->namespace, right->namespace);
@@ -404,7 +410,7 @@ static int compare_troubles(const void *a, const void *b)
     return order != 0 ? order : COMPARE(left->seq, right->seq);
 }
 
-/* Until here, failovers are joined like outages and share their list. */
+/* Until here, failovers and overlaps are joined like outages and share their list. */
 static void separate_failovers(struct model_notes *notes)
 {
     size_t kept = 0;
@@ -418,7 +424,12 @@ static void separate_failovers(struct model_notes *notes)
          */
         if (str_equal(outage.reason, HISTORY_REASON_NODE_LOST))
             outage.bound |= BOUND_AT_LEAST;
-        APPEND(notes->failovers, notes->failover_count, outage);
+        if (outage.is_overlap && outage.is_removed) /* the pods were still primaries at its end */
+            outage.bound |= BOUND_AT_LEAST;
+        if (outage.is_overlap)
+            APPEND(notes->overlaps, notes->overlap_count, outage);
+        else
+            APPEND(notes->failovers, notes->failover_count, outage);
     }
     notes->outage_count = kept;
 }
@@ -551,6 +562,8 @@ static int read_selected(struct audit *audit, const struct audit_filter *filter,
         r = select_outages(audit, filter, ret->outages, &ret->outage_count, err);
     if (r == 0)
         r = select_outages(audit, filter, ret->failovers, &ret->failover_count, err);
+    if (r == 0)
+        r = select_outages(audit, filter, ret->overlaps, &ret->overlap_count, err);
     return r;
 }
 

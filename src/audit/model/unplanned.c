@@ -88,6 +88,20 @@ struct model_operation model_failover_event(struct model_notes *notes, const str
     return event;
 }
 
+/* It is no outage: clients could write. */
+static struct model_operation of_overlap(struct model_notes *notes, const struct model_outage *overlap)
+{
+    struct model_operation event = make(notes, MODEL_KIND_OVERLAP, overlap->owner, overlap->namespace,
+                                        overlap->pod, (struct model_part){overlap->journal, overlap->seq});
+    event.record.go_to = overlap->to ? overlap->to : "";
+    event.record.begun_us = overlap->down_us;
+    event.record.ended_us = overlap->is_open ? 0 : overlap->up_us;
+    event.record.outcome = overlap->is_open ? NULL : overlap->is_removed ? "cancelled" : "recovered";
+    event.reason = HISTORY_REASON_OVERLAP;
+    APPEND(event.notes.overlaps, event.notes.overlap_count, *overlap);
+    return event;
+}
+
 static int by_start(const void *a, const void *b)
 {
     const struct model_operation *left = a, *right = b;
@@ -180,6 +194,8 @@ struct model_operation *model_find_unplanned(struct model_notes *notes, size_t *
     }
     for (size_t i = 0; i < notes->failover_count; i++)
         APPEND(events, count, model_failover_event(notes, &notes->failovers[i]));
+    for (size_t i = 0; i < notes->overlap_count; i++)
+        APPEND(events, count, of_overlap(notes, &notes->overlaps[i]));
     if (count > 1)
         qsort(events, count, sizeof *events, by_start);
     *ret_count = count;
@@ -294,9 +310,9 @@ int model_each_event(struct audit *audit, const struct audit_filter *filter, mod
     int r = audit_check_event_kind(audit, filter->kind, err);
     if (r < 0)
         return r;
-    bool is_only_unplanned = str_equal(filter->kind, MODEL_KIND_OUTAGE) ||
-                             str_equal(filter->kind, MODEL_KIND_TROUBLE) ||
-                             model_is_failover_kind(filter->kind);
+    bool is_only_unplanned =
+        str_equal(filter->kind, MODEL_KIND_OUTAGE) || str_equal(filter->kind, MODEL_KIND_TROUBLE) ||
+        str_equal(filter->kind, MODEL_KIND_OVERLAP) || model_is_failover_kind(filter->kind);
     if (!is_only_unplanned && (filter->kind || filter->actor || !(filter->is_troubled || filter->reason)))
         return model_each_operation(audit, filter, true, each, context, err);
     struct model_notes notes;

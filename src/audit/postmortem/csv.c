@@ -58,6 +58,12 @@ static bool failover_row(const struct incident *incident, size_t i, struct audit
     return true;
 }
 
+static bool overlap_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    audit_row_of_overlap(incident->audit, &incident->notes.overlaps[i], row);
+    return true;
+}
+
 static bool step_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
     const struct activity *activity = &incident->activities[i];
@@ -167,6 +173,7 @@ int postmortem_csv(const struct incident *incident, const char *directory, struc
          downtime_row},
         {"outages", audit_outage_sheet, incident->notes.outage_count, outage_row},
         {"failovers", audit_failover_sheet, incident->notes.failover_count, failover_row},
+        {"overlaps", audit_overlap_sheet, incident->notes.overlap_count, overlap_row},
         {"steps", audit_step_sheet, incident->activity_count, step_row},
         {"waits", audit_wait_sheet, incident->activity_count, wait_row},
         {"errors", {error_columns, ARRAY_SIZE(error_columns)}, incident->problem_count, error_row},

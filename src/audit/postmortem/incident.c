@@ -100,6 +100,7 @@ enum severity {
     SEVERITY_NOTABLE,
     SEVERITY_TROUBLE,
     SEVERITY_NO_PRIMARY,
+    SEVERITY_OVERLAP, /* writes can be lost, and not only refused */
 };
 
 static enum severity severity_of_failover(const struct model_outage *failover)
@@ -122,6 +123,8 @@ static enum severity severity_class(const struct model_operation *event)
     const char *kind = event->record.kind;
     if (model_failover_of(event))
         return severity_of_failover(model_failover_of(event));
+    if (model_overlap_of(event))
+        return model_is_troubled(event) ? SEVERITY_OVERLAP : SEVERITY_EDIT;
     if (model_is_troubled(event) && !is_routine_drain(event))
         return event->is_undo ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
     if (str_equal(kind, HISTORY_KIND_DELETE))
@@ -269,6 +272,8 @@ static int find_namespace(struct incident *incident, struct error **err)
         r = take_namespace(&incident->scope, incident->notes.troubles[i].namespace, err);
     for (size_t i = 0; r == 0 && i < incident->notes.failover_count; i++)
         r = take_namespace(&incident->scope, incident->notes.failovers[i].namespace, err);
+    for (size_t i = 0; r == 0 && i < incident->notes.overlap_count; i++)
+        r = take_namespace(&incident->scope, incident->notes.overlaps[i].namespace, err);
     return r;
 }
 
@@ -420,6 +425,8 @@ static void find_extent(struct incident *incident)
         extend(incident, notes->outages[i].down_us, notes->outages[i].up_us);
     for (size_t i = 0; i < notes->failover_count; i++)
         extend(incident, notes->failovers[i].down_us, notes->failovers[i].up_us);
+    for (size_t i = 0; i < notes->overlap_count; i++)
+        extend(incident, notes->overlaps[i].down_us, notes->overlaps[i].up_us);
     for (size_t i = 0; i < notes->trouble_count; i++)
         extend(incident, notes->troubles[i].at_us, notes->troubles[i].at_us);
 }

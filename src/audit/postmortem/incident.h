@@ -136,6 +136,8 @@ static inline int64_t incident_end_us(const struct incident *incident,
     const struct model_notes *notes = &operation->notes;
     if (model_failover_of(operation))
         return model_failover_of(operation)->up_us;
+    if (model_overlap_of(operation))
+        return model_overlap_of(operation)->up_us;
     if (operation->is_unplanned)
         return MAX(record->begun_us, notes->outage_count ? notes->outages[notes->outage_count - 1].up_us : 0);
     return MAX(record->begun_us,

@@ -120,6 +120,8 @@ char *phrase_event(const struct model_operation *event)
             "%s: %s", str_equal(event->record.kind, MODEL_KIND_FAILOVER) ? "change of primary" : "no primary",
             change);
     }
+    if (model_overlap_of(event))
+        return xasprintf("too many primaries: %s", event->record.go_to);
     if (event->is_unplanned && event->notes.outage_count > 1)
         return xasprintf("%s went down %zu times", event->record.go_to, event->notes.outage_count);
     if (event->is_unplanned)

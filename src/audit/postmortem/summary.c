@@ -45,6 +45,10 @@ static void answer_who(struct answer *answer, const struct incident *incident)
     const struct model_operation *rollout = focus ? rollout_of(incident, focus) : NULL;
     if (rollout)
         focus = rollout;
+    if (focus && model_overlap_of(focus)) {
+        say(answer, "Only the API server's audit log shows who labelled the pods");
+        return;
+    }
     if (focus && focus->is_unplanned) {
         say(answer, "No change to %s was under way", model_failover_of(focus) ? "the primary" : "this pod");
         return;
@@ -260,6 +264,12 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
 {
     const struct model_operation *focus = incident->focus;
     bool has_outages = focus && focus->notes.outage_count > 0;
+    const struct model_outage *overlap = focus ? model_overlap_of(focus) : NULL;
+    if (overlap) {
+        say(answer, "%s with too many primaries",
+            phrase_duration(overlap->up_us - overlap->down_us, overlap->bound).text);
+        say(answer, "Writes of that time can have been lost");
+    }
     if (has_outages)
         say_outages(answer, incident, &focus->notes);
     if (focus && focus->notes.failover_count > 0)
@@ -272,7 +282,7 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
         say(answer, "Recorded at %s", phrase_time(incident, focus->record.begun_us).text);
     else if (focus)
         say(answer, "The %s took %s", phrase_kind(focus), phrase_took(incident, focus).text);
-    if (!has_outages && !(focus && model_failover_of(focus)))
+    if (!has_outages && !overlap && !(focus && model_failover_of(focus)))
         say(answer, "%s", incident->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
 }
 

@@ -238,7 +238,7 @@ static void add_ends(struct document *document, const struct incident *incident,
     document_cell(document, "%s", phrase_time(incident, outage->down_us).text);
     document_cell(document, "%s%s",
                   outage->is_open ? "no recovery recorded" : phrase_time(incident, outage->up_us).text,
-                  outage->is_removed ? " (removed)" : "");
+                  outage->is_removed && !outage->is_overlap ? " (removed)" : "");
 }
 
 static void reason_cell(struct document *document, const struct model_outage *outage)
@@ -304,6 +304,23 @@ static void add_failovers(struct document *document, const struct incident *inci
     }
     end_table(document, OUTAGES_SHOWN, notes->failover_count, "the longest", "failovers.csv");
     document_note(document, MODEL_FAILOVER_CAVEAT ".");
+}
+
+static void add_overlaps(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Primaries", "Overlap", "From", "Until", NULL};
+    size_t count = incident->notes.overlap_count;
+    if (count == 0)
+        return;
+    begin_table(document, "Too many primaries", count, titles);
+    for (size_t i = count - MIN(count, OUTAGES_SHOWN); i < count; i++) {
+        const struct model_outage *overlap = &incident->notes.overlaps[i];
+        object_cell(document, incident, NULL, overlap->namespace, text_or(overlap->to, overlap->pod));
+        document_cell(document, "%s",
+                      phrase_duration(overlap->up_us - overlap->down_us, overlap->bound).text);
+        add_ends(document, incident, overlap);
+    }
+    end_table(document, OUTAGES_SHOWN, count, "the newest", "overlaps.csv");
 }
 
 /* The journal says "dropped" of any wait that ended for another reason than its own goal. */
@@ -391,6 +408,7 @@ void postmortem_tables(struct document *document, const struct incident *inciden
     add_operations(document, incident);
     add_errors(document, incident);
     add_failovers(document, incident);
+    add_overlaps(document, incident);
     add_outages(document, incident);
     add_waits(document, incident);
     add_restarts(document, incident);

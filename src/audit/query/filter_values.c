@@ -93,7 +93,7 @@ int audit_check_event_kind(const struct audit *audit, const char *kind, struct e
 {
 #define X(text) text,
     static const char *const kinds[] = {OPERATION_KINDS(X) MODEL_KIND_OUTAGE, MODEL_KIND_TROUBLE,
-                                        MODEL_KIND_FAILOVER, MODEL_KIND_NO_PRIMARY};
+                                        MODEL_KIND_FAILOVER, MODEL_KIND_NO_PRIMARY, MODEL_KIND_OVERLAP};
 #undef X
     return check_kind(audit, &(struct words){kinds, ARRAY_SIZE(kinds)}, kind, err);
 }

@@ -118,29 +118,36 @@ int audit_export_waits(struct audit *audit, const struct audit_filter *filter, s
     return finish(&printing, r, audit_is_filtered(filter) ? "no waits match the filters" : "no waits", err);
 }
 
-static int export_downtime(struct audit *audit, const struct audit_filter *filter, bool is_failovers,
+static int export_downtime(struct audit *audit, const struct audit_filter *filter, const char *what,
                            struct error **err)
 {
-    const char *what = is_failovers ? "failovers" : "outages";
+    bool is_outages = str_equal(what, "outages"), is_failovers = str_equal(what, "failovers");
     if (filter->kind || filter->outcome || filter->operation_kind)
         return error_set(
             err, ERROR_USAGE,
             "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
             what);
-    if (is_failovers && filter->object && !journal_object_matches(filter->object, "NeoSet"))
-        return error_set(err, ERROR_USAGE, "failovers belong to a NeoSet: use --for neoset/NAME");
+    if (!is_outages && filter->object && !journal_object_matches(filter->object, "NeoSet"))
+        return error_set(err, ERROR_USAGE, "%s belong to a NeoSet: use --for neoset/NAME", what);
     struct model_notes notes;
-    int r = (is_failovers ? model_read_failovers : model_read_notes)(audit, filter, &notes, err);
+    int r = (is_outages ? model_read_notes : model_read_failovers)(audit, filter, &notes, err);
     if (r == 0)
         r = model_each_gap(audit, filter->since_us, filter->until_us, say_gap, audit, err);
-    struct printing printing = begin(audit, is_failovers ? &audit_failover_sheet : &audit_outage_sheet);
+    struct printing printing = begin(audit, is_outages     ? &audit_outage_sheet
+                                            : is_failovers ? &audit_failover_sheet
+                                                           : &audit_overlap_sheet);
+    size_t count = is_outages     ? notes.outage_count
+                   : is_failovers ? notes.failover_count
+                                  : notes.overlap_count;
     printing.has_failovers = is_failovers && notes.failover_count > 0;
     bool more = r == 0;
-    for (size_t i = 0; more && i < (is_failovers ? notes.failover_count : notes.outage_count); i++) {
+    for (size_t i = 0; more && i < count; i++) {
         if (is_failovers)
             audit_row_of_failover(audit, &notes.failovers[i], &printing.row);
-        else
+        else if (is_outages)
             audit_row_of_outage(audit, &notes.outages[i], &printing.row);
+        else
+            audit_row_of_overlap(audit, &notes.overlaps[i], &printing.row);
         more = sheet_row(printing.sheet, printing.row.cells) && (int64_t)i + 1 != filter->limit;
     }
     model_notes_done(&notes);
@@ -150,12 +157,17 @@ static int export_downtime(struct audit *audit, const struct audit_filter *filte
 
 int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    return export_downtime(audit, filter, false, err);
+    return export_downtime(audit, filter, "outages", err);
 }
 
 int audit_export_failovers(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
-    return export_downtime(audit, filter, true, err);
+    return export_downtime(audit, filter, "failovers", err);
+}
+
+int audit_export_overlaps(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return export_downtime(audit, filter, "overlaps", err);
 }
 
 /* --- in doubt --------------------------------------------------------------------------------------- */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The sheets of outages, failovers and troubles. */
+ * The sheets of outages, failovers, overlaps and troubles. */
 #include "audit/report/columns.h"
 #include "audit/report/rows.h"
 
@@ -133,6 +133,37 @@ void audit_row_of_failover(const struct audit *audit, const struct model_outage 
     cells[FAILOVER_OPERATION] =
         audit_id_cell(audit, failover->operation.journal, failover->operation.id, &row->ids[1]);
     cells[FAILOVER_JOURNAL] = journal_cell(failover->journal);
+}
+
+/* --- overlaps --------------------------------------------------------------------------------------- */
+
+static const struct sheet_column overlap_columns[] = {
+    COLUMN("id", "ID", SHEET_ID, IN_ALL, 0, NARROW_DROP(3)),
+    COLUMN("owner", "OWNER", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(4)),
+    SHOWN("namespace", "NAMESPACE", SHEET_TEXT),
+    COLUMN("primaries", "PRIMARIES", SHEET_TEXT, IN_ALL, 0, NARROW_CUT),
+    SHOWN("begun", "BEGUN", SHEET_TIME),
+    COLUMN("ended", "ENDED", SHEET_TIME, IN_ALL, 0, NARROW_DROP(2)),
+    SHOWN("duration_s", "DURATION", SHEET_DURATION),
+    COLUMN("bound", "BOUND", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(1)),
+    DATA("journal", SHEET_TEXT),
+};
+const struct audit_sheet audit_overlap_sheet = {overlap_columns, ARRAY_SIZE(overlap_columns)};
+
+void audit_row_of_overlap(const struct audit *audit, const struct model_outage *overlap,
+                          struct audit_row *row)
+{
+    const struct sheet_cell cells[ARRAY_SIZE(overlap_columns)] = {
+        audit_id_cell(audit, overlap->journal, overlap->seq, &row->ids[0]),
+        cell_text(overlap->owner),
+        cell_text(overlap->namespace),
+        cell_text(overlap->to),
+        cell_number(overlap->down_us),
+        overlap->is_open ? cell_null() : cell_number(overlap->up_us),
+        cell_number(overlap->up_us - overlap->down_us),
+        cell_text(model_bound_name(overlap->bound)),
+        journal_cell(overlap->journal)};
+    memcpy(row->cells, cells, sizeof cells);
 }
 
 /* --- troubles --------------------------------------------------------------------------------------- */

@@ -43,6 +43,7 @@ extern const struct audit_sheet audit_wait_sheet;
 extern const struct audit_sheet audit_run_sheet;
 extern const struct audit_sheet audit_outage_sheet;
 extern const struct audit_sheet audit_failover_sheet;
+extern const struct audit_sheet audit_overlap_sheet;
 extern const struct audit_sheet audit_trouble_sheet;
 
 /* Each fills a row that began as {0}; what it points to must live as long as the row. */
@@ -57,6 +58,8 @@ void audit_row_of_wait(const struct audit *audit, const struct audit_journal *jo
 void audit_row_of_run(const struct audit *audit, const struct audit_journal *journal,
                       const struct journal_run_record *run, struct audit_row *row);
 void audit_row_of_outage(const struct audit *audit, const struct model_outage *outage, struct audit_row *row);
+void audit_row_of_overlap(const struct audit *audit, const struct model_outage *overlap,
+                          struct audit_row *row);
 void audit_row_of_failover(const struct audit *audit, const struct model_outage *failover,
                            struct audit_row *row);
 void audit_row_of_trouble(const struct audit *audit, const struct model_trouble *trouble,

@@ -73,7 +73,7 @@ function duration(minutes) {
  */
 function toneOf(set) {
   const tone = phaseTone(set.phase);
-  if (set.stalled || tone === 'bad') return 'bad';
+  if (set.stalled || set.overlap || tone === 'bad') return 'bad';
   if (set.blocked) return 'warn';
   return set.reason && tone === 'good' ? 'busy' : tone;
 }
@@ -100,6 +100,7 @@ export function cells(set) {
     [
       phaseBadge(set.phase, toneOf(set)),
       wait(set),
+      ...(set.overlap ? [element('span', 'reason error', 'Too many primaries')] : []),
       note(set.observed ? counts(set) : 'Waiting for the controller'),
     ],
     [element('span', 'version', [...images].join(' → '))],
@@ -118,7 +119,7 @@ const podLine = (pod) =>
 /** @param {NeoSet} set */
 export function details(set) {
   return [
-    callout(toneOf(set) === 'good' ? '' : toneOf(set), '', set.message),
+    callout(toneOf(set) === 'good' ? '' : toneOf(set), '', [set.overlap, set.message].filter(Boolean).join(' ')),
     element('ul', 'pod-list', ...set.pods.map(podLine)),
     postmortemLinks('NeoSet', set),
     element('code', '', `neosetctl why ${set.name} -n ${set.namespace}`),

@@ -16,7 +16,7 @@
  * @typedef {{name: string, state: string, images: string, waits_for: string, role: string}} Pod
  * @typedef {Row & {
  *   current_image: string, target_image: string, replicas: number, ready: number, updated: number, pods: Pod[],
- *   existing: number, stalled: boolean, blocked: boolean, reason: string, waited_minutes: number,
+ *   existing: number, stalled: boolean, blocked: boolean, reason: string, waited_minutes: number, overlap: string,
  * }} NeoSet
  * @typedef {{state: 'loading' | 'live' | 'forbidden' | 'missing' | 'disconnected', problem: string}} Source
  * @typedef {{

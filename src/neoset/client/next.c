@@ -164,6 +164,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
     if (set->is_adopting)
         return xasprintf("neosetctl continue -n %s   (shows how to resume or undo the unfinished adoption)",
                          set->namespace);
+    if (set->overlap)
+        return set_view_next_of_roles(set);
     if (pods->lost_pod)
         return next_of_lost_node(set, pods);
     if (set->is_invalid)

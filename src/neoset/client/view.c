@@ -20,9 +20,9 @@ static const char *text_or(const char *text, const char *fallback)
 
 static const char *database_wait_of(const cJSON *object)
 {
-    static const char *const reasons[] = {NEOSET_HOOK_FAILED,         NEOSET_RUNNING_HOOK,
-                                          NEOSET_NO_PRIMARY,          NEOSET_NO_REPLICA,
-                                          NEOSET_AWAITING_SWITCHOVER, NEOSET_DISRUPTION_BUDGET};
+    static const char *const reasons[] = {
+        NEOSET_HOOK_FAILED,         NEOSET_RUNNING_HOOK,      NEOSET_NO_PRIMARY,        NEOSET_NO_REPLICA,
+        NEOSET_AWAITING_SWITCHOVER, NEOSET_DISRUPTION_BUDGET, NEOSET_TOO_MANY_PRIMARIES};
     const char *reason = json_str(kube_object_condition(object, "Ready"), "reason");
     for (size_t i = 0; i < ARRAY_SIZE(reasons); i++)
         if (str_equal(reason, reasons[i]))
@@ -83,6 +83,7 @@ void set_view_make(const cJSON *object, struct set_view *ret)
         .status = status,
         .database_wait = database_wait_of(object),
         .owes_hooks = cJSON_GetArraySize(json_get(status, "hooks")) > 0,
+        .overlap = json_str(kube_object_condition(object, NEOSET_MULTIPLE_PRIMARIES), "message"),
         .primary_selector = json_path(object, "spec", "updateStrategy", "primary", "selector", NULL),
         .budget = json_path_str(object, "spec", "updateStrategy", "podDisruptionBudget", NULL),
         .waited_for = text_or(json_str(status, "currentUpdatePod"), ""),

@@ -37,8 +37,9 @@ struct set_view {
     const cJSON *conditions;          /* or NULL */
     const cJSON *status;              /* all of it, or NULL */
     const char
-        *database_wait; /* the reason of Ready if a hook, a role or the budget is waited for; or NULL */
-    bool owes_hooks;    /* status.hooks is not empty */
+        *database_wait;  /* the reason of Ready if a hook, a role or the budget is waited for; or NULL */
+    bool owes_hooks;     /* status.hooks is not empty */
+    const char *overlap; /* the warning of more primaries than expected, or NULL */
     bool is_stalled;
     bool is_invalid;     /* the controller rejects the spec, or a part of it */
     bool is_restoring;   /* its pods predate the status, so a failure need not be the template's */

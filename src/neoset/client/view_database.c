@@ -51,6 +51,8 @@ static char *phrase_of_wait(const struct set_view *set, const struct pod_view *p
         return xstrdup("to be updated once a Ready pod is the primary");
     if (str_equal(wait, NEOSET_NO_REPLICA))
         return xstrdup("to be updated once a pod is a replica");
+    if (str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
+        return xstrdup("to be updated once there are fewer primaries");
     if (pod->is_primary && str_equal(wait, NEOSET_AWAITING_SWITCHOVER))
         return xstrdup("to be updated after a switchover");
     if (!pod->is_queued && str_equal(wait, NEOSET_DISRUPTION_BUDGET) && set->budget)
@@ -200,7 +202,8 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
 {
     const char *wait = set->database_wait;
     PRE(wait);
-    if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA))
+    if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA) ||
+        str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
         return set_view_next_of_roles(set);
     CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))

@@ -219,6 +219,10 @@ int64_t controller_outage_us(const struct controller *controller, const struct s
 
 /* primary.c */
 bool controller_lacks_primary(const struct controller *controller, const struct set_group *group);
+/* The warning of more primaries than expected, or NULL. It is valid until the next reconcile. */
+const char *controller_overlap_warning(const struct controller *controller, const struct set_group *group);
+/* The Ready primaries beyond updateStrategy.primary.count. */
+int controller_excess_primaries(const struct controller *controller, const struct set_group *group);
 
 /* operations.c */
 /* Ends operations. Some must end before the reconcile's steps are submitted, because those begin the next

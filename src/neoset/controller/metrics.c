@@ -113,7 +113,7 @@ static int64_t awaits_budget(const struct cached_set *set)
     return set->budget ? is_waiting_for(set, NEOSET_DISRUPTION_BUDGET) : UNUSED;
 }
 
-static void write_missing_primaries(const struct controller *controller, struct buf *text)
+static void write_primaries(const struct controller *controller, struct buf *text)
 {
     metrics_describe(text, "neoset_set_primary_missing", "gauge",
                      "1 while no Ready pod matches the primary's selector, unless the primary is optional.");
@@ -122,6 +122,12 @@ static void write_missing_primaries(const struct controller *controller, struct 
         if (group->set && group->set->spec.has_primary)
             buf_addf(text, "neoset_set_primary_missing{namespace=\"%s\",name=\"%s\"} %d\n", group->namespace,
                      group->name, controller_lacks_primary(controller, group));
+    metrics_describe(text, "neoset_set_excess_primaries", "gauge",
+                     "Ready primaries beyond updateStrategy.primary.count, if that is set.");
+    for (const struct set_group *group = controller->store->groups; leads && group; group = group->hh.next)
+        if (group->set && group->set->spec.primary_count > 0)
+            buf_addf(text, "neoset_set_excess_primaries{namespace=\"%s\",name=\"%s\"} %d\n", group->namespace,
+                     group->name, controller_excess_primaries(controller, group));
 }
 
 static void write_databases(const struct controller *controller, struct buf *text)
@@ -172,7 +178,7 @@ void controller_write_metrics(void *context, struct buf *text)
     write_phases(controller, text);
     write_sets(controller, text);
     write_databases(controller, text);
-    write_missing_primaries(controller, text);
+    write_primaries(controller, text);
     write_outages(controller, text);
     metrics_write(text, "neoset_pods", "gauge", "Pods known.", (int64_t)controller->store->pod_count);
     int64_t went_back = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Journals the outages of pods, the failovers and the deletion of a NeoSet. A standby tracks outages too, and
- * writes them once it leads. */
+ * Journals the outages of pods, the failovers, the overlaps and the deletion of a NeoSet. A standby tracks
+ * outages too, and writes them once it leads. */
 #include "neoset/controller/tracking.h"
 
 #include "control/trouble.h"
@@ -44,6 +44,8 @@ static void tracked_free(struct tracked_set *tracked)
 {
     outages_done(&tracked->outages);
     outages_done(&tracked->failovers.outages);
+    outages_done(&tracked->failovers.overlaps);
+    free(tracked->overlap_warning);
     free(tracked->key);
     free(tracked->uid);
     free(tracked);
@@ -169,6 +171,21 @@ static void write_failover_note(struct controller *controller, const struct set_
         detail);
 }
 
+static void write_overlap_note(struct controller *controller, const struct set_group *group,
+                               const struct tracked_set *tracked, struct outage *overlap, bool is_end)
+{
+    CLEANUP_JSON cJSON *detail = describe(group, tracked, overlap, is_end);
+    if (overlap->primaries)
+        json_add_str(detail, HISTORY_TO, overlap->primaries);
+    overlap->note_seq = journal_note(
+        controller->journal,
+        (struct journal_entry){.action = is_end ? HISTORY_NOTE_OVERLAP_END : HISTORY_NOTE_OVERLAP,
+                               .object = "NeoSet",
+                               .namespace = group->namespace,
+                               .name = group->name},
+        detail);
+}
+
 void controller_record_outages(struct controller *controller, const struct set_group *group)
 {
     struct tracked_set *tracked = tracking_find(controller, group->key);
@@ -196,6 +213,16 @@ void controller_record_outages(struct controller *controller, const struct set_g
             write_failover_note(controller, group, tracked, failover, true);
         outages_dequeue(failovers, failover);
         /* Once the status names the new primary, a restarted controller cannot find the change again. */
+        journal_commit_soon(controller->journal);
+    }
+    struct outages *overlaps = &tracked->failovers.overlaps;
+    while (overlaps->unrecorded) {
+        struct outage *overlap = overlaps->unrecorded;
+        if (!overlap->note_seq)
+            write_overlap_note(controller, group, tracked, overlap, false);
+        if (overlap->has_ended)
+            write_overlap_note(controller, group, tracked, overlap, true);
+        outages_dequeue(overlaps, overlap);
         journal_commit_soon(controller->journal);
     }
 }
@@ -227,6 +254,7 @@ static void trim_backlog(const struct controller *controller, struct tracked_set
     int64_t stale_before_us = is_standby || tracked->was_standby ? now_us - STANDBY_KEEPS_US : INT64_MIN;
     trim(&tracked->outages, BACKLOG_MAX + (size_t)tracked->replicas, stale_before_us);
     trim(&tracked->failovers.outages, BACKLOG_MAX, stale_before_us);
+    trim(&tracked->failovers.overlaps, BACKLOG_MAX, stale_before_us);
     tracked->was_standby = is_standby;
 }
 
@@ -290,6 +318,7 @@ void controller_track_outages(struct controller *controller, const struct set_gr
     if (tracked->generation != group->set->generation)
         failovers_follow_spec(&tracked->failovers, &tracked->outages, group, now_us);
     tracking_check_primary(controller, group, tracked);
+    tracking_check_overlap(controller, group, tracked);
     if (now_us >= tracked->outages.expire_us || tracked->generation != group->set->generation)
         outages_expire(&tracked->outages, group->set, true, now_us);
     tracked->generation = group->set->generation;
@@ -368,7 +397,7 @@ static void restore_outage(struct tracked_set *tracked, struct outages *outages,
                            const struct journal_entry *note, const cJSON *detail)
 {
     if (str_equal(note->action, HISTORY_NOTE_UP) || str_equal(note->action, HISTORY_NOTE_PRIMARY_UP) ||
-        !detail) {
+        str_equal(note->action, HISTORY_NOTE_OVERLAP_END) || !detail) {
         outages_restore(outages, ordinal, NULL);
         return;
     }
@@ -389,7 +418,7 @@ static void restore_outage(struct tracked_set *tracked, struct outages *outages,
     restore_reason(outages_find(outages, ordinal), detail);
 }
 
-static void restore_failover(struct controller *controller, const struct journal_entry *note)
+static void restore_failover(struct controller *controller, const struct journal_entry *note, bool is_overlap)
 {
     CLEANUP_JSON cJSON *detail = NULL;
     (void)json_parse(note->detail, strlen(note->detail), &detail, NULL);
@@ -400,8 +429,11 @@ static void restore_failover(struct controller *controller, const struct journal
     int ordinal = FAILOVER_NO_POD;
     if (from)
         (void)neoset_split_pod_name(from, &length, &ordinal);
-    outages_done(&tracked->failovers.outages);
-    restore_outage(tracked, &tracked->failovers.outages, ordinal, note, detail);
+    struct outages *list = is_overlap ? &tracked->failovers.overlaps : &tracked->failovers.outages;
+    outages_done(list);
+    restore_outage(tracked, list, ordinal, note, detail);
+    if (is_overlap && list->open)
+        list->open->primaries = xstrdup_or_null(json_str(detail, HISTORY_TO));
 }
 
 static void restore(void *context, const struct journal_entry *note)
@@ -412,7 +444,9 @@ static void restore(void *context, const struct journal_entry *note)
         restore_stall(context, note);
     if (str_equal(note->action, HISTORY_NOTE_PRIMARY_DOWN) ||
         str_equal(note->action, HISTORY_NOTE_PRIMARY_UP))
-        restore_failover(context, note);
+        restore_failover(context, note, false);
+    if (str_equal(note->action, HISTORY_NOTE_OVERLAP) || str_equal(note->action, HISTORY_NOTE_OVERLAP_END))
+        restore_failover(context, note, true);
     bool is_down = str_equal(note->action, HISTORY_NOTE_DOWN);
     size_t length = 0;
     int ordinal = -1;
@@ -434,6 +468,7 @@ static void repeat_pruned_notes(void *context, int64_t through_seq)
     for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next) {
         outages_requeue_pruned(&tracked->outages, through_seq);
         outages_requeue_pruned(&tracked->failovers.outages, through_seq);
+        outages_requeue_pruned(&tracked->failovers.overlaps, through_seq);
         const struct set_group *group = cache_find_key(controller->store, tracked->key);
         if (group && is_watched(controller, tracked))
             controller_record_outages(controller, group);

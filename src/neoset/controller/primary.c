@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Warns of a NeoSet that has no primary, with or without a rollout. No decision depends on this. */
+ * Warns of a NeoSet that has no primary or too many, with or without a rollout. No decision depends on this.
+ */
 #include "neoset/controller/tracking.h"
+
+#include "journal/history.h"
 
 /* An election, and the label that follows it, take a while. */
 enum { GRACE_S = 30 };
@@ -36,4 +39,60 @@ bool controller_lacks_primary(const struct controller *controller, const struct 
 {
     const struct tracked_set *tracked = tracking_find(controller, group->key);
     return tracked && tracked->no_primary_boot_us;
+}
+
+/* --- too many ------------------------------------------------------------------------------------------- */
+
+static char *describe_overlap(const struct cached_set *set, const struct failovers *failovers)
+{
+    int count = set->spec.primary_count;
+    CLEANUP_FREE char *expected =
+        count > 0 ? xasprintf("spec.updateStrategy.primary.count is %d", count) : xstrdup("it had one");
+    return xasprintf("%s has %d Ready primaries (%s), but %s. Writes can be lost: check the database and the "
+                     "pods' labels.%s",
+                     set->name, failovers->primaries, failovers->overlaps.open->primaries, expected,
+                     count > 0 ? "" : " If it has shards, set spec.updateStrategy.primary.count.");
+}
+
+/* If the overlap is younger, the NeoSet is reconciled when it has that age. */
+static bool has_lasted(struct controller *controller, const struct set_group *group,
+                       const struct outage *overlap, int64_t age_us)
+{
+    int64_t left_us = overlap->down_us + age_us - env_wall_us(controller->env);
+    if (left_us > 0)
+        loop_wake_at(controller->loop, group->key, env_boot_us(controller->env) + left_us);
+    return left_us <= 0;
+}
+
+void tracking_check_overlap(struct controller *controller, const struct set_group *group,
+                            struct tracked_set *tracked)
+{
+    const struct outages *overlaps = &tracked->failovers.overlaps;
+    if (overlaps->open && has_lasted(controller, group, overlaps->open, OVERLAP_SHARDS_US))
+        failovers_follow_spec(&tracked->failovers, &tracked->outages, group, env_wall_us(controller->env));
+    str_replace(&tracked->overlap_warning, NULL);
+    if (!overlaps->open || !(group->set->shows_overlap || has_lasted(controller, group, overlaps->open,
+                                                                     HISTORY_LONG_OVERLAP_S * US_PER_S))) {
+        tracked->has_warned_of_overlap = false;
+        return;
+    }
+    tracked->overlap_warning = describe_overlap(group->set, &tracked->failovers);
+    if (tracked->has_warned_of_overlap || !controller_may_plan(controller))
+        return;
+    tracked->has_warned_of_overlap = true;
+    follow_warning(controller, group, NEOSET_MULTIPLE_PRIMARIES, tracked->overlap_warning);
+}
+
+const char *controller_overlap_warning(const struct controller *controller, const struct set_group *group)
+{
+    const struct tracked_set *tracked = tracking_find(controller, group->key);
+    return tracked && tracked->failovers.overlaps.open ? tracked->overlap_warning : NULL;
+}
+
+int controller_excess_primaries(const struct controller *controller, const struct set_group *group)
+{
+    const struct tracked_set *tracked = tracking_find(controller, group->key);
+    return tracked && tracked->failovers.overlaps.open
+               ? MAX(tracked->failovers.primaries - group->set->spec.primary_count, 0)
+               : 0;
 }

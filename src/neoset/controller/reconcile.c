@@ -158,6 +158,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     CLEANUP_FREE char *parked =
         gateway_parked_text(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     snapshot.parked = parked;
+    snapshot.overlap = controller_overlap_warning(controller, group);
     follow_show_quotas(controller_state_of(group), &snapshot);
     snapshot.same_selector = cache_find_same_selector(controller->store, group);
     snapshot.journal_went_back = manager_journal_went_back(controller->manager);

@@ -14,6 +14,8 @@ struct tracked_set {
     struct failovers failovers;
     int64_t no_primary_boot_us; /* since when it lacks a primary; 0: it does not */
     bool has_warned_of_primary;
+    char *overlap_warning; /* or NULL */
+    bool has_warned_of_overlap;
     int64_t generation;
     int64_t trimmed_us;
     uint32_t mark; /* of the list of pods that `outages` has caught up with */
@@ -39,6 +41,8 @@ int64_t tracking_operation_of_pod(const struct controller *controller, const str
                                   int ordinal, const char *reason, bool was_ready);
 /* Before each reconcile, on a standby too. */
 void tracking_check_primary(struct controller *controller, const struct set_group *group,
+                            struct tracked_set *tracked);
+void tracking_check_overlap(struct controller *controller, const struct set_group *group,
                             struct tracked_set *tracked);
 void tracking_record_pod_trouble(const struct controller *controller, const struct set_group *group,
                                  const struct cached_pod *pod);

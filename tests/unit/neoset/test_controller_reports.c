@@ -381,6 +381,104 @@ static void two_leaders_record_a_failover_once(void **state)
                 "from", "to", "duration_s", "bound");
 }
 
+static bool warns_of_overlap(struct scene *scene)
+{
+    return set_condition_is(scene, "MultiplePrimaries", "True");
+}
+
+static char *metrics(struct scene *scene)
+{
+    struct buf text = BUF_INIT(SIZE_MAX);
+    manager_write_metrics(scene->program.manager, &text);
+    return buf_take(&text);
+}
+
+static void two_primaries_are_told_and_recorded(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(1));
+    seconds(scene, 2);
+    demote(scene, POD(2));
+    seconds(scene, 10);
+    assert_int_equal(count_events(scene, "MultiplePrimaries"), 0);
+    promote(scene, POD(0));
+    seconds(scene, 12);
+    assert_true(warns_of_overlap(scene));
+    assert_int_equal(count_events(scene, "MultiplePrimaries"), 1);
+    EXPECT(metrics(scene), "!neoset_set_excess_primaries{");
+    demote(scene, POD(1));
+    seconds(scene, 5);
+    assert_false(warns_of_overlap(scene));
+    read_journals(scene);
+    EXPECT_ROWS("mysql-1, mysql-2 2 exact; mysql-0, mysql-1 12 exact", audit_export_overlaps, whole_set,
+                "primaries", "duration_s", "bound");
+    EXPECT_ROWS("mysql-1 0; mysql-0 0", audit_export_failovers, whole_set, "to", "duration_s");
+    EXPECT_ROWS("overlap 12 MultiplePrimaries -", audit_list, only_troubled, "kind", "duration_s", "reason",
+                "outage_s");
+    EXPECT_ROWS("recovered; recovered", audit_list, of_kind("overlap"), "outcome");
+    EXPECT(postmortem(), "**What:** too many primaries: mysql-0, mysql-1", "s with too many primaries",
+           "| Primaries | Overlap |");
+}
+
+static void an_overlap_spans_a_restart_and_two_leaders(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(0));
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    start(scene);
+    seconds(scene, 30);
+    assert_true(warns_of_overlap(scene));
+    start_standby(scene);
+    kill_program(&scene->program);
+    seconds(scene, 40);
+    assert_true(warns_of_overlap(scene));
+    demote(scene, POD(0));
+    read_journals(scene);
+    EXPECT_ROWS("mysql-0, mysql-2 90", audit_export_overlaps, whole_set, "primaries", "duration_s");
+}
+
+static void steady_shards_are_no_overlap(void **state)
+{
+    struct scene *scene = running(state);
+    promote(scene, POD(0));
+    promote(scene, POD(2));
+    seconds(scene, 1);
+    patch_set(scene, PRIMARY(""));
+    seconds(scene, 30);
+    kill_program(&scene->program);
+    start(scene);
+    seconds(scene, 700);
+    demote(scene, POD(2));
+    seconds(scene, 30);
+    promote(scene, POD(1));
+    seconds(scene, 30);
+    assert_false(warns_of_overlap(scene));
+    assert_int_equal(count_events(scene, "MultiplePrimaries"), 0);
+    read_journals(scene);
+    EXPECT_ROWS("", audit_export_overlaps, whole_set, "id");
+}
+
+static void only_a_count_keeps_a_warning_beyond_an_hour(void **state)
+{
+    struct scene *scene = database(state, PRIMARY(""));
+    promote(scene, POD(0));
+    seconds(scene, 3590);
+    assert_true(warns_of_overlap(scene));
+    seconds(scene, 20);
+    assert_false(warns_of_overlap(scene));
+    patch_set(scene, PRIMARY(",\"count\":1"));
+    seconds(scene, 3700);
+    assert_true(warns_of_overlap(scene));
+    EXPECT(metrics(scene), "neoset_set_excess_primaries{namespace=\"default\",name=\"mysql\"} 1");
+    patch_set(scene, PRIMARY(",\"count\":2"));
+    seconds(scene, 5);
+    assert_false(warns_of_overlap(scene));
+    EXPECT(metrics(scene), "neoset_set_excess_primaries{namespace=\"default\",name=\"mysql\"} 0");
+    read_journals(scene);
+    EXPECT_ROWS("3600 at_least; 3700 at_least", audit_export_overlaps, whole_set, "duration_s", "bound");
+}
+
 static void a_rollout_shows_the_restart_of_its_primary(void **state)
 {
     struct scene *scene = database(state, PRIMARY(""));
@@ -634,6 +732,10 @@ int main(void)
         report_test(a_time_without_a_primary_outlasts_retention),
         report_test(a_rollout_that_rests_causes_nothing),
         report_test(two_leaders_record_a_failover_once),
+        report_test(two_primaries_are_told_and_recorded),
+        report_test(an_overlap_spans_a_restart_and_two_leaders),
+        report_test(steady_shards_are_no_overlap),
+        report_test(only_a_count_keeps_a_warning_beyond_an_hour),
         report_test(a_rollout_shows_the_restart_of_its_primary),
         report_test(a_long_switchover_is_the_reason_and_ends_well),
         report_test(a_new_leader_records_the_failure_of_a_rollout),

@@ -480,6 +480,8 @@ static void add_summary(struct buf *text, const struct sheet_look *look, const s
     ctl_add_field(text, look, "replicas", budget);
     if (primaries)
         ctl_add_field(text, look, "primary", primaries);
+    if (set->overlap)
+        ctl_add_field(text, look, "warning", set->overlap);
     if (set->is_paused)
         ctl_add_field(text, look, "paused", "yes: no update is started");
     add_differing_claims(text, look, set);

@@ -521,6 +521,10 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
         cause = cause_that_passes(set, pods);
     if (cause && str_ends_with(cause, "."))
         cause[strlen(cause) - 1] = '\0';
+    if (set->overlap)
+        return cause && !str_equal(set->database_wait, NEOSET_TOO_MANY_PRIMARIES)
+                   ? xasprintf("%s It is waiting: %s.", set->overlap, cause)
+                   : xstrdup(set->overlap);
     if (pods->lacks_primary && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
         return xasprintf(
             "%s in %s has no primary: no Ready pod matches spec.updateStrategy.primary.selector.%s%s%s",

@@ -44,6 +44,8 @@
 /* Conditions that exist only while they are True. */
 #define NEOSET_PREFETCH_SKIPPED "PrefetchSkipped"
 #define NEOSET_RETRIES_SUSPENDED "RetriesSuspended"
+/* A condition and an Event: more pods are Ready primaries than expected. */
+#define NEOSET_MULTIPLE_PRIMARIES "MultiplePrimaries"
 /* Condition reasons that are read back. */
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
 #define NEOSET_TEMPLATE_PENDING "TemplatePending"
@@ -136,6 +138,7 @@ struct cached_set {
     char *failed_pod;          /* currentUpdatePod or "" after a missed deadline; otherwise NULL */
     char *refusal;             /* the message, while the template of this generation is rejected */
     bool shows_primaries;      /* status has primaryPods */
+    bool shows_overlap;        /* status has the condition MultiplePrimaries */
     bool retries_exhausted;    /* a pod of this generation failed all its recreations */
     bool retries_suspended;    /* status has that condition */
     bool has_retries_field;    /* the CRD has retriesExhaustedGeneration */

@@ -219,6 +219,7 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     if (cached->observed_generation == cached->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
         cached->refusal = filled_copy(status, "message");
     cached->shows_primaries = json_get(status, "primaryPods") != NULL;
+    cached->shows_overlap = object_find_item(conditions, "type", NEOSET_MULTIPLE_PRIMARIES) != NULL;
     cached->retries_suspended = object_find_item(conditions, "type", NEOSET_RETRIES_SUSPENDED) != NULL;
     read_retries(cached, status);
 }

@@ -70,19 +70,64 @@ static struct outage *begin(struct failovers *failovers, const struct pods_now *
 }
 
 /* A label has no timestamp, so an end that was not observed is only a bound. */
-static void end(struct failovers *failovers, struct outage *failover, bool is_watched, int64_t now_us)
+static void end(struct outages *list, struct outage *failover, bool is_watched, int64_t now_us)
 {
     if (!is_watched && failover->bound == OUTAGE_EXACT)
         failover->bound = OUTAGE_AT_MOST;
     bool keeps_observed_part = !is_watched && failover->bound == OUTAGE_AT_LEAST;
     failover->up_us = MAX(keeps_observed_part ? failover->seen_us : now_us, failover->down_us);
     failover->seen_us = now_us;
-    outages_end(&failovers->outages, failover);
+    outages_end(list, failover);
+}
+
+static char *name_primaries(const struct pods_now *now)
+{
+    enum { NAMES_MAX = 16 };
+    struct buf text = BUF_INIT(SIZE_MAX);
+    int count = 0;
+    for (size_t i = 0; i <= now->group->pod_count; i++)
+        if (is_primary(now->group->set, pod_at(now, i)) && count++ < NAMES_MAX)
+            buf_addf(&text, "%s%s", count > 1 ? ", " : "", pod_at(now, i)->name);
+    if (count > NAMES_MAX)
+        buf_addf(&text, " and %d more", count - NAMES_MAX);
+    return buf_take(&text);
+}
+
+static bool expects_one_primary(const struct failovers *failovers, const struct pods_now *now)
+{
+    const struct cached_set *set = now->group->set;
+    if (failovers->overlaps.open)
+        return now->at_us - failovers->overlaps.open->down_us < OVERLAP_SHARDS_US;
+    if (!now->is_watched && set->shows_overlap)
+        return true;
+    /* Two shards have one primary while the other fails over, and new shards start one by one. */
+    return failovers->holder != FAILOVER_NO_POD && set->rollout.current_was_available &&
+           now->at_us - failovers->sharded_us >= OUTAGE_STEADY_US;
+}
+
+static void update_overlap(struct failovers *failovers, const struct pods_now *now, int primaries_before)
+{
+    struct outage *overlap = failovers->overlaps.open;
+    if (!overlap && primaries_before > 1)
+        failovers->sharded_us = now->at_us;
+    int expected = now->group->set->spec.primary_count;
+    if (expected == 0)
+        expected = expects_one_primary(failovers, now) ? 1 : failovers->primaries;
+    if (failovers->primaries > expected) {
+        if (!overlap)
+            overlap = outages_begin(&failovers->overlaps, FAILOVER_NO_POD, now->at_us,
+                                    now->is_watched ? OUTAGE_EXACT : OUTAGE_AT_LEAST, now->at_us);
+        free(overlap->primaries);
+        overlap->primaries = name_primaries(now);
+    } else if (overlap) {
+        overlap->was_removed = failovers->primaries == primaries_before && primaries_before > 1;
+        end(&failovers->overlaps, overlap, now->is_watched, now->at_us);
+    }
 }
 
 static void update(struct failovers *failovers, const struct pods_now *now)
 {
-    int primary = FAILOVER_NO_POD;
+    int primary = FAILOVER_NO_POD, primaries_before = failovers->primaries;
     failovers->primaries = 0;
     for (size_t i = 0; i <= now->group->pod_count; i++) {
         if (!is_primary(now->group->set, pod_at(now, i)))
@@ -90,13 +135,14 @@ static void update(struct failovers *failovers, const struct pods_now *now)
         failovers->primaries++;
         primary = pod_at(now, i)->ordinal;
     }
+    update_overlap(failovers, now, primaries_before);
     struct outage *failover = failovers->outages.open;
     if (!failover && failovers->holder != FAILOVER_NO_POD && failovers->primaries <= 1 &&
         primary != failovers->holder)
         failover = begin(failovers, now);
     if (failover && failovers->primaries > 0) {
         failover->successor = primary;
-        end(failovers, failover, now->is_watched, now->at_us);
+        end(&failovers->outages, failover, now->is_watched, now->at_us);
     }
     if (failover || failovers->primaries == 1)
         failovers->holder = primary;
@@ -104,10 +150,12 @@ static void update(struct failovers *failovers, const struct pods_now *now)
 
 void failovers_close(struct failovers *failovers, bool is_watched, int64_t now_us)
 {
-    struct outage *failover = failovers->outages.open;
-    if (failover) {
-        failover->was_removed = true;
-        end(failovers, failover, is_watched, now_us);
+    struct outages *const lists[] = {&failovers->outages, &failovers->overlaps};
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        if (!lists[i]->open)
+            continue;
+        lists[i]->open->was_removed = true;
+        end(lists[i], lists[i]->open, is_watched, now_us);
     }
     failovers->holder = FAILOVER_NO_POD;
 }

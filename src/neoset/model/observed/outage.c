@@ -40,6 +40,7 @@ struct outage *outages_find(const struct outages *outages, int ordinal)
 static void outage_free(struct outage *outage)
 {
     free(outage->node);
+    free(outage->primaries);
     free(outage);
 }
 

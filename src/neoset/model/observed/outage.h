@@ -45,6 +45,7 @@ struct outage {
     /* Only of a failover. */
     bool was_updating;   /* when it began, the rollout was updating the primary */
     bool predates_start; /* it was over when this controller started */
+    char *primaries;     /* only of an overlap: "db-0, db-1" */
 };
 
 struct outages {

@@ -223,6 +223,9 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
             plan, list, old_list, NEOSET_RETRIES_SUSPENDED, "NeverFullyAvailable",
             xstrdup("the pods are older than this status, as after a restore from a backup. Until all "
                     "are Ready, none is deleted for missing its deadline"));
+    if (snapshot->overlap)
+        add_exception(plan, list, old_list, NEOSET_MULTIPLE_PRIMARIES, NEOSET_MULTIPLE_PRIMARIES,
+                      xstrdup(snapshot->overlap));
     /* It stays until this rollout is over. */
     const char *skipped = plan->prefetch_skipped;
     if (!skipped && plan_is_rolling_out(plan) &&
@@ -245,6 +248,7 @@ static void add_others(cJSON *list, const cJSON *old_list)
     cJSON_ArrayForEach (other, old_list)
         if (!find_condition(list, json_str(other, "type")) &&
             !str_equal(json_str(other, "type"), NEOSET_RETRIES_SUSPENDED) &&
+            !str_equal(json_str(other, "type"), NEOSET_MULTIPLE_PRIMARIES) &&
             !str_equal(json_str(other, "type"), NEOSET_PREFETCH_SKIPPED))
             json_append_item(others, json_copy(other));
     while (others->child)
