@@ -22,6 +22,7 @@
 #include "cmd/neosetctl/replace/replace.h"
 #include "cmd/neosetctl/resize/continue.h"
 #include "cmd/neosetctl/resize/resize.h"
+#include "cmd/neosetctl/run_hook.h"
 #include "cmd/neosetctl/server.h"
 #include "cmd/neosetctl/settle.h"
 #include "cmd/neosetctl/status/report.h"
@@ -257,6 +258,8 @@ static int run_why(struct program *program, struct error **err)
     int r = ctl_picture_read(&program->server, set_name(program), &picture, err);
     if (r == 0)
         r = open_optional_journals(program, &audit, err);
+    if (r == 0)
+        ctl_picture_read_hook_output(&program->server, &picture);
     if (r == 0)
         r = ctl_report_why(&program->out, &program->look, &picture.set, &picture.pods, picture.at_us,
                            some_journals(&audit), err);
@@ -590,6 +593,15 @@ static int run_command(struct program *program, struct error **err)
         return ctl_set_image(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "replace"))
         return run_replace(program, err);
+    if (str_equal(command, "run-hook"))
+        return ctl_run_hook(&(struct ctl_run_hook){.server = &program->server,
+                                                   .options = program->options,
+                                                   .name = set_name(program),
+                                                   .out = &program->out,
+                                                   .confirm = ask,
+                                                   .say = notice,
+                                                   .context = program},
+                            err);
     if (str_equal(command, "continue"))
         return run_continue(program, err);
     if (str_equal(command, "adopt"))

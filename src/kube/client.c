@@ -450,6 +450,15 @@ struct kube_call *kube_get(struct kube_client *client, const char *path, int64_t
     return kube_get_in_pool(client, HTTP_POOL_REQUEST, path, timeout_us, done, context);
 }
 
+struct kube_call *kube_get_stream(struct kube_client *client, const char *path, int64_t timeout_us,
+                                  bool (*on_data)(void *context, const char *bytes, size_t length),
+                                  kube_done *done, void *context)
+{
+    const struct kube_request request = {
+        .method = "GET", .path = path, .pool = HTTP_POOL_WATCH, .timeout_us = timeout_us, .on_data = on_data};
+    return kube_call_start(client, &request, done, context);
+}
+
 struct kube_call *kube_get_in_pool(struct kube_client *client, enum http_pool pool, const char *path,
                                    int64_t timeout_us, kube_done *done, void *context)
 {

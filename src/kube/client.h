@@ -90,6 +90,10 @@ struct kube_call *kube_get(struct kube_client *client, const char *path, int64_t
 /* The same on the connections of this pool. */
 struct kube_call *kube_get_in_pool(struct kube_client *client, enum http_pool pool, const char *path,
                                    int64_t timeout_us, kube_done *done, void *context);
+/* A GET whose body goes to on_data as it arrives, until that returns false. timeout_us 0: no limit. */
+struct kube_call *kube_get_stream(struct kube_client *client, const char *path, int64_t timeout_us,
+                                  bool (*on_data)(void *context, const char *bytes, size_t length),
+                                  kube_done *done, void *context);
 /* done is not called afterwards, but the request may have been executed. Clears *call, which may be NULL. */
 void kube_call_cancel(struct kube_client *client, struct kube_call **call);
 

@@ -4,6 +4,7 @@
 #include "cli/completion.h"
 #include "kube/list.h"
 #include "kube/object.h"
+#include "neoset/model/cache/hook_status.h"
 
 /* Covers the exec plugin, the connection and all pages. The user's shell is blocked meanwhile. */
 #define LIMIT_US (2 * US_PER_S)
@@ -104,7 +105,12 @@ static bool takes(const struct options *options, enum kube_resource resource)
 static void add_arguments(const struct options *options, const char *word, struct completions *completions)
 {
     const char *command = option_command_name(options);
-    /* Only a first argument names an object, and those of convert are in manifests. */
+    if (str_equal(command, "run-hook") && option_argument_count(options) == 1)
+        for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
+            completions_add(completions, hook_kind_text(kind), NULL);
+    if (str_equal(command, "run-hook") && option_argument_count(options) == 2)
+        add_names(options, KUBE_POD, "", completions);
+    /* Otherwise only a first argument names an object, and those of convert are in manifests. */
     if (option_argument_count(options) > 0 || str_equal(command, "convert"))
         return;
     const char *slash = strchr(word, '/');

@@ -15,6 +15,7 @@ enum {
     INDEX_RESTART,
     INDEX_SET_IMAGE,
     INDEX_REPLACE,
+    INDEX_RUN_HOOK,
     INDEX_ADOPT,
     INDEX_CONVERT,
     INDEX_CONTINUE,
@@ -62,7 +63,8 @@ static const struct option_command commands[] = {
     [INDEX_WHY] = {.name = "why",
                    .arguments = "NAME",
                    .help = "explain what a rollout is waiting for and how to unblock it",
-                   .more = "Reads the cluster. With --journal, also shows open steps and waits from the "
+                   .more = "Reads the cluster, and the last lines of a running or failed hook's log. With "
+                           "--journal, also shows open steps and waits from the "
                            "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
                            "With gitlabcore/NAME or glc/NAME, explains a GitLab instance instead.",
                    .arguments_min = 1,
@@ -130,6 +132,18 @@ static const struct option_command commands[] = {
              "unavailable. If interrupted, rerun the command to resume.",
          .arguments_min = 1,
          .arguments_max = 1},
+    [INDEX_RUN_HOOK] =
+        {.name = "run-hook",
+         .arguments = "NAME HOOK POD",
+         .help = "run one hook for one pod now, and show its log",
+         .more =
+             "HOOK is beforeUpdate, afterUpdate or beforeScaleDown. The hook acts on the real database, so "
+             "the command asks first. POD itself is neither updated nor removed. With --patch-file, it runs "
+             "a "
+             "hook that is not deployed yet; the NeoSet stays as it is.\nIt refuses during a rollout, and "
+             "while another hook is running or owed. Exits with 1 if the hook fails. Ctrl-C stops the hook.",
+         .arguments_min = 3,
+         .arguments_max = 3},
     [INDEX_ADOPT] =
         {.name = "adopt",
          .arguments = "statefulset/NAME",
@@ -302,13 +316,13 @@ static const struct option_spec specs[] = {
     {.name = "patch",
      .letter = 'p',
      .value = "PATCH",
-     .help = "merge patch for each NeoSet, as YAML or JSON; it cannot replace a list",
-     .commands = OF(ADOPT) | OF(CONVERT),
+     .help = "merge patch for each NeoSet, as YAML or JSON; only in run-hook can it replace a list",
+     .commands = OF(ADOPT) | OF(CONVERT) | OF(RUN_HOOK),
      .repeats = true},
     {.name = "patch-file",
      .value = "FILE",
      .help = "file with such a patch; applied before --patch",
-     .commands = OF(ADOPT) | OF(CONVERT),
+     .commands = OF(ADOPT) | OF(CONVERT) | OF(RUN_HOOK),
      .repeats = true,
      .is_file = true},
     {.name = "allow-delete",
@@ -338,7 +352,9 @@ static const struct option_spec specs[] = {
      .value = "PORT",
      .help = "another port of the API server for the NetworkPolicy, besides 443 and 6443",
      .commands = OF(RESIZE_JOB)},
-    {.name = "yes", .help = "do not ask for confirmation", .commands = OF(ADOPT) | OF(REPLACE)},
+    {.name = "yes",
+     .help = "do not ask for confirmation",
+     .commands = OF(ADOPT) | OF(REPLACE) | OF(RUN_HOOK)},
     {.name = "again",
      .help = "do not resume an unfinished replacement, but delete its new PVCs too",
      .commands = OF(REPLACE)},
@@ -436,6 +452,9 @@ static const struct option_example examples[] = {
     {"replace", "Show what would be deleted, and check it", "neosetctl replace db-2 -n prod --dry-run"},
     {"replace", "Give two replicas new volumes, one after the other",
      "neosetctl replace db-2 --yes && neosetctl replace db-1 --yes"},
+    {"run-hook", "Switch over before a drain", "neosetctl run-hook db beforeUpdate db-0"},
+    {"run-hook", "Try a hook before you deploy it",
+     "neosetctl run-hook db afterUpdate db-1 --patch-file hooks.yaml"},
     {"adopt", "Preview the steps, then print the NeoSet manifest",
      "neosetctl adopt statefulset/db --dry-run && neosetctl adopt statefulset/db --dry-run -o yaml"},
     {"adopt", "Add the hooks of a preset", "neosetctl adopt statefulset/db --patch-file redis-sentinel.yaml"},
@@ -479,7 +498,7 @@ static const struct option_example examples[] = {
 #define THAT_MAY_BE_REFUSED                                                                                  \
     (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(RESTART) | OF(SET_IMAGE) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) |  \
      OF(RESIZE_JOB) | OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER) |     \
-     OF(CONVERT) | OF(PLAN) | OF(REPLACE))
+     OF(CONVERT) | OF(PLAN) | OF(REPLACE) | OF(RUN_HOOK))
 
 static const struct option_exit exits[] = {
     {NEOSETCTL_EXIT_DONE, "success", 0},

@@ -89,6 +89,13 @@ bool ctl_session_is_over(const struct ctl_session *session)
     return session->is_out_of_time || session->is_interrupted;
 }
 
+void ctl_session_extend(struct ctl_session *session, int64_t limit_us)
+{
+    env_timer_cancel(session->server->env, &session->timer);
+    session->timer = env_timer_start(session->server->env, limit_us, out_of_time, session);
+    session->is_out_of_time = session->is_interrupted = false;
+}
+
 void ctl_session_pause(struct ctl_session *session, int64_t delay_us)
 {
     struct ctl_session scratch = {.server = session->server};

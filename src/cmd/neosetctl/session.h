@@ -62,6 +62,8 @@ bool ctl_session_is_over(const struct ctl_session *session);
 /* Sets the error for a session that is over, saying whether a write may have happened. Returns
  * -ERROR_TIMED_OUT, or -ERROR_FAILED if the journal cannot be written. */
 int ctl_session_over(const struct ctl_session *session, struct error **err);
+/* Starts the timeout anew, and forgets an interruption, so that a command can clean up. */
+void ctl_session_extend(struct ctl_session *session, int64_t limit_us);
 /* Runs the event loop for delay_us, or until the session is over. */
 void ctl_session_pause(struct ctl_session *session, int64_t delay_us);
 

@@ -57,6 +57,7 @@ struct set_view {
     const char *leader_conflict;   /* a warning that several controllers lead, or NULL */
     int64_t seen_us;               /* when the last leader renewed its Lease, or 0 */
     const char *recreates;         /* why pods are recreated instead of patched, or NULL */
+    const cJSON *hook_output;      /* {hook pod: [its last lines]}, or NULL */
     const cJSON *differing_claims; /* see replacement_differences(); or NULL */
 };
 void set_view_make(const cJSON *object, struct set_view *ret);
@@ -121,6 +122,7 @@ struct pod_view {
     const char *hook, *hook_state; /* as in status.hooks, or NULL */
     bool hook_has_failed;          /* in its last attempt that has ended */
     const cJSON *hook_pod;         /* of the running attempt, or NULL */
+    const cJSON *failed_hook_pod;  /* of the last attempt that failed, or NULL */
     char *hook_logs;               /* the command that shows the failed attempt's output, or NULL */
 };
 

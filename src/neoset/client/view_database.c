@@ -82,6 +82,36 @@ static const cJSON *find_hook_pod(const cJSON *objects, const char *name)
     return object && !kube_object_is_deleting(object) ? object : NULL;
 }
 
+const cJSON *hook_object_status(const cJSON *pod)
+{
+    const cJSON *status = NULL, *own = NULL;
+    cJSON_ArrayForEach (status, json_path(pod, "status", "containerStatuses", NULL))
+        if (str_equal(json_str(status, "name"),
+                      kube_object_annotation(pod, NEOSET_DEFAULT_CONTAINER_ANNOTATION)))
+            own = status;
+    if (own && !json_path(own, "state", "waiting", NULL))
+        return own;
+    cJSON_ArrayForEach (status, json_path(pod, "status", "initContainerStatuses", NULL))
+        if (!json_bool_or(status, "ready", false))
+            return status;
+    return own;
+}
+
+bool hook_object_has_log(const cJSON *pod)
+{
+    const cJSON *status = hook_object_status(pod);
+    return json_str(status, "containerID") && !json_path(status, "state", "waiting", NULL);
+}
+
+const char *hook_object_obstacle(const cJSON *pod)
+{
+    const cJSON *state = json_get(hook_object_status(pod), "state");
+    if (!state)
+        return json_str(kube_object_condition(pod, "PodScheduled"), "message");
+    bool is_start_error = str_equal(json_path_str(state, "terminated", "reason", NULL), "StartError");
+    return json_path_str(state, is_start_error ? "terminated" : "waiting", "message", NULL);
+}
+
 static char *logs_of_failed(const struct set_view *set, const cJSON *object)
 {
     const cJSON *init = NULL;
@@ -129,6 +159,7 @@ static void add_hook(const struct set_view *set, const cJSON *objects, const str
         return;
     pod->hook_has_failed = hook_run_failures(run) > 0;
     const cJSON *failed = pod->hook_has_failed ? find_hook_pod(objects, run->failed_pod) : NULL;
+    pod->failed_hook_pod = failed;
     pod->hook_logs = failed ? logs_of_failed(set, failed) : NULL;
     pod->hook_pod = run->state == HOOK_RUNNING ? find_hook_pod(objects, run->pod) : NULL;
     if (!is_live(pod) || pod->is_trouble) /* the pod's own problem matters more */

@@ -18,3 +18,11 @@ void pod_views_add_database(const struct set_view *set, const cJSON *objects, in
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods);
 /* The command that shows why no pod is the primary, or every pod. */
 char *set_view_next_of_roles(const struct set_view *set);
+
+/* The status of the container that tells most about a hook's pod: an init container that has not succeeded,
+ * or else the hook's own. NULL if there is none yet. */
+const cJSON *hook_object_status(const cJSON *pod);
+/* That container runs or has run. */
+bool hook_object_has_log(const cJSON *pod);
+/* Why the kubelet or the scheduler does not start the pod, in their words; or NULL. Only for the user. */
+const char *hook_object_obstacle(const cJSON *pod);

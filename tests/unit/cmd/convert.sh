@@ -166,6 +166,13 @@ hooks="hooks: {beforeUpdate: $hook, afterUpdate: $hook, beforeScaleDown: $hook}"
 is "a patch adds hooks" "tools:1 tools:1 tools:1" "$(set_of db | convert -p "spec: {$hooks}" | values image)"
 is "also a second time" "$(set_of db | convert -p "spec: {$hooks}")" \
     "$(set_of db '' "updateStrategy: {}, $hooks" | convert | convert db -p "spec: {$hooks}")"
+short='{fromContainer: db, command: [sh], labels: {a: b}}'
+hook_after() { # old new
+    set_of db | convert -p "spec: {hooks: {afterUpdate: $1}}" -p "spec: {hooks: {afterUpdate: $2}}" |
+        gojq --yaml-input -r '.spec.hooks.afterUpdate | keys | join(" ")'
+}
+is "the short form replaces a template" "command fromContainer labels timeoutSeconds" "$(hook_after "$hook" "$short")"
+is "and the other way round" "template timeoutSeconds" "$(hook_after "$short" "$hook")"
 refuses "a mistyped hook" "spec.hooks.beforeUpgrade" "$(set_of db)" -p "spec: {hooks: {beforeUpgrade: $hook}}"
 refuses "also in the input" "spec.hooks.beforeUpgrade" "$(set_of db '' "hooks: {beforeUpgrade: $hook}")"
 is "a chart's stray fields" NeoSet "$(set_of db '' 'strategy: {}, updateStrategy: {rollingUpdate: {maxSurge: 1}}' | convert | values kind)"

@@ -110,7 +110,7 @@ static cJSON *set_member(cJSON *object, cJSON *old, const char *key, cJSON *valu
 }
 
 /* The parser has bounded the depth of patch, and made its keys unique. */
-static int merge(cJSON *object, const cJSON *patch, const char *parent, struct error **err)
+static int merge(cJSON *object, const cJSON *patch, const char *parent, bool guards_lists, struct error **err)
 {
     CLEANUP_JSON_INDEX struct json_index members = {0};
     const cJSON *member = NULL;
@@ -126,10 +126,10 @@ static int merge(cJSON *object, const cJSON *patch, const char *parent, struct e
             continue;
         }
         CLEANUP_FREE char *path = xasprintf("%s%s%s", parent, *parent ? "." : "", key);
-        int r = check_replacement(old, member, path, err);
+        int r = guards_lists || !cJSON_IsArray(old) ? check_replacement(old, member, path, err) : 0;
         if (r == 0 && cJSON_IsObject(member))
             r = merge(cJSON_IsObject(old) ? old : set_member(object, old, key, json_new_object()), member,
-                      path, err);
+                      path, guards_lists, err);
         else if (r == 0)
             set_member(object, old, key, json_copy(member));
         if (r < 0)
@@ -138,7 +138,30 @@ static int merge(cJSON *object, const cJSON *patch, const char *parent, struct e
     return 0;
 }
 
+/* A hook has a template or the short form, so the form that a patch sets replaces the other. */
+static void drop_other_hook_form(cJSON *object, const cJSON *patch)
+{
+    static const char *const short_form[] = {"fromContainer", "command", "env", "labels", "resources"};
+    const cJSON *hook = NULL;
+    cJSON_ArrayForEach (hook, json_path(patch, "spec", "hooks", NULL)) {
+        cJSON *old = hook->string ? json_path(object, "spec", "hooks", hook->string, NULL) : NULL;
+        if (!cJSON_IsObject(old))
+            continue;
+        if (json_str(hook, "fromContainer"))
+            json_remove(old, "template");
+        for (size_t i = 0; cJSON_IsObject(json_get(hook, "template")) && i < ARRAY_SIZE(short_form); i++)
+            json_remove(old, short_form[i]);
+    }
+}
+
 int convert_patch_apply(cJSON *object, const cJSON *patch, struct error **err)
 {
-    return merge(object, patch, "", err);
+    drop_other_hook_form(object, patch);
+    return merge(object, patch, "", true, err);
+}
+
+int convert_patch_try(cJSON *object, const cJSON *patch, struct error **err)
+{
+    drop_other_hook_form(object, patch);
+    return merge(object, patch, "", false, err);
 }

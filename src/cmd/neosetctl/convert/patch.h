@@ -11,3 +11,5 @@
 int convert_patches_read(const struct options *options, cJSON *patches, struct error **err);
 /* After an error, object may be partly patched. */
 int convert_patch_apply(cJSON *object, const cJSON *patch, struct error **err);
+/* The same for a copy that is never deployed: lists are replaced. */
+int convert_patch_try(cJSON *object, const cJSON *patch, struct error **err);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/status/snapshot.h"
 
+#include "cmd/neosetctl/hook_log.h"
 #include "kube/object.h"
 #include "neoset/client/replacement.h"
+#include "neoset/client/view_database.h"
 #include "neoset/model/rules/change.h"
 #include "volume/backup.h"
 
@@ -12,6 +14,7 @@ void ctl_picture_done(struct ctl_picture *picture)
     ctl_leader_done(&picture->leader);
     free(picture->recreates);
     json_delete(picture->differing_claims);
+    json_delete(picture->hook_output);
     json_delete(picture->object);
     json_delete(picture->pod_objects);
     *picture = (struct ctl_picture){0};
@@ -105,6 +108,32 @@ void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *pict
         return;
     picture->differing_claims = replacement_differences(&picture->set, picture->object, claims);
     picture->set.differing_claims = picture->differing_claims;
+}
+
+static void keep_line(void *lines, const char *line)
+{
+    if (*line)
+        json_append_str(lines, line);
+}
+
+static void add_hook_output(struct ctl_server *server, const cJSON *pod, cJSON *output)
+{
+    enum { LOGS_MAX = 4 };
+    if (!pod || !hook_object_has_log(pod) || cJSON_GetArraySize(output) == LOGS_MAX)
+        return;
+    CLEANUP_ERROR struct error *err = NULL;
+    cJSON *lines = json_add_array(output, kube_object_name(pod));
+    if (hook_log_tail(server, pod, keep_line, lines, &err) < 0)
+        keep_line(lines, error_text(err));
+}
+
+void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture *picture)
+{
+    picture->set.hook_output = picture->hook_output = json_new_object();
+    for (size_t i = 0; i < picture->pods.count; i++) {
+        add_hook_output(server, picture->pods.items[i].failed_hook_pod, picture->hook_output);
+        add_hook_output(server, picture->pods.items[i].hook_pod, picture->hook_output);
+    }
 }
 
 int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_picture *ret, struct error **err)

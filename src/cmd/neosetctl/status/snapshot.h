@@ -15,6 +15,7 @@ struct ctl_picture {
     struct ctl_leader leader;
     char *recreates;
     cJSON *differing_claims;
+    cJSON *hook_output;
     int64_t at_us; /* wall clock */
 };
 
@@ -23,6 +24,8 @@ int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_pic
                      struct error **err);
 /* Sets set.differing_claims, if the user may list PVCs. */
 void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture);
+/* Sets set.hook_output. For a log that cannot be read, it says why. */
+void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture *picture);
 /* The first difference between the current and update revisions that recreates pods, such as
  * "spec.containers[mysql].env changes". revisions is an array. NULL if there is none or it is unknown. The
  * caller frees the result. */

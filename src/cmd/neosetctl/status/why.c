@@ -5,6 +5,8 @@
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cmd/neosetctl/status/report.h"
+#include "kube/object.h"
+#include "neoset/client/view_database.h"
 #include "neoset/model/observed/waits.h"
 
 #include <inttypes.h>
@@ -121,6 +123,22 @@ static void find_line(const struct set_view *set, const struct pod_views *pods, 
         findings_add(findings, "pods", "%" PRId64 " of %" PRId64 " %s", count, set->desired, what);
 }
 
+static void find_in_hook_pod(const struct set_view *set, const cJSON *pod, const char *attempt,
+                             struct findings *findings)
+{
+    if (!pod)
+        return;
+    const char *name = kube_object_name(pod), *obstacle = hook_object_obstacle(pod);
+    const cJSON *lines = json_get(set->hook_output, name), *line = NULL;
+    if (obstacle)
+        findings_add(findings, "hook pod", "%s cannot start: %s", name, obstacle);
+    else if (lines)
+        findings_add(findings, "hook pod", "%s, the %s attempt, %s", name, attempt,
+                     lines->child ? "ends with:" : "has no output");
+    cJSON_ArrayForEach (line, lines)
+        findings_add(findings, "output", "%s", line->valuestring);
+}
+
 static void find_in_pods(const struct set_view *set, const struct pod_views *pods, int64_t now_us,
                          struct findings *findings)
 {
@@ -136,6 +154,8 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
                 findings_add(findings, "its log", "%s", logs);
             if (pod->hook_logs)
                 findings_add(findings, "hook log", "%s", pod->hook_logs);
+            find_in_hook_pod(set, pod->failed_hook_pod, "failed", findings);
+            find_in_hook_pod(set, pod->hook_pod, "running", findings);
             CLEANUP_FREE char *open = findings->journals.live ? NULL : pod_view_open_gate(set, pod);
             if (open)
                 findings_add(findings, "remedy",
