@@ -77,6 +77,17 @@ for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.prim
 done
 warns "OnDelete and a hook that still runs" "" "$on_delete | .spec.hooks.beforeScaleDown = hook"
 
+drains="NeoSet db switches over in rollouts but not in drains"
+postpones='.spec.hooks.beforeUpdate = hook + {postponeExitCode: 75}'
+pre_stop='pod.containers[0].lifecycle.preStop = {exec: {command: ["switch-over"]}}'
+warns "a hook that postpones" "$drains" "$postpones"
+warns "a hook and a primary" "$drains" '.spec.hooks.beforeUpdate = hook | .spec.updateStrategy.primary.selector = {}'
+warns "a switchover by a person" "$drains" '.spec.updateStrategy.primary = {selector: {}, update: "AfterSwitchover"}'
+warns "a preStop" "" "$postpones | $pre_stop"
+warns "a preStop that sleeps" "$drains" "$postpones | pod.containers[0].lifecycle.preStop.sleep.seconds = 5"
+warns "a preStop whose Sentinel is gone" "$drains" "$postpones | $pre_stop"' | pod.containers += [{name: "sentinel", image: "db:1"}]'
+warns "no pod to switch to" "" "$postpones | .spec.replicas = 1"
+
 chart() { # first-line style indentation
     printf -- '---\n%s\napiVersion: v1\nkind: ConfigMap\ndata:\n  start: %s\n    exec db \\\n    %s--port 1\n---\n' "$@"
     manifests . | gojq --yaml-output .
