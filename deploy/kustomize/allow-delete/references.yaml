@@ -35,6 +35,9 @@ nameReference:
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/configMapRef/name}
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/configMapKeyRef/name}
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/configMapRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/env/valueFrom/configMapKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/env/valueFrom/configMapKeyRef/name}
   - kind: PersistentVolumeClaim
     version: v1
     fieldSpecs:
@@ -86,6 +89,9 @@ nameReference:
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/containers/envFrom/secretRef/name}
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/valueFrom/secretKeyRef/name}
       - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/template/spec/initContainers/envFrom/secretRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeUpdate/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/afterUpdate/env/valueFrom/secretKeyRef/name}
+      - {group: apps.neo.io, path: spec/hooks/beforeScaleDown/env/valueFrom/secretKeyRef/name}
   - kind: Service
     version: v1
     fieldSpecs:
@@ -139,3 +145,9 @@ varReference:
   - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/command}
   - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/env/value}
   - {kind: NeoSet, path: spec/hooks/beforeScaleDown/template/spec/initContainers/volumeMounts/mountPath}
+  - {kind: NeoSet, path: spec/hooks/beforeUpdate/command}
+  - {kind: NeoSet, path: spec/hooks/afterUpdate/command}
+  - {kind: NeoSet, path: spec/hooks/beforeScaleDown/command}
+  - {kind: NeoSet, path: spec/hooks/beforeUpdate/env/value}
+  - {kind: NeoSet, path: spec/hooks/afterUpdate/env/value}
+  - {kind: NeoSet, path: spec/hooks/beforeScaleDown/env/value}

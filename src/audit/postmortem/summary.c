@@ -70,6 +70,23 @@ static void answer_who(struct answer *answer, const struct incident *incident)
             undo->actor ? " by " : "", text_or(undo->actor, ""));
 }
 
+/* They explain the order of the pods, and are no failure. */
+static void say_postponed_pods(struct answer *answer, const struct incident *incident)
+{
+    int count = 0;
+    for (size_t i = 0; i < incident->activity_count; i++) {
+        const struct activity *activity = &incident->activities[i];
+        const struct journal_entry *intent = activity->begin;
+        if (activity->step && activity->step->has_outcome &&
+            activity->step->outcome.kind == JOURNAL_APPLIED &&
+            str_ends_with(text_or(intent->reason, ""), " postponed its update") &&
+            incident_find_operation(incident, (struct model_part){activity->journal, intent->operation}) ==
+                incident->focus &&
+            count++ < CHANGES_SHOWN)
+            say(answer, "At %s, %s", phrase_time(incident, intent->at_us).text, intent->reason);
+    }
+}
+
 static void answer_what(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
@@ -104,6 +121,7 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     }
     if (more > 0)
         say(answer, "And %s", phrase_count((size_t)more, "more field").text);
+    say_postponed_pods(answer, incident);
 }
 
 static bool is_of_event(const struct incident *incident, const struct problem *problem,

@@ -248,8 +248,12 @@ static const char *role_obstacle(const struct plan *plan, const struct slot *slo
 {
     struct slot replica = *slot;
     replica.is_primary = false;
+    replica.is_postponed = false;
     if (!plan_roles_allow(plan, &replica, 0))
-        return plan->healthy_primaries == 0 ? "no Ready pod is the primary" : "every pod is the primary";
+        return plan->healthy_primaries == 0 ? "no Ready pod is the primary"
+               : str_equal(plan_role_problem(plan), NEOSET_TOO_MANY_PRIMARIES)
+                   ? "more primaries than primary.count"
+                   : "every pod is the primary";
     return plan_awaits_manual_switchover(plan, slot) ? AWAITS_SWITCHOVER : NULL;
 }
 
@@ -306,8 +310,11 @@ static void note_budget(struct updates *updates, const struct slot *slot, struct
 static void note_preparation(struct updates *updates, const struct slot *slot, struct forecast_row *row)
 {
     const struct plan *plan = &updates->rehearsal->plan;
-    if ((!slot_is_live(slot) || slot_is_healthy(slot)) && plan_needs_before_update(plan, slot))
-        note_hook(plan, HOOK_BEFORE_UPDATE, row);
+    if ((!slot_is_live(slot) || slot_is_healthy(slot)) && plan_needs_before_update(plan, slot) &&
+        note_hook(plan, HOOK_BEFORE_UPDATE, row) && plan->spec->postpone_exit_code &&
+        plan->spec->replicas > 1)
+        forecast_note(row,
+                      slot->is_postponed ? "the hook has postponed it" : "the hook may change the order");
     note_hook(plan, HOOK_AFTER_UPDATE, row);
     note_budget(updates, slot, row);
 }

@@ -43,6 +43,7 @@ void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, stru
         ret->items[i] = (struct standing){
             .ordinal = slot->ordinal,
             .is_primary = slot->is_primary,
+            .is_postponed = slot->is_postponed,
             .is_held = slot->is_desired && plan_is_held_back(plan, slot),
             .is_queued = slot->is_desired && plan->stored.present &&
                          !plan_partition_allows(plan, plan->stored.current_partition, slot),

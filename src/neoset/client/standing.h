@@ -9,6 +9,7 @@
 struct standing {
     int ordinal;
     bool is_primary;
+    bool is_postponed;       /* by its beforeUpdate hook */
     bool is_held;            /* by the partition */
     bool is_queued;          /* behind currentPartition */
     bool is_healthy;         /* it serves, so taking it down would be a disruption */

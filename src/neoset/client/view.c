@@ -510,6 +510,7 @@ static void add_standings(const struct set_view *set, const cJSON *objects, int6
         pod->is_held = standing->is_held;
         pod->is_queued = standing->is_queued;
         pod->is_primary = standing->is_primary;
+        pod->is_postponed = standing->is_postponed;
         if (set->spec.has_primary && !pod->is_missing && !pod->is_terminating && pod->state != POD_FOREIGN)
             pod->role = pod->is_primary ? "primary" : "replica";
     }

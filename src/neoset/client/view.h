@@ -118,6 +118,7 @@ struct pod_view {
     bool is_queued;   /* behind currentPartition */
     bool is_available;
     bool is_primary;
+    bool is_postponed;             /* by its beforeUpdate hook */
     const char *role;              /* "primary" or "replica"; NULL if it has none */
     const char *hook, *hook_state; /* as in status.hooks, or NULL */
     bool hook_has_failed;          /* in its last attempt that has ended */

@@ -45,6 +45,8 @@ static char *phrase_of_wait(const struct set_view *set, const struct pod_view *p
     const char *wait = set->database_wait;
     if (pod->state == POD_EXTRA && pod->is_primary && set->spec.awaits_switchover && set->desired > 0)
         return xstrdup("to be deleted after a switchover");
+    if (pod->is_postponed && pod->state == POD_HELD)
+        return xstrdup("postponed by its beforeUpdate hook, and held back by the partition");
     if (pod->state != POD_WAITING || !set->is_rolling || set->is_paused || set->is_on_delete)
         return NULL;
     if (str_equal(wait, NEOSET_NO_PRIMARY))
@@ -57,6 +59,8 @@ static char *phrase_of_wait(const struct set_view *set, const struct pod_view *p
         return xstrdup("to be updated after a switchover");
     if (!pod->is_queued && str_equal(wait, NEOSET_DISRUPTION_BUDGET) && set->budget)
         return xasprintf("to be updated once PodDisruptionBudget %s allows it", set->budget);
+    if (pod->is_postponed)
+        return xstrdup("postponed by its beforeUpdate hook: to be updated last");
     return pod->is_primary && set->desired > 1 ? xstrdup("to be updated last, as the primary") : NULL;
 }
 

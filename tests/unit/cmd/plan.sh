@@ -85,6 +85,14 @@ is "a switchover by a hook" "*|restart image db:1 -> db:2; primary; hook beforeU
     "$(rows "$primary | .spec.hooks = {beforeUpdate: $hook, afterUpdate: $hook}" '\(.action) \(.why)')"
 is "a hook only for the primary" "db-3 false|db-2 false|db-1 false|db-0 false|db-4 true|" \
     "$(rows "$primary | .spec.hooks.beforeUpdate = $hook + {primaryOnly: true}" '\(.target) \(.why | test("hook"))')"
+short='{fromContainer: "db", command: ["hunter2"]}'
+is "a hook that may postpone" "restart: *; canary; hook beforeUpdate; the hook may change the order" \
+    "$(first "v2 | .spec.hooks.beforeUpdate = $short + {postponeExitCode: 75}")"
+is "and the warning about drains" "*db switches over in rollouts but not in drains*" "$(cat "$scratch/said")"
+is "an unknown container" "refused: *fromContainer*" "$(first "v2 | .spec.hooks.afterUpdate = $short + {fromContainer: \"other\"}")"
+write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-3 '{"metadata": {"labels": {"role": "primary"}}}'
+is "two primaries" "held: more primaries than primary.count; then *" "$(first "$primary | strategy.primary.count = 1")"
+write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-3 '{"metadata": {"labels": {"role": null}}}'
 is "a departing primary" "held: awaits a switchover; then delete: scale to 4; primary" "$(first "$primary | .spec.replicas = 4")"
 is "a hook before a scale-down" "delete: scale to 4; hook beforeScaleDown" "$(first ".spec.replicas = 4 | .spec.hooks.beforeScaleDown = $hook")"
 is "no hook for a label" "patch: label a; canary" "$(first ".spec.template.metadata.labels.a = \"b\" | .spec.hooks.beforeUpdate = $hook")"

@@ -666,6 +666,26 @@ static void an_edit_of_a_hook_shows_its_images(void **state)
            "containers[hook].image: tools:1 -> [redacted]@registry.example/tools:2", "!images");
 }
 
+static void an_edit_of_a_short_hook_shows_no_command(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene,
+              "{\"spec\":{\"hooks\":{\"beforeUpdate\":{\"fromContainer\":\"mysql\",\"command\":[\"Secret1\"],"
+              "\"env\":[{\"name\":\"A\",\"value\":\"Secret2\"}]}}}}");
+    seconds(scene, 10);
+    kill_program(&scene->program);
+    patch_set(
+        scene,
+        "{\"spec\":{\"hooks\":{\"beforeUpdate\":{\"command\":[\"Secret3\"],\"postponeExitCode\":75}}}}");
+    start(scene);
+    seconds(scene, 30);
+    EXPECT(status_text(scene, "observedSpec"), "!Secret");
+    read_journals(scene);
+    EXPECT(rows(audit_list, (struct audit_filter){.kind = "edit", .limit = 1},
+                (const char *const[]){"changes", NULL}),
+           "beforeUpdate.command", "beforeUpdate.postponeExitCode", "!env", "!Secret");
+}
+
 /* As the first step of `neosetctl replace`. */
 static struct scene *with_a_terminating_claim(void **state)
 {
@@ -745,6 +765,7 @@ int main(void)
         report_test(an_open_repair_has_the_outage_of_its_pod),
         report_test(a_repair_ends_while_a_hook_hangs),
         report_test(an_edit_of_a_hook_shows_its_images),
+        report_test(an_edit_of_a_short_hook_shows_no_command),
         report_test(a_replacement_is_no_trouble),
         report_test(a_replacement_that_stops_halfway_is_trouble),
         report_test(a_change_of_cpu_and_memory_shows_its_values),

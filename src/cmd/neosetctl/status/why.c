@@ -103,7 +103,7 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
 /* Pods that are only queued or below the partition are counted together. Other pods are listed one by one. */
 static bool stands_in_line(const struct pod_view *pod)
 {
-    return pod->state == POD_WAITING || pod->state == POD_HELD;
+    return (pod->state == POD_WAITING || pod->state == POD_HELD) && !pod->is_postponed;
 }
 
 static void find_line(const struct set_view *set, const struct pod_views *pods, enum pod_state state,
@@ -112,7 +112,7 @@ static void find_line(const struct set_view *set, const struct pod_views *pods, 
     int64_t count = 0;
     const struct pod_view *first = NULL;
     for (size_t i = 0; i < pods->count; i++) {
-        if (pods->items[i].state != state)
+        if (pods->items[i].state != state || !stands_in_line(&pods->items[i]))
             continue;
         first = first ? first : &pods->items[i];
         count++;

@@ -42,26 +42,37 @@ static cJSON *images_of(const cJSON *template)
     return images;
 }
 
-/* A hook's command and environment may hold secrets, so its template becomes a hash and its images. One that
- * is a hash already stays. */
+/* A value that is a hash already stays. */
+static void copy_hash(cJSON *to, const cJSON *from, const char *key)
+{
+    const cJSON *value = json_get(from, key);
+    if (!value || cJSON_IsNull(value))
+        return;
+    CLEANUP_FREE char *text = json_print_sorted(value);
+    CLEANUP_FREE char *hash = xasprintf("%08x", (uint32_t)text_hash64(text));
+    json_add_str(to, key, cJSON_IsString(value) ? value->valuestring : hash);
+}
+
+/* A hook's command and environment may hold secrets, so only their hashes and its images are kept. */
 static void copy_hooks(cJSON *settings, const cJSON *spec)
 {
+    static const char *const hashed[] = {"template", "command", "env", "labels", "resources"};
+    static const char *const plain[] = {"timeoutSeconds", "afterReplacement", "primaryOnly", "fromContainer",
+                                        "postponeExitCode"};
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
         const cJSON *hook = json_path(spec, "hooks", hook_kind_text(kind), NULL);
         const cJSON *template = json_get(hook, "template");
-        if (!template)
+        if (!template && !json_get(hook, "fromContainer"))
             continue;
         cJSON *copy = json_add_object(json_ensure_object(settings, "hooks"), hook_kind_text(kind));
-        CLEANUP_FREE char *text = json_print_sorted(template);
-        CLEANUP_FREE char *hash = xasprintf("%08x", (uint32_t)text_hash64(text));
-        json_add_str(copy, "template", cJSON_IsString(template) ? template->valuestring : hash);
+        for (size_t i = 0; i < ARRAY_SIZE(hashed); i++)
+            copy_hash(copy, hook, hashed[i]);
         if (cJSON_IsString(template))
             copy_member(copy, hook, "images");
         else
             json_add_item(copy, "images", images_of(template));
-        copy_member(copy, hook, "timeoutSeconds");
-        copy_member(copy, hook, "afterReplacement");
-        copy_member(copy, hook, "primaryOnly");
+        for (size_t i = 0; i < ARRAY_SIZE(plain); i++)
+            copy_member(copy, hook, plain[i]);
     }
 }
 
