@@ -176,6 +176,16 @@ describe('the page', () => {
     await screenshot(page, 'neosets');
   });
 
+  test('warns of two primaries in a NeoSet that is otherwise well', async (t) => {
+    const conditions = [{ type: 'MultiplePrimaries', status: 'True', reason: 'MultiplePrimaries', message: 'db has 2 Ready primaries.' }];
+    const { page } = await open(t, { objects: [{ ...set, status: { observedGeneration: 1, phase: 'Idle', conditions } }] });
+    await page.click('#sets-tab');
+    await shows(rowOf(page, set.metadata.name), /Idle ?Too many primaries/);
+    assert.equal(await page.locator('#sets .badge').getAttribute('class'), 'badge bad');
+    await page.click('#sets .toggle');
+    await shows(page.locator('#sets .details'), /db has 2 Ready primaries/);
+  });
+
   test('keeps cluster text as text', async (t) => {
     const markup = '<img src=x><b>"bold"</b>&amp;';
     const conditions = [{ type: 'Initialized', status: 'False', reason: markup, message: markup + 'x'.repeat(500) }];

@@ -212,10 +212,12 @@ static int follow(struct run *run, struct error **err)
         if (obstacle && !str_equal(obstacle, said))
             say(run, "%s: %s", run->hook.pod_name, obstacle);
         str_replace(&said, obstacle);
-        if (!run->has_log && hook_object_has_log(run->pod) &&
-            !str_equal(json_path_str(run->pod, "status", "phase", NULL), "Pending"))
+        /* An init container's log matters only if it fails. A quick hook ends while its pod is Pending. */
+        bool has_stopped = run->pod && manual_hook_has_stopped(run->pod);
+        bool is_running = str_equal(json_path_str(run->pod, "status", "phase", NULL), "Running");
+        if (!run->has_log && (has_stopped || is_running) && hook_object_has_log(run->pod))
             print_log(run);
-        if (run->pod && manual_hook_has_stopped(run->pod))
+        if (has_stopped)
             return judge(run, err);
     }
     run->keeps_pod = false;

@@ -45,7 +45,7 @@ spec:
           restartPolicy: Never
           containers: [{<<: *container, name: hook, image: "tools:done"}]
     afterUpdate: {<<: *hook, afterReplacement: true}
-    beforeUpdate: {<<: *hook, primaryOnly: false}
+    beforeUpdate: {<<: *hook, primaryOnly: false, postponeExitCode: 75}
   updateStrategy:
     type: RollingUpdate
     pause: false
@@ -59,6 +59,7 @@ spec:
         matchExpressions: [{key: tier, operator: In, values: [data]}]
       update: AfterSwitchover
       optional: true
+      count: 2
     inPlaceUpdateStrategy:
       readiness: Ready
       readinessTimeoutSeconds: 400

@@ -10,6 +10,7 @@ cd "$(dirname "$0")/../../.." || exit 1
 . tests/lib/kubectl.sh
 build=${NEOSET_BUILD:-build/gcc}
 set=tests/e2e/every-field-app/set.yaml
+short=$(gojq --yaml-input -c -s '.[1] as $short | .[0] | .spec.hooks[] |= del(.template) + $short' $set tests/e2e/every-field-app/short-hooks.yaml)
 
 # Runs the filter on each field of spec, as {path, schema}.
 crd_fields() {
@@ -17,15 +18,15 @@ crd_fields() {
             ((.properties // .items.properties // {}) | to_entries[] | .key as $key | .value | fields("\($path)/\($key)"));
         .spec.versions[0].schema.openAPIV3Schema.properties.spec | fields("spec") | '"$1" deploy/crd.yaml | sort -u
 }
-set_fields() { gojq --yaml-input -r 'paths | map(strings) | join("/")' "$set" | sort -u; }
+set_fields() { gojq --yaml-input -r 'paths | map(strings) | join("/")' "$set" <(echo "$short") | sort -u; }
 
 is "the fields that $set lacks: only the forbidden ones" "spec/template/spec/activeDeadlineSeconds spec/template/spec/ephemeralContainers" \
     "$(comm -23 <(crd_fields .path) <(set_fields) | xargs)"
 
 # Any free text outside the pod templates may be the name of an object, except for these.
-not_names='/(matchExpressions|metadata)/|/(apiVersion|apiGroup|kind|volumeMode|accessModes|keepInitResults)$'
+not_names='/(matchExpressions|metadata)/|/(apiVersion|apiGroup|kind|volumeMode|accessModes|keepInitResults|fromContainer|command|env/name)$'
 is "the list of tools/kustomize-references" "" "$(diff <(tools/kustomize-references --fields | sort) <(
-    crd_fields 'select(.schema.properties.spec.properties.containers or
+    crd_fields 'select(.schema.properties.spec.properties.containers or (.path | test("^spec/hooks/[^/]*/env$")) or
         ((.path | test("/template/|'"$not_names"'") | not) and (.schema.items // .schema | .type == "string" and .enum == null))) | .path'
 ))"
 is "references.yaml is current" "" "$(tools/kustomize-references | diff - deploy/kustomize/allow-delete/references.yaml)"
@@ -33,15 +34,17 @@ is "references.yaml is current" "" "$(tools/kustomize-references | diff - deploy
 spec_of() { gojq --yaml-input -c .spec "$@"; }
 is "a patch sets every field" "$(spec_of $set)" "$("$build/neosetctl" convert -p "{\"spec\": $(spec_of $set)}" \
     <<<'{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {}}' | spec_of)"
+is "and those of short hooks" "$(spec_of <<<"$short")" "$("$build/neosetctl" convert db -p "{\"spec\": $(spec_of <<<"$short")}" <$set | spec_of)"
 
 # The values of the set that name an object of others.yaml, after a prefix and the Component.
-names_after_kustomize() { # apiVersion kind
-    gojq --yaml-input --arg apiVersion "$1" --arg kind "$2" '. + {$apiVersion, $kind}' $set >"$work/base/set.json"
+names_after_kustomize() { # apiVersion kind [file]
+    gojq --yaml-input --arg apiVersion "$1" --arg kind "$2" '. + {$apiVersion, $kind}' "${3:-$set}" >"$work/base/set.json"
     "$kubectl" kustomize "$work/top" | gojq --yaml-input -r 'select(.kind == "NeoSet") | .spec | .. | objects |
-        (.serviceName, .serviceAccountName, .podDisruptionBudget, .secretName, (.configMap, .configMapRef, .secretRef, .imagePullSecrets[]?).name) | strings' |
+        (.serviceName, .serviceAccountName, .podDisruptionBudget, .secretName,
+            (.configMap, .configMapRef, .configMapKeyRef, .secretRef, .secretKeyRef, .imagePullSecrets[]?).name) | strings' |
         sort -u | xargs
 }
-kubectl=$(find_kubectl) skipped=", 2 skipped"
+kubectl=$(find_kubectl) skipped=", 3 skipped"
 if [ -n "$kubectl" ]; then
     work=$(mktemp -d) skipped=
     trap 'rm -rf "$work"' EXIT
@@ -53,6 +56,7 @@ if [ -n "$kubectl" ]; then
     names="prod-config prod-db prod-password prod-shared"
     is "the names in a converted StatefulSet" "$names" "$(names_after_kustomize apps/v1 StatefulSet)"
     is "the names in a NeoSet" "$names" "$(names_after_kustomize apps.neo.io/v1alpha1 NeoSet)"
+    is "the names in short hooks" "$names" "$(names_after_kustomize apps/v1 StatefulSet <(echo "$short"))"
 fi
 
 echo "$passed passed, $failed failed$skipped"

@@ -124,7 +124,7 @@ static void add_hook_output(struct ctl_server *server, const cJSON *pod, cJSON *
     CLEANUP_ERROR struct error *err = NULL;
     cJSON *lines = json_add_array(output, kube_object_name(pod));
     if (hook_log_tail(server, pod, keep_line, lines, &err) < 0)
-        keep_line(lines, error_text(err));
+        json_set_str(output, kube_object_name(pod), error_text(err));
 }
 
 void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture *picture)

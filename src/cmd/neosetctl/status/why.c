@@ -132,6 +132,8 @@ static void find_in_hook_pod(const struct set_view *set, const cJSON *pod, const
     const cJSON *lines = json_get(set->hook_output, name), *line = NULL;
     if (obstacle)
         findings_add(findings, "hook pod", "%s cannot start: %s", name, obstacle);
+    else if (cJSON_IsString(lines))
+        findings_add(findings, "hook pod", "%s: %s", name, lines->valuestring);
     else if (lines)
         findings_add(findings, "hook pod", "%s, the %s attempt, %s", name, attempt,
                      lines->child ? "ends with:" : "has no output");

@@ -1,0 +1,37 @@
+# neosetctl and the history tell of a postponed pod as no failure, and of a second primary as a problem.
+needs behaviours
+
+troubles() { "$build/neoset-audit" list --troubled --journal "$journal" -o jsonl 2>/dev/null | gojq -r .kind | xargs; }
+
+Given a database whose hook postpones its primary
+neoset db "$(short_hook beforeUpdate switchover)" hooks.beforeUpdate.postponeExitCode=75 minReadySeconds=10
+wait_until 120 status_is db currentRevisionProven true
+promote db-2
+When the image changes for one canary
+edit db image=app:v2 partition=2
+wait_until 120 reports db Ready PartitionReached
+Then why names the postponed pod
+check why_says db 'db-2: postponed by its beforeUpdate hook, and held back'
+When the partition is lifted
+edit db partition=0
+Then status has it last
+wait_until why_says db 'db-2: postponed by its beforeUpdate hook: to be updated last'
+check matches 'db-2 .* waiting .*postponed' "$(neosetctl status db)"
+wait_until 120 completed db
+And the postmortem says so, and has no failure
+wait_until postmortem_says db 'At .*, the beforeUpdate hook for db-2 postponed its update'
+check postmortem_says db 'No failure recorded'
+check is '' "$(troubles)"
+
+When the controller knows the primary, and another pod gets its label too
+edit db "$(primary)"
+wait_until status_is db 'primaryPods | length' 1
+set_role db-1 primary
+Then why begins with that
+wait_until why_says db '^db has 2 Ready primaries .db-0, db-1., but it had one'
+check matches 'warning +db has 2 Ready primaries' "$(neosetctl status db)"
+When one is demoted
+set_role db-0 replica
+Then only the history has it
+wait_until why_says db '^db in .* is not waiting for anything'
+check is overlap "$(troubles)"
