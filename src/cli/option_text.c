@@ -105,6 +105,9 @@ static void add_examples(struct buf *out, const struct option_program *program,
 }
 
 /* family NULL: all of them. */
+/* A longer command has its help on the next line. */
+enum { COMMAND_WIDTH_MAX = 33 };
+
 static void add_commands(struct buf *out, const struct option_program *program, const char *family)
 {
     CLEANUP_BUF struct buf left = BUF_INIT(OPTION_TEXT_MAX);
@@ -113,6 +116,7 @@ static void add_commands(struct buf *out, const struct option_program *program, 
         if (option_in_family(command, family))
             width =
                 MAX(width, strlen(command->name) + (command->arguments ? strlen(command->arguments) + 1 : 0));
+    width = MIN(width, (size_t)COMMAND_WIDTH_MAX);
     buf_add_text(out, "\nCommands:\n");
     for (const struct option_command *command = program->commands; command->name; command++) {
         if (!option_in_family(command, family))
@@ -120,6 +124,10 @@ static void add_commands(struct buf *out, const struct option_program *program, 
         buf_clear(&left);
         buf_addf(&left, "%s%s%s", command->name, command->arguments ? " " : "",
                  command->arguments ? command->arguments : "");
+        if (left.length > width) {
+            buf_addf(out, "  %s\n", buf_text(&left));
+            buf_clear(&left);
+        }
         add_row(out, buf_text(&left), width, command->help);
     }
 }
