@@ -107,7 +107,8 @@ static cJSON *make_hook(const struct world *world, const char *image)
 {
     if (world->draw->database.hooks_inherit)
         return json_make("{timeoutSeconds: %d, fromContainer: db, command: [%s], env: [{name: A, value: b}], "
-                         "labels: {client: hook}, resources: %p}", HOOK_TIMEOUT_S, image,
+                         "labels: {client: hook}, resources: %p}",
+                         HOOK_TIMEOUT_S, image,
                          world->draw->seed % 2 ? json_make("{requests: {cpu: 10m}}") : NULL);
     cJSON *hook = json_new_object(), *container = json_new_object();
     json_add_int64(hook, "timeoutSeconds", HOOK_TIMEOUT_S);
@@ -202,9 +203,11 @@ static void set_bad_setting(struct world *world, int set, bool is_bad)
         enum hook_kind kind = (enum hook_kind)((world->draw->seed + (uint64_t)i) % HOOK_KIND_COUNT);
         if (database->has_hook[kind] &&
             !(database->has_primary && dice_one_in(&(struct dice){world->draw->seed}, 3)))
-            body = xasprintf(database->hooks_inherit ? "{\"spec\":{\"hooks\":{\"%s\":{\"labels\":{\"app\":%s}}}}" :
-                "{\"spec\":{\"hooks\":{\"%s\":{\"template\":{\"metadata\":{\"labels\":{\"app\":%s}}}}}}}",
-                hook_kind_name(kind), app);
+            body =
+                xasprintf(database->hooks_inherit ? "{\"spec\":{\"hooks\":{\"%s\":{\"labels\":{\"app\":%s}}}}"
+                                                  : "{\"spec\":{\"hooks\":{\"%s\":{\"template\":{"
+                                                    "\"metadata\":{\"labels\":{\"app\":%s}}}}}}}",
+                          hook_kind_name(kind), app);
     }
     if (!body && database->has_primary)
         body =
@@ -219,7 +222,8 @@ bool database_has_bad_setting(const cJSON *spec)
 {
     const cJSON *hook = NULL;
     cJSON_ArrayForEach (hook, json_get(spec, "hooks"))
-        if (json_path(hook, "template", "metadata", "labels", "app", NULL) || json_path(hook, "labels", "app", NULL))
+        if (json_path(hook, "template", "metadata", "labels", "app", NULL) ||
+            json_path(hook, "labels", "app", NULL))
             return true;
     return json_path(spec, "updateStrategy", "primary", "selector", "matchLabels", "app", NULL) != NULL;
 }

@@ -102,6 +102,7 @@ void draw_settings(struct draw *draw)
     for (int left = 1 + (int)dice_below(&dice, 2); left > 0; left--)
         draw_setting(&dice, draw);
     database->hooks_inherit = dice_one_in(&dice, 2);
-    database->postpones = database->has_hook[HOOK_BEFORE_UPDATE] && (!database->has_primary || dice_one_in(&dice, 3));
+    database->postpones =
+        database->has_hook[HOOK_BEFORE_UPDATE] && (!database->has_primary || dice_one_in(&dice, 3));
     database->counts_primaries = database->has_primary && dice_one_in(&dice, 2);
 }

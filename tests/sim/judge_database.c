@@ -91,7 +91,8 @@ static void check_primary_is_last(struct judge *judge, const struct seen_set *se
         if (!other->serving && other->good_until_us <= since_us)
             judge_break(judge, 23, "the primary %s goes down while %s-%d is unavailable", key->name,
                         set_name(set->index), i);
-        bool goes_late = (database_of(judge)->has_primary && was_primary(other, since_us)) || status->postponed & 1U << i;
+        bool goes_late =
+            (database_of(judge)->has_primary && was_primary(other, since_us)) || status->postponed & 1U << i;
         if (other->serving && other->served_us < since_us && !goes_late &&
             strcmp(other->revision, status->target) != 0 && ++outdated > highest_partition(set, since_us))
             judge_break(judge, 23, "the primary %s goes down while the replica %s is outdated", key->name,
@@ -200,7 +201,8 @@ static bool has_succeeded(const cJSON *pod)
 {
     const cJSON *ended = json_path(first_of(pod, "status", "containerStatuses"), "state", "terminated", NULL);
     /* A container that is stopped may exit with 0 before it has done its work. */
-    return json_int64_or(ended, "exitCode", -1) == 0 && !json_path(pod, "spec", "activeDeadlineSeconds", NULL) &&
+    return json_int64_or(ended, "exitCode", -1) == 0 &&
+           !json_path(pod, "spec", "activeDeadlineSeconds", NULL) &&
            !json_path(pod, "metadata", "deletionTimestamp", NULL);
 }
 
@@ -363,7 +365,8 @@ void judge_database_update(struct judge *judge, struct seen_set *set, int ordina
         judge_break(judge, 23, "%s goes down (%s) before beforeUpdate has succeeded", pod->name, key->action);
     if (pod->serving && since_us != NEVER_US) {
         const struct seen_status *status = seen_status_at(set, key->decided_us, since_us);
-        if (is_primary || (status && status->postponed & 1U << ordinal && strcmp(pod->revision, status->target) != 0))
+        if (is_primary ||
+            (status && status->postponed & 1U << ordinal && strcmp(pod->revision, status->target) != 0))
             check_primary_is_last(judge, set, ordinal, key, since_us);
         if (!is_primary && database->has_primary && !database->primary_is_optional)
             check_there_is_a_primary(judge, set, key, since_us);

@@ -48,7 +48,7 @@ struct seen_status {
     bool proven;
     int stage;
     uint32_t done, left, postponed; /* bits by ordinal */
-    uint32_t owed;       /* the ordinals that were owed afterUpdate when this target began */
+    uint32_t owed;                  /* the ordinals that were owed afterUpdate when this target began */
     bool by_us;
     int epoch; /* rises with each change of target */
 };

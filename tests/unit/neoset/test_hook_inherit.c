@@ -19,7 +19,8 @@ static cJSON *read_sample(void)
 static cJSON *make_hook(const cJSON *sample, enum helper_size size)
 {
     struct cached_set *set = cached_set_make(pool, json_get(sample, "set"));
-    struct cached_pod *target = json_get(sample, "pod") ? cached_pod_make(pool, json_get(sample, "pod")) : NULL;
+    struct cached_pod *target =
+        json_get(sample, "pod") ? cached_pod_make(pool, json_get(sample, "pod")) : NULL;
     assert_null(cached_set_invalid(set));
     char name[] = "db-hook-bcdfghjklm";
     struct hook_run run = {.ordinal = 1, .kind = HOOK_AFTER_UPDATE, .attempt = 1, .pod = name};
