@@ -59,7 +59,7 @@ is "each pod was updated and rolled back in place" "redis:7.4/2 redis:7.4/2 redi
 # --- the tables ---
 
 # A page may lack a column that a later version has added, because those go last.
-for page in neoset audit outages; do
+for page in neoset audit postmortem; do
     while IFS= read -r command && read -r header; do
         header=$(tr -s ' ' <<<"$header")
         actual=$(sh -c "$command" 2>/dev/null </dev/null | sed -n 1p | tr -s ' ')
