@@ -346,6 +346,11 @@ bench-databases: ## (measure) roll Redis and PostgreSQL as NeoSets and as Statef
 	$(call with_deps,databases,all)
 	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bench/databases
 
+.PHONY: bench-presets
+bench-presets: ## (measure) roll and evict each preset's database and its StatefulSet; needs root (ROUNDS=3, PRESETS=NAMES, CHARTS=DIR)
+	$(call with_deps,databases,all)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tests/bench/presets $(PRESETS)
+
 .PHONY: bench-gitlab bench-real
 bench-gitlab: bench-charts ## (measure) compare an unchanged GitLabCore pass with helm and kubectl (part of bench-real)
 	$(call with_deps,build,$(BUILD)/tests/bench/secrets_bench)

@@ -18,6 +18,7 @@ prepare() { :; }
 initialize() { :; }
 before_rollout() { :; }
 check_rollout() { :; }
+after_delete_all() { :; }
 nothing_is_switched_off() { :; }
 
 # --- the cluster ---
@@ -63,7 +64,14 @@ isolated() {
 
 # --- questions ---
 
-eventually() { wait_for "$PATIENCE" "'$*'" "$@" || fail "$*"; }
+# It asks seldom, because each kubectl takes CPU time from the database.
+eventually() {
+    local end=$((SECONDS + PATIENCE))
+    until "$@" >/dev/null 2>&1; do
+        [ "$SECONDS" -lt "$end" ] || fail "still false after $PATIENCE s: $*"
+        sleep 2
+    done
+}
 neosetctl() { in_network "$build/neosetctl" --namespace "$ns" "$@"; }
 members() { seq -f "$set-%g" 0 $((replicas - 1)); }
 get_members() { get pods "[.items[] | select(.metadata.name | test(\"^$set-[0-9]+$\"))] | $1"; } # FILTER
@@ -132,7 +140,7 @@ uninstall() {
         k delete neosets,statefulsets,deployments --all --wait=false
         k delete pods --all --grace-period=1
         k label namespace "$ns" presets-
-        k delete namespace "$ns" --wait=false
+        in_network kubectl delete namespace "$ns" --wait=false
     done
 } >/dev/null
 
@@ -183,6 +191,7 @@ delete_all() {
     # shellcheck disable=SC2046 # a list of pods
     k delete pods --wait=false $(members) >/dev/null
     eventually has_restarted "$replicas" "$before"
+    after_delete_all
     await_rollout
 }
 
