@@ -104,10 +104,10 @@ static void add_examples(struct buf *out, const struct option_program *program,
     }
 }
 
-/* family NULL: all of them. */
 /* A longer command has its help on the next line. */
 enum { COMMAND_WIDTH_MAX = 33 };
 
+/* family NULL: all of them. */
 static void add_commands(struct buf *out, const struct option_program *program, const char *family)
 {
     CLEANUP_BUF struct buf left = BUF_INIT(OPTION_TEXT_MAX);

@@ -191,6 +191,10 @@ static void answer_why(struct answer *answer, const struct incident *incident)
         say_failover_reason(answer, model_failover_of(focus));
         return;
     }
+    if (focus && model_overlap_of(focus)) {
+        say(answer, "A pod became a Ready primary before another lost that label. Check the database's logs");
+        return;
+    }
     bool is_troubled = focus && model_is_troubled(focus);
     const struct problem *first = first_error(incident, focus);
     if (is_troubled)

@@ -39,14 +39,15 @@ int stories_read(struct audit *audit, struct model_part part, struct stories *re
     if (r < 0)
         return r;
     const struct model_operation *operation = &ret->operation;
+    const struct model_outage *overlap = model_overlap_of(operation);
     ret->items = xcalloc(operation->part_count, sizeof *ret->items);
     if (operation->is_unplanned)
-        ret->items[ret->count++] =
-            (struct story){.audit = audit,
-                           .journal = operation->journal,
-                           .operation = record_copy_operation(&operation->record),
-                           .begin_us = operation->record.begun_us,
-                           .end_us = operation->record.begun_us + MAX(operation->outage_us, 0)};
+        ret->items[ret->count++] = (struct story){
+            .audit = audit,
+            .journal = operation->journal,
+            .operation = record_copy_operation(&operation->record),
+            .begin_us = operation->record.begun_us,
+            .end_us = overlap ? overlap->up_us : operation->record.begun_us + MAX(operation->outage_us, 0)};
     for (size_t i = 0; r == 0 && !operation->is_unplanned && i < operation->part_count; i++)
         r = story_read(audit, operation->parts[i].journal, operation->parts[i].id, &ret->items[ret->count++],
                        err);

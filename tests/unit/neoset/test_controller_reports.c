@@ -417,7 +417,11 @@ static void two_primaries_are_told_and_recorded(void **state)
                 "outage_s");
     EXPECT_ROWS("recovered; recovered", audit_list, of_kind("overlap"), "outcome");
     EXPECT(postmortem(), "**What:** too many primaries: mysql-0, mysql-1", "s with too many primaries",
-           "| Primaries | Overlap |");
+           "| Primaries | Overlap |", "**Why:** A pod became a Ready primary", "!probes");
+    CLEANUP_FREE char *id = rows(audit_list, only_troubled, (const char *const[]){"id", NULL});
+    reader.audit.look.format = SHEET_TABLE;
+    assert_int_equal(audit_timeline(&reader.audit, id, &(struct audit_filter){0}, NULL), 0);
+    EXPECT(history_take(&reader), "recovered after 1", "!after 0ms");
 }
 
 static void an_overlap_spans_a_restart_and_two_leaders(void **state)
