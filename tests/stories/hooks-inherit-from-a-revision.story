@@ -1,9 +1,6 @@
 # beforeUpdate has the image that its pod is going to, and the other hooks the one that it has. An unknown container holds healthy pods.
 needs behaviours
 
-hook_images_were() {
-    is "$*" "$(pod_events | gojq -r 'select(.type == "ADDED").object | select(.metadata.name | contains("-hook-")).spec.containers[0].image' | xargs)"
-}
 Given a canary
 neoset db partition=2 "$(short_hook beforeUpdate done)" "$(short_hook afterUpdate done)" "$(short_hook beforeScaleDown done)"
 wait_until settled db

@@ -17,11 +17,14 @@ bool manual_hook_has_stopped(const cJSON *pod)
 
 int manual_hook_check(const struct set_view *set, const cJSON *hook_pods, struct error **err)
 {
+    /* A rollback that is paused or has failed shows only in its pods. */
+    bool is_rolling =
+        set->is_rolling || set->template_waits || set->updated < MIN(set->replicas, set->desired);
     const char *obstacle = set->is_deleting             ? "is being deleted"
                            : !set_view_is_observed(set) ? "has a change that the controller has not seen yet"
-                           : set->is_rolling || set->template_waits ? "is in a rollout"
-                           : set->owes_hooks                        ? "has a hook that is running or owed"
-                                                                    : NULL;
+                           : is_rolling                 ? "is in a rollout"
+                           : set->owes_hooks            ? "has a hook that is running or owed"
+                                                        : NULL;
     if (obstacle)
         return error_set(err, ERROR_REFUSED, "nothing was run: NeoSet %s %s. See `neosetctl why %s -n %s`",
                          set->name, obstacle, set->name, set->namespace);

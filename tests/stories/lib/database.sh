@@ -70,3 +70,6 @@ hook_variables_were() {
     is "${*:2}" "$(pod_events | gojq -r --arg name "$1" 'select(.type == "ADDED").object.spec.containers[0].env[]? |
         select(.name == $name).value' | paste -sd ' ')"
 }
+hook_images_were() {
+    is "$*" "$(pod_events | gojq -r 'select(.type == "ADDED").object | select(.metadata.name | contains("-hook-")).spec.containers[0].image' | xargs)"
+}

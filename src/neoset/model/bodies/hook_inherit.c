@@ -137,10 +137,11 @@ static bool is_inherited(const cJSON *mount, const cJSON *volume)
     /* A volume without a source is an emptyDir. */
     bool is_empty = json_get(volume, "emptyDir") || cJSON_GetArraySize(volume) == 1;
     const char *medium = json_path_str(volume, "emptyDir", "medium", NULL);
+    const char *path = json_str(mount, "subPath"), *expression = json_str(mount, "subPathExpr");
     /* A subPath may be a file that an init container writes. In an empty volume it would be a directory,
      * which cannot be mounted over the image's file. */
-    bool may_be_file = (json_get(mount, "subPath") || json_get(mount, "subPathExpr")) &&
-                       !str_equal(json_str(mount, "mountPath"), "/tmp");
+    bool may_be_file =
+        ((path && *path) || (expression && *expression)) && !str_equal(json_str(mount, "mountPath"), "/tmp");
     return is_empty && !may_be_file && !(medium && str_starts_with(medium, "HugePages"));
 }
 

@@ -48,7 +48,7 @@ struct admission {
     const char *detail;    /* the field or container that differs, or the API server's error; or NULL */
     const cJSON *images;   /* the result of ADMISSION_IMAGES, by container name; or NULL */
     int64_t since_boot_us; /* when the result came; for ADMISSION_FAILING, the first failure in a row */
-    int size;              /* the result of ADMISSION_HOOK: an enum helper_size */
+    int size;              /* of ADMISSION_HOOK: the last enum helper_size that was answered */
 };
 
 /* The API server's message is that of a quota or a LimitRange, which would reject a new pod too. Their

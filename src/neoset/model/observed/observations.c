@@ -231,8 +231,7 @@ void neoset_note_admission(struct observations *observed, const char *key, struc
     struct admission old = observed_admission(observed, key);
     bool keeps_failing = old.state == ADMISSION_FAILING && admission.state == ADMISSION_FAILING;
     json_add_int64(entry, "since", keeps_failing ? old.since_boot_us : admission.since_boot_us);
-    if (admission.size)
-        json_add_int64(entry, "size", admission.size);
+    json_add_int64(entry, "size", admission.state == ADMISSION_FAILING ? old.size : admission.size);
     if (admission.detail)
         json_add_str(entry, "detail", admission.detail);
     if (admission.images)

@@ -98,14 +98,14 @@ static bool is_any_hook_running(const struct plan *plan)
     return false;
 }
 
-static char *hook_key(enum hook_kind kind)
+static char *hook_key(enum hook_kind kind, const struct cached_revision *revision)
 {
-    return xasprintf("hook/%s", hook_kind_text(kind));
+    return xasprintf("hook/%s/%s", hook_kind_text(kind), revision ? revision->name : "");
 }
 
 static void request_hook(struct plan *plan, const struct hook_run *run, struct hook_target target)
 {
-    CLEANUP_FREE char *key = hook_key(run->kind);
+    CLEANUP_FREE char *key = hook_key(run->kind, target.revision);
     struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
     enum helper_size last = plan->set->hooks[run->kind].needs_size ? HELPER_SIZE_FULL : HELPER_SIZE_NONE;
     for (target.size = HELPER_SIZE_NONE; check && target.size <= last; target.size++)
@@ -114,7 +114,7 @@ static void request_hook(struct plan *plan, const struct hook_run *run, struct h
 
 bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_target *target)
 {
-    CLEANUP_FREE char *key = hook_key(run->kind);
+    CLEANUP_FREE char *key = hook_key(run->kind, target->revision);
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     target->size = (enum helper_size)admission.size;
     /* The pod of an open step may exist, and would fail the dry run. */
@@ -123,6 +123,8 @@ bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_t
         plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open) ||
         (has_result(admission) && plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US))
         return true;
+    if (plan->out->admission.kind != ADMISSION_NO_CHECK) /* that check may never complete */
+        return plan_hook_state_lasted(plan, run, RECHECK_US);
     request_hook(plan, run, *target);
     return admission.state == ADMISSION_FAILING;
 }
@@ -132,7 +134,9 @@ bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     if (!plan->snapshot->can_dry_run || !plan->set->hooks[kind].template_text || is_any_hook_running(plan))
         return true;
     const char *hook = hook_kind_text(kind);
-    CLEANUP_FREE char *key = hook_key(kind);
+    const struct cached_revision *revision =
+        kind == HOOK_BEFORE_SCALE_DOWN ? slot->revision : plan->update_revision;
+    CLEANUP_FREE char *key = hook_key(kind, revision);
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     if (admission.state == ADMISSION_SAME)
         return true;
@@ -150,8 +154,6 @@ bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     struct hook_run run = {.ordinal = slot->ordinal, .kind = kind, .attempt = 1};
     CLEANUP_FREE char *name = hook_pod_name(plan->set, &run);
     run.pod = name;
-    const struct cached_revision *revision =
-        kind == HOOK_BEFORE_SCALE_DOWN ? slot->revision : plan->update_revision;
     request_hook(plan, &run, (struct hook_target){.pod = slot->pod, .revision = revision});
     CLEANUP_FREE char *what = xasprintf("%s hook", hook);
     return plan_wait_for_result(plan, slot, admission, what);

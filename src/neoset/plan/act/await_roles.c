@@ -24,7 +24,7 @@ static char *describe_labels(const struct plan *plan, const char *reason)
         return xasprintf(
             "%d Ready pods match the primary's selector %s, but spec.updateStrategy.primary.count is "
             "%d. A restart could discard the writes of one of them. Demote the wrong primary in the "
-            "database, or raise the count.",
+            "database, or raise the count if you added a shard.",
             plan->healthy_primaries, set->primary_text, set->spec.primary_count);
     if (str_equal(reason, NEOSET_NO_REPLICA))
         return xasprintf("every pod matches the primary's selector %s. Correct "

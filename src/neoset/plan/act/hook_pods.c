@@ -57,13 +57,15 @@ static void delete_unwanted(struct plan *plan)
 }
 
 /* beforeUpdate inherits from the revision that the pod is going to, so that a bad image cannot block its own
- * rollback. */
+ * rollback. Another hook that keeps failing tries that revision in turn with the pod's own, which may lack
+ * its script or name a deleted Secret. The pod could never be updated then. */
 static struct hook_target target_of(const struct plan *plan, const struct hook_run *run)
 {
     const struct slot *slot = plan_find_slot(plan, run->ordinal);
     struct hook_target target = {.pod = slot && slot_is_live(slot) ? slot->pod : NULL,
                                  .revision = plan->update_revision};
-    if (slot && run->kind != HOOK_BEFORE_UPDATE)
+    bool tries_newest = run->attempt > HOOK_FAILURES_REPORTED && run->attempt % 2 == 0;
+    if (slot && run->kind != HOOK_BEFORE_UPDATE && !tries_newest)
         target.revision = target.pod ? slot->revision : plan_revision_for(plan, slot);
     return target;
 }

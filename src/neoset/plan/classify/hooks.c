@@ -38,14 +38,17 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind)
         str_replace(&run->revision, plan->next.update_revision);
 }
 
-/* Each pod is postponed at most once, and the last one never, so a rollout always ends. */
+/* Each pod is postponed at most once, and the last one never, so a rollout always ends. An update that is
+ * unfinished counts, so that a primary can wait for it. */
 static bool may_postpone(const struct plan *plan, const struct slot *slot)
 {
     if (!plan->spec->postpone_exit_code || slot->updated || slot->is_postponed)
         return false;
-    for (int i = 0; i < plan->spec->replicas; i++)
-        if (plan->order[i] != slot && !plan->order[i]->updated && !plan->order[i]->is_postponed)
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *other = plan->order[i];
+        if (other != slot && !(other->updated && other->available) && !other->is_postponed)
             return true;
+    }
     return false;
 }
 
@@ -62,10 +65,8 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     if (run->attempt == 1 && kind == HOOK_AFTER_UPDATE && plan->set->budget)
         run->first_attempt_us = run->since_us;
     run->may_postpone = kind == HOOK_BEFORE_UPDATE && may_postpone(plan, slot);
-    /* An attempt for an earlier template may have left something to undo. A pod on an abandoned revision is
-     * spared, because afterUpdate may never pass there. */
-    run->has_started |= run->may_postpone && plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE) &&
-                        slot_has_revision(slot, plan->next.current_revision);
+    /* An attempt for an earlier template may have left something to undo. */
+    run->has_started |= run->may_postpone && plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
     free(run->pod);
     run->pod = hook_pod_name(plan->set, run);
     str_replace(&run->digest, plan->set->hooks[kind].digest);
@@ -96,12 +97,15 @@ static bool is_plain_exit(const struct cached_container *container)
     return !container->reason || str_equal(container->reason, "Error");
 }
 
-/* This attempt changed nothing, so only an earlier one can have left work for afterUpdate. */
+/* This attempt changed nothing, so only an earlier one can have left work for afterUpdate. On an abandoned
+ * revision that hook may never pass, so it waits for the pod's own update. */
 static void postpone(struct plan *plan, struct hook_run *run)
 {
     enter(plan, run, HOOK_POSTPONED);
     ordinals_add(&plan->next.postponed, run->ordinal);
-    if (!run->has_started && !run->failed_pod)
+    const struct slot *slot = plan_find_slot(plan, run->ordinal);
+    if ((!run->has_started && !run->failed_pod) || !slot ||
+        !slot_has_revision(slot, plan->next.current_revision))
         hook_runs_remove(&plan->next.hooks, run->ordinal, HOOK_AFTER_UPDATE);
 }
 

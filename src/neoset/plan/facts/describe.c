@@ -18,7 +18,10 @@ char *advise_deletion(const struct plan *plan, const struct slot *slot)
 {
     bool serves_as_primary = slot->is_primary && slot_is_healthy(slot) && plan->replica_count > 0;
     return xasprintf("kubectl delete pod %s -n %s%s", slot->pod->name, plan->set->namespace,
-                     serves_as_primary ? " (it is the primary, so switch over first)" : "");
+                     serves_as_primary ? " (it is the primary, so switch over first)"
+                     : slot->is_postponed && slot_is_healthy(slot)
+                         ? " (it may be the primary, so switch over first)"
+                         : "");
 }
 
 void explain_unverifiable(struct plan *plan, const struct slot *slot)
