@@ -27,11 +27,15 @@ initialize() {
     redis "$set-0" --cluster create $(get_members '.[].status.podIP + ":6379"') --cluster-replicas 1 --cluster-yes
 }
 
-is_healthy() {
-    local pod
-    for pod in $(members); do
-        [[ $(redis "$pod" cluster info) == *cluster_state:ok* && $(redis "$pod" info replication) =~ state=online|link_status:up ]] || return 1
-    done
+on_all() { # SCRIPT for each $host
+    k exec "$set-0" -c redis -- timeout 20 sh -c "for host in $(get_members 'map(.status.podIP) | join(" ")'); do $1; done"
 }
+is_healthy() {
+    [ "$(on_all 'redis-cli -h $host cluster info; redis-cli -h $host info replication' |
+        grep -cE 'cluster_state:ok|cluster_slots_ok:16384|state=online|link_status:up')" = $((3 * replicas)) ]
+}
+
+# When every address changes at once, the members cannot find each other, whatever manages the pods.
+after_delete_all() { wait_for 20 "a recovery without CLUSTER MEET" is_healthy || on_all 'redis-cli cluster meet $host 6379' >/dev/null; }
 
 move_leader() { redis "$1" cluster failover; }

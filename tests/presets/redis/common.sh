@@ -4,7 +4,7 @@
 # shellcheck disable=SC2034,SC2154 # the variables of ../lib.sh
 
 container=redis image=redis:7.4 old_image=redis:6.2.6
-[ -z "${CHARTS:-}" ] || image=redis:8.8.0
+[ -z "${CHARTS:-}" ] || { image=redis:8.8.0; skip[broken]="Only our own manifest has a broken release."; }
 next_image=$image-next
 extra_rows=(wrong-password released)
 
@@ -24,10 +24,10 @@ own_manifest() { # FILE JQ_FILTER for the pod's spec, GOJQ_FLAG...
 drain_values() { if [ -n "$drain" ]; then gojq --yaml-input . "$1"; else echo null; fi; } # FILE
 
 # The preStop of our manifests records the role. Every pod must stop once, and as a replica.
-before_rollout() { rm -f "$state/$ns"-?/role-at-stop; }
-check_rollout() {
-    [ -n "${CHARTS:-}$drain" ] || expect "$replicas slave" eval 'cat "$state/$ns"-?/role-at-stop | uniq -c | xargs'
-}
+role_files() { get pvc ".items[] | \"$state/\\(.spec.volumeName)/role-at-stop\""; }
+roles_at_stop() { role_files | xargs -d '\n' cat | uniq -c | xargs; }
+before_rollout() { role_files | xargs -d '\n' rm -f; }
+check_rollout() { [ -n "${CHARTS:-}" ] || expect "$replicas slave" roles_at_stop; }
 
 a_hook_says() { [[ $(k logs "$(names pods --field-selector status.phase=Failed)") =~ $1 ]]; } # REGEX
 row_wrong_password() {
