@@ -139,7 +139,7 @@ data:
     members=(mysql-{0,1,2}.mysql) me=$HOSTNAME.mysql data=/var/lib/mysql/data
     [[ " ${members[*]} " == *" $me "* ]] || { echo "Add $me to the members in the script start."; exit 1; }
     ((${#MYSQL_PWD} >= 1 && ${#MYSQL_PWD} <= 32)) || { echo "Give the Secret a password of 1 to 32 characters."; exit 1; }
-    password=$(sed "s/['\\]/&&/g" <<<"$MYSQL_PWD")
+    password=$(sed -e 's/\\/&&/g' -e "s/'/&&/g" <<<"$MYSQL_PWD") # escaped for SQL
 
     # The image's entry point would log transactions of its own on each member, and the group refuses such members.
     if [ ! -d $data ]; then
