@@ -14,11 +14,12 @@ spec:
           pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
 
           fail() { echo "$*" >&2; exit 1; }
+          within() { now=$(date +%s); [ "$now" -lt "${deadline:=$((now + $1))}" ]; } # SECONDS since the first call without $deadline
           # A rollback waits for a running beforeUpdate, so that hook gives up early and is retried.
           await() {
-            end=$(($(date +%s) + 120))
+            deadline=''
             until "$@"; do
-              [ "$(date +%s)" -lt "$end" ] || fail "Gave up waiting for $why."
+              within 120 || fail "Gave up waiting for $why."
               echo "Waiting for $why"
               sleep 1
             done
@@ -106,17 +107,21 @@ spec:
           }
           # A plain failover loses writes, because the old primary accepts them after a replica is promoted.
           pause_and_fail_over() {
-            until pause_and_compare; do
-              now=$(date +%s)
-              [ "$now" -lt "${deadline:=$((now + 3))}" ] || give_up "A replica lags behind."
-            done
+            deadline=''
+            until pause_and_compare; do within 3 || give_up "A replica lags behind."; done
             # Once a replica has answered its INFO, Sentinel asks again only after 1 s. While the answer is late, it
             # keeps asking, so it sees the promotion as soon as this short pause ends.
             for host in $replicas; do redis "$host" client pause 400 >/dev/null || true; done
-            sentinel "$guide" sentinel failover "$group" || give_up "Sentinel refused the failover. Check replica-priority."
+            # Writes resume only if no failover can follow. A Sentinel that did not answer may still run it.
+            answer=$(sentinel "$guide" sentinel failover "$group" 2>&1) || true
+            case $answer in NOGOODSLAVE* | ERR*) give_up "Sentinel refused the failover: $answer. Check replica-priority." ;; esac
+            deadline=''
             until find_promoted; do
-              redis "$pod" client pause 30000 write >/dev/null
-              [ "$(view "$guide" flags)" != master ] || find_promoted || give_up "Sentinel promoted no replica."
+              case $(view "$guide" flags) in
+              *failover_in_progress*) deadline=''; redis "$pod" client pause 30000 write >/dev/null ;;
+              master) find_promoted || give_up "Sentinel promoted no replica." ;;
+              *) within 15 || fail "The Sentinel at $guide reports no failover. The pause of writes ends by itself." ;;
+              esac
               sleep 0.05
             done
             # Sentinel would demote the old primary only seconds later. Closed connections make clients ask Sentinel again.

@@ -140,6 +140,7 @@ row_eviction() {
     lead_from "$set-0"
     lose_nothing_during evict "$set-0"
     expect 1 result .leaderChanges
+    check_eviction "$set-0"
     nothing_is_switched_off
     keep_installation
 }

@@ -11,7 +11,7 @@ replicas=6 shards=3 chart=redis values=deploy/presets/redis-cluster-values.yaml
 manifest() {
     own_manifest "$here/manifest.yaml" '
         if $broken != "" then .containers[0].args += ["--cluster-enabled", "no"] end |
-        if $values then .containers[0].lifecycle.preStop.exec.command = $values.customScripts.preStop.command end' \
+        if $values then .containers[0] |= stop_with($values.customScripts.preStop.command) end' \
         --argjson values "$(drain_values "$values")"
 }
 
@@ -36,6 +36,13 @@ is_healthy() {
 }
 
 # When every address changes at once, the members cannot find each other, whatever manages the pods.
-after_delete_all() { wait_for 20 "a recovery without CLUSTER MEET" is_healthy || on_all 'redis-cli cluster meet $host 6379' >/dev/null; }
+after_delete_all() {
+    wait_for 20 "a recovery without CLUSTER MEET" is_healthy && return
+    on_all 'redis-cli cluster meet $host 6379'
+    eventually all_are_connected
+    # A replica that learns its primary's address from a third member can keep copying from the old one.
+    on_all 'set -- $(redis-cli -h $host cluster nodes | sed -n /myself,slave/p); [ $# = 0 ] || redis-cli -h $host cluster replicate $4'
+} >/dev/null
+all_are_connected() { [ "$(on_all 'redis-cli -h $host cluster nodes' | grep -v fail | grep -c ' connected')" = $((replicas * replicas)) ]; }
 
 move_leader() { redis "$1" cluster failover; }

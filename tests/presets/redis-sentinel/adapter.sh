@@ -11,7 +11,8 @@ chart=redis-ha values=deploy/presets/redis-sentinel-values.yaml
 manifest() {
     own_manifest tests/presets/redis-sentinel/manifest.yaml '
         if $broken != "" then .containers[0].command += ["--masteruser", "nobody"] | .containers[1].command += ["--port", "26380"] end |
-        if $values then .containers[] |= (.lifecycle = $values[.name].lifecycle) end' --argjson values "$(drain_values "$values")"
+        if $values then .containers[] |= stop_with($values[.name].lifecycle.preStop.exec.command) end' \
+        --argjson values "$(drain_values "$values")"
 }
 
 chart_manifest() {
