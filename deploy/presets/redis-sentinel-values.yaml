@@ -145,18 +145,24 @@ sentinel:
               redis "$pod" config rewrite
             }
 
-            # In preStop, a subscription shows that this pod is stopping. It ends with the container.
-            if [ "${NEOSET_HOOK:-preStop}" = preStop ]; then
-              # The kubelet waits for every process that keeps the output open.
-              (exec >/dev/null 2>&1; seconds=30 redis "$pod" subscribe neoset-stopping) &
-              sleep 1
-              [ "$(role "$pod")" = master ] || exec sleep 2
-              # When all pods stop, the chart restarts with pod 0 as the primary, so that pod must miss no write.
-              for host in $(redis "$pod" info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\).*/\1/p'); do
+            # When all pods stop, the chart restarts with pod 0 as the primary, so that pod must miss no write.
+            end_if_others_stop() {
+              for host in $peers; do
                 [ "$(redis "$host" pubsub numsub neoset-stopping | sed -n 2p)" = 0 ] || { redis "$pod" client pause 30000 write; exit; }
-                peers="$peers $host"
               done
+            }
+
+            caller=${NEOSET_HOOK:-preStop}
+            if [ "$caller" = preStop ]; then
+              # A subscription shows that this pod is stopping. The kubelet would wait for it if it kept the output open.
+              (exec >/dev/null 2>&1; seconds=30 redis "$pod" subscribe neoset-stopping) &
+              # Pods that are deleted together get time to see each other, and a replica may just be taking over.
+              sleep 2
+              [ "$(role "$pod")" = master ] || sleep 3
+              [ "$(role "$pod")" = master ] || exit 0
+              peers=$(redis "$pod" info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\).*/\1/p')
               [ -n "$peers" ] || exit 0
+              end_if_others_stop
             fi
 
             find_group
@@ -166,6 +172,7 @@ sentinel:
             [ "$primary" = "$pod" ] || follows "$pod" || { echo "$name is no working replica: nothing depends on it"; exit 0; }
             await others_are_settled
             [ "$primary" = "$pod" ] || exit 0
+            [ "$caller" != preStop ] || end_if_others_stop
 
             echo "$name is the primary: switching over"
             # Valkey 9 holds the writes by itself.
