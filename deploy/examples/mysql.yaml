@@ -74,9 +74,12 @@ data:
     own() { sql "$1" "SELECT $2 FROM replication_group_members WHERE member_id = @@server_uuid"; }
 
     # A switchover refuses new writes until the running statements have ended, so it must not begin behind a long one.
-    has_long_statement() {
-      sql "$1" "SELECT concat('Waiting for the statement of connection ', id) FROM processlist
-        WHERE command IN ('Query', 'Execute') AND time > 1 AND user != 'system user'" | grep .
+    long_statements() { sql "$1" "SELECT id FROM processlist WHERE command IN ('Query', 'Execute') AND time > 1 AND user != 'system user'"; }
+    await_statements() { # HOST SECONDS
+      while long_statements "$1" | sed 's/^/Waiting for the statement of connection /' | grep .; do
+        ((SECONDS < $2)) || return 1
+        sleep 1
+      done
     }
 
     # Prints the secondary with the least to apply. MySQL promotes only a member that has the group's lowest version.
@@ -92,6 +95,7 @@ data:
 
   before-update: |
     . /scripts/common
+    [ -n "$NEOSET_PEERS" ] || exit 0
     # Ask the other members, because this update may be the repair of a pod that does not answer.
     for peer in $NEOSET_PEERS; do
       state=$(own "$peer" member_state)
@@ -102,7 +106,7 @@ data:
     [ "${primary%%.*}" = "$NEOSET_POD" ] || exit 0
     [ "$NEOSET_MAY_POSTPONE" = false ] || exit 75
 
-    while has_long_statement "$primary"; do sleep 1; done
+    await_statements "$primary" 120
     next=$(successor "$peer")
     if [ -n "$next" ]; then
       promote "$peer" "$next"
@@ -123,7 +127,8 @@ data:
   pre-stop: |
     . /scripts/common
     [ "$(own localhost member_role)" = PRIMARY ] || exit 0
-    while has_long_statement localhost; do sleep 1; done
+    # The shutdown would end them anyway.
+    await_statements localhost 20 || for id in $(long_statements localhost); do sql localhost "KILL $id" || true; done
     next=$(successor localhost)
     if [ -z "$next" ] || ! promote localhost "$next"; then
       # The others then elect a primary at once. A shutdown would leave the group only seconds after it closed the connections.
@@ -138,7 +143,7 @@ data:
     . /scripts/common
     members=(mysql-{0,1,2}.mysql) me=$HOSTNAME.mysql data=/var/lib/mysql/data
     [[ " ${members[*]} " == *" $me "* ]] || { echo "Add $me to the members in the script start."; exit 1; }
-    ((${#MYSQL_PWD} >= 1 && ${#MYSQL_PWD} <= 32)) || { echo "Give the Secret a password of 1 to 32 characters."; exit 1; }
+    [[ $MYSQL_PWD =~ ^[[:print:]]{1,32}$ ]] || { echo "Give the Secret a password of 1 to 32 ASCII characters, without a newline."; exit 1; }
     password=$(sed -e 's/\\/&&/g' -e "s/'/&&/g" <<<"$MYSQL_PWD") # escaped for SQL
 
     # The image's entry point would log transactions of its own on each member, and the group refuses such members.

@@ -75,15 +75,34 @@ row_password() {
     keep_installation
 }
 
+long_statement() { sql "$1" "SELECT id FROM processlist WHERE info = 'DO sleep(3600)' AND time > 1"; } # POD
+start_long_statement() { # POD
+    sql "$1" 'DO sleep(3600)' &>/dev/null &
+    eventually not prints '' long_statement "$1"
+}
+
+# Without preStop the primary would change too, but by an election. A statement that never ends must not prevent the switchover.
+switchovers() { k logs mysql-1 | awk '/Primary server switched to/ { count++ } END { print count + 0 }'; }
+row_eviction() {
+    local before
+    use_installation
+    lead_from mysql-0
+    before=$(switchovers)
+    start_long_statement mysql-0
+    lose_nothing_during evict mysql-0
+    expect 1 result .leaderChanges
+    expect $((before + 1)) switchovers
+    keep_installation
+}
+
 switch_over_behind_long_statement() {
-    local find="SELECT id FROM processlist WHERE info = 'DO sleep(3600)' AND time > 1" hook
-    sql mysql-2 'DO sleep(3600)' &>/dev/null &
-    eventually not prints '' sql mysql-2 "$find"
+    local hook
+    start_long_statement mysql-2
     call_off_after_hook &
     hook=$!
     eventually a_hook_says 'Waiting for the statement'
     expect mysql-2 leaders
-    sql mysql-2 "KILL $(sql mysql-2 "$find")"
+    sql mysql-2 "KILL $(long_statement mysql-2)"
     wait "$hook"
 }
 row_long_statement() {
