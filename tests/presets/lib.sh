@@ -119,7 +119,8 @@ deploy() { # [JQ_FILTER for the NeoSet]
         render | k apply -f -
     else
         preset >"$state/preset.yaml"
-        render | gojq --yaml-output . | neosetctl convert --patch-file "$state/preset.yaml" |
+        # gojq's YAML output would drop a script's leading newline, which starts a rollout.
+        render | gojq -r '"---", tojson' | neosetctl convert --patch-file "$state/preset.yaml" |
             gojq --yaml-input "values | if .kind == \"NeoSet\" then ${1:-.} end" | k apply -f -
     fi
 } >/dev/null

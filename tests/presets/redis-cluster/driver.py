@@ -24,7 +24,9 @@ class Driver:
         except OSError as error:
             if not str(error).startswith("-MOVED"):
                 raise
-            server = Redis(str(error).split()[2].rpartition(":")[0])
+            # The chart announces the pods' DNS names, which only pods can resolve.
+            host = str(error).split()[2].rpartition(":")[0]
+            server = Redis(self.cluster.pods.get(host.partition(".")[0], host))
             answer = server.ask(line)
         self.servers[tag] = server
         return answer
