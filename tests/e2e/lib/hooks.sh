@@ -8,11 +8,11 @@ new_namespace() {
     ns=$1
     k create namespace "$ns"
 }
-create_neoset() { # NAME REPLICAS STRATEGY [SPEC]: the last two are the inside of a YAML flow mapping
+create_neoset() { # NAME REPLICAS STRATEGY [SPEC [CONTAINER]]: the last three are the inside of a YAML flow mapping
     k create -f - <<<"--- # $1
 {apiVersion: apps.neo.io/v1alpha1, kind: NeoSet, metadata: {name: $1}, spec: {replicas: $2, serviceName: $1,
  selector: {matchLabels: {app: $1}}, updateStrategy: {inPlaceUpdateStrategy: {prefetch: Never}, $3},
- template: {metadata: {labels: {app: $1, budget: $1}}, spec: {containers: [{name: db, image: 'db:v1'}]}}, ${4:-}}}"
+ template: {metadata: {labels: {app: $1, budget: $1}}, spec: {containers: [{name: db, image: 'db:v1', ${5:-}}]}}, ${4:-}}}"
     eventually prints "$2" get "neoset/$1" .status.availableReplicas
 }
 create_budget() { k create pdb "$1" --selector "budget=$1" --min-available "$2"; }
