@@ -106,12 +106,10 @@ spec:
             return 1
           }
           # A plain failover loses writes, because the old primary accepts them after a replica is promoted.
+          # Only the primary is paused: a paused replica that gets a new primary can stop applying writes.
           pause_and_fail_over() {
             deadline=''
-            until pause_and_compare; do within 3 || give_up "A replica lags behind."; done
-            # Once a replica has answered its INFO, Sentinel asks again only after 1 s. While the answer is late, it
-            # keeps asking, so it sees the promotion as soon as this short pause ends.
-            for host in $replicas; do redis "$host" client pause 400 >/dev/null || true; done
+            until pause_and_compare; do within 3 || give_up "The replica $host has not reached offset $offset."; done
             # Writes resume only if no failover can follow. A Sentinel that did not answer may still run it.
             answer=$(sentinel "$guide" sentinel failover "$group" 2>&1) || true
             case $answer in NOGOODSLAVE* | ERR*) give_up "Sentinel refused the failover: $answer. Check replica-priority." ;; esac

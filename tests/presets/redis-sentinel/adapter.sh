@@ -24,12 +24,14 @@ chart_manifest() {
 sentinel() { k exec "$1" -c sentinel -- env ${password:+REDISCLI_AUTH=test-sentinel} timeout 10 redis-cli -e -p 26379 "${@:2}"; }
 
 is_healthy() {
-    local leader address pod
+    local leader address pod offset
     leader=$(leaders)
+    offset=$(redis "$leader" role | sed -n 2p)
     [ "$(redis "$leader" info replication | grep -c state=online)" = 2 ] || return 1
     address=$(get "service/redis-ha-announce-${leader##*-}" .spec.clusterIP)
     for pod in $(members); do
         [[ $(sentinel "$pod" info sentinel) == *"status=ok,address=$address:6379,slaves=2,sentinels=3"* ]] || return 1
+        [ "$pod" = "$leader" ] || [ "$(redis "$pod" role | sed -n 5p)" -ge "$offset" ] || return 1
     done
 }
 
