@@ -11,7 +11,7 @@ from_now
 edit db hooks={} "$(hook beforeUpdate "done")" 'hooks.beforeUpdate.template.metadata={"labels":{"app":"db"}}' grace=0 replicas=2
 Then status names it, and the pod returns to service
 wait_until reports db Stalled InvalidSpec
-check message_says db 'spec.hooks.beforeUpdate.template match spec.selector'
+check message_says db 'spec.hooks.beforeUpdate match spec.selector'
 [[ $SERVER_HAS != *clock* ]] || check why_says db 'kubectl edit neo/db'
 wait_until pod_ready db-2
 And nothing is updated or scaled away
