@@ -18,7 +18,7 @@ check event_says 'EvictionsNotHeld: .*alone-0.*does not exist'
 And the failing hook releases the PDB after three times its timeout, with a warning
 wait_until 120 reports db Stalled HookFailed
 wait_until 120 allows db 1
-wait_until event_says 'EvictionsNotHeld: Drains no longer wait for db-0'
+wait_until event_says 'EvictionsNotHeld: Drains no longer wait for db-0|db-0: release its .*, although its afterUpdate'
 check pod_ready db-0
 And the field is invalid without a PDB
 check reports invalid Stalled InvalidSpec

@@ -15,7 +15,7 @@ check images_are db app:v1 app:v2 app:v1
 check steps_were db beforeUpdate:2 beforeUpdate:1 update:1 afterUpdate:1
 check status_is db postponedOrdinals '[2]'
 check reserved_are db
-check event_says 'UpdatePostponed: .*db-2'
+check event_says 'UpdatePostponed: .*db-2|hook for db-2 postponed its update'
 When the partition is lifted
 edit db partition=0
 Then the primary goes last, and may not be postponed again

@@ -66,7 +66,8 @@ static cJSON *make_pod(const struct cached_set *set, enum hook_kind kind, const 
 {
     CLEANUP_FREE char *name = xasprintf("%s" NEOSET_HOOK_INFIX "manual", set->name);
     const struct hook_run run = {.ordinal = target->ordinal, .kind = kind, .attempt = 1, .pod = name};
-    cJSON *pod = hook_pod(set, &run, &(struct hook_target){.pod = target, .size = size});
+    const struct hook_target sized = {.pod = target, .size = size};
+    cJSON *pod = hook_pod(set, &run, &sized);
     /* For the case that the command is killed. */
     if (!json_path(pod, "spec", "activeDeadlineSeconds", NULL))
         json_add_int64(json_get(pod, "spec"), "activeDeadlineSeconds",

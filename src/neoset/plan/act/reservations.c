@@ -64,11 +64,13 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
                        : budget_lists(budget, pod, NULL) ? "renew its"
                        : is_hold                         ? "until it has caught up, count it as a"
                                                          : "reserve a";
-    request->reason = xasprintf("%s: %s disruption in the PodDisruptionBudget %s", pod, verb, budget->name);
+    bool gives_up =
+        kind == STEP_UNRESERVE && plan_owes_after_update(plan, slot) && !plan_awaits_catch_up(plan, slot);
+    request->reason = xasprintf("%s: %s disruption in the PodDisruptionBudget %s%s", pod, verb, budget->name,
+                                gives_up ? ", although its afterUpdate hook has not succeeded" : "");
     request->restores_service = kind == STEP_UNRESERVE;
     int step = plan_emit(plan, request);
-    if (step >= 0 && kind == STEP_UNRESERVE && plan_owes_after_update(plan, slot) &&
-        !plan_awaits_catch_up(plan, slot))
+    if (step >= 0 && gives_up)
         plan_event(plan, step, true, "EvictionsNotHeld", slot,
                    "Drains no longer wait for %s, although its afterUpdate hook has not succeeded. Check the "
                    "database before another pod is evicted: neosetctl why %s -n %s",
