@@ -78,7 +78,8 @@ static char *resource_value(const struct source *source, const cJSON *reference)
         resource_read(request ? request : json_path(container, "resources", "limits", dot + 1, NULL));
     int64_t divisor = resource_read(json_get(reference, "divisor"));
     divisor = divisor > 0 ? divisor : 1000;
-    return milli > 0 ? xasprintf("%lld", (long long)((milli - 1) / divisor + 1)) : NULL;
+    int64_t rounded_up = (milli - 1) / divisor + 1;
+    return milli > 0 ? xasprintf("%lld", (long long)rounded_up) : NULL;
 }
 
 /* The kubelet expands $(NAME) in a value, but not in what the downward API gives. */
