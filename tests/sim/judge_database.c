@@ -185,7 +185,10 @@ static void begin_hook(struct judge *judge, const struct seen_set *set, struct s
     if (hook->name[0] && !is_late && !hook->was_removed && attempt == hook->attempt) {
         if (strcmp(change->name, hook->name) == 0 && hook->epoch == set->epoch)
             judge_break(judge, 3, "the hook pod %s (%s of %s) is created twice", change->name, what, whose);
-        if (!may_be_void(judge, set, hook))
+        /* A postponed pod gets its hook again, but no second postponement. */
+        bool has_its_turn =
+            hook->has_postponed && str_equal(variable_of(change->after, "NEOSET_MAY_POSTPONE"), "false");
+        if (!has_its_turn && !may_be_void(judge, set, hook))
             judge_break(judge, 3, "%s of %s runs again as %s, and nothing has changed since %s", what, whose,
                         change->name, hook->name);
     }
@@ -222,6 +225,9 @@ bool judge_take_hook_pod(struct judge *judge, const struct kubesim_change *chang
         begin_hook(judge, set, hook, change, key);
     if (has_succeeded(change->after) && !has_succeeded(change->before))
         hook->succeeded_us = judge_now_us(judge);
+    const cJSON *ended =
+        json_path(first_of(change->after, "status", "containerStatuses"), "state", "terminated", NULL);
+    hook->has_postponed |= str_equal(hook->name, change->name) && json_int64_or(ended, "exitCode", 0) == 75;
     bool goes = !change->after || json_path(change->after, "metadata", "deletionTimestamp", NULL);
     if (goes && str_equal(hook->name, change->name) && !hook->ended_us) {
         hook->ended_us = judge_now_us(judge);

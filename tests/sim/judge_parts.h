@@ -55,6 +55,7 @@ struct seen_status {
 
 /* The newest hook pod of one kind for one ordinal. */
 struct seen_hook {
+    bool has_postponed;
     char name[NAME_MAX_HERE], key[64];
     long attempt;
     int epoch;

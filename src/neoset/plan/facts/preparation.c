@@ -56,9 +56,7 @@ bool plan_is_calling_off(const struct plan *plan)
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         /* While the PodDisruptionBudget cannot be read, the next pod reports that. */
-        bool awaits_release =
-            slot->is_reserved &&
-            budget_lists(observed_budget(plan->snapshot->observed, plan->set->budget), slot->pod->name, NULL);
+        bool awaits_release = slot->is_reserved && !(plan_budget(plan) && plan_budget(plan)->error);
         if ((slot->has_update_hook || awaits_release) && slot->settled && !slot->updated &&
             ordinals_has(&plan->next.selected, slot->ordinal) && plan_is_called_off(plan, slot))
             return true;
