@@ -47,8 +47,8 @@ struct seen_status {
     char stable[NAME_MAX_HERE], target[NAME_MAX_HERE];
     bool proven;
     int stage;
-    uint32_t done, left, postponed; /* bits by ordinal */
-    uint32_t owed;                  /* the ordinals that were owed afterUpdate when this target began */
+    uint32_t done, left, postponed, scaled_away; /* bits by ordinal */
+    uint32_t owed; /* the ordinals that were owed afterUpdate when this target began */
     bool by_us;
     int epoch; /* rises with each change of target */
 };

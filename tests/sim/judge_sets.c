@@ -104,6 +104,7 @@ static void read_status(const cJSON *status, struct seen_status *ret)
     ret->done = bits_of(json_get(status, "doneOrdinals"));
     ret->left = bits_of(json_get(status, "leftStableOrdinals"));
     ret->postponed = bits_of(json_get(status, "postponedOrdinals"));
+    ret->scaled_away = bits_of(json_get(status, "scaledAwayOrdinals"));
     ret->owed = owed_of(status);
 }
 
