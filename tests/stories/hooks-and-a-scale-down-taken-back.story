@@ -22,3 +22,18 @@ edit db "$(hook beforeScaleDown "done")"
 Then the pod stays
 stays 5 steps_were db
 check uids_are db "$before"
+
+When a scale-down by two is taken back after the hook has failed for the second pod
+scale db 2
+wait_until pods_are db '0 1'
+edit db "$(hook beforeScaleDown crash)" replicas=1
+wait_until message_says db 'for db-1 failed \(attempt 1\)'
+scale db 3
+wait_until message_says db 'db-1 is wanted again'
+And the hook is corrected, together with a new image
+from_now
+edit db "$(hook beforeScaleDown "done")" image=app:v2
+Then the retry waits neither for its own pod, nor for the missing one above it, nor for the canary
+wait_until 180 completed db
+check steps_match db '^beforeScaleDown:1 delete:1 '
+check images_are db app:v2 app:v2 app:v2

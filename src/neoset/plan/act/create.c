@@ -60,8 +60,7 @@ static bool revisions_are_settled(const struct plan *plan)
 
 /* --- creating ------------------------------------------------------------------------------------------- */
 
-/* The ordinal had a pod before: the status lists it, or a higher ordinal has an older pod. */
-static bool had_pod_before(const struct plan *plan, const struct slot *slot)
+bool plan_had_pod_before(const struct plan *plan, const struct slot *slot)
 {
     if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
         ordinals_has(&plan->stored.done, slot->ordinal) || plan_replacement_hook(plan, slot))
@@ -82,7 +81,7 @@ const char *plan_operation_of(const struct plan *plan, const struct slot *slot)
 {
     if (plan->active && rollout_status_is_updating(&plan->stored, slot->ordinal))
         return "rollout";
-    return plan->stored.current_was_available && had_pod_before(plan, slot) ? "repair" : "scale";
+    return plan->stored.current_was_available && plan_had_pod_before(plan, slot) ? "repair" : "scale";
 }
 
 static char *fingerprint_of(const char *revision)
@@ -187,13 +186,14 @@ static void create_pod(struct plan *plan, const struct slot *slot)
  * failing pod, whose fix waits for this one, nor for a missing pod that is itself waiting. */
 static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const bool *waiting)
 {
-    bool lost = had_pod_before(plan, slot);
+    bool lost = plan_had_pod_before(plan, slot);
     bool selected = is_selected(plan, slot);
     for (const struct slot *below = plan->slots; below < slot; below++) {
         if (!below->is_desired || below->available || (lost && !selected && below->serving))
             continue;
         /* Its hook may need this pod. */
-        if (lost && (is_selected(plan, below) || (below->serving && plan_replacement_hook(plan, below))))
+        bool awaits_hook = plan_replacement_hook(plan, below) || plan_removal_began(plan, below);
+        if (lost && (is_selected(plan, below) || (below->serving && awaits_hook)))
             continue;
         if (selected && (below->failing || below->node_lost || waiting[below - plan->slots]))
             continue;

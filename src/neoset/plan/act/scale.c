@@ -13,6 +13,14 @@ static void delete_pod(struct plan *plan, const struct slot *slot)
     plan_report(plan, MESSAGE_CREATING, "scaling down: deleting %s.", pod->name);
 }
 
+/* The scale-down was taken back after the victim's hook began. The victim is not available until it has been
+ * replaced, and new members above it are not created before that. */
+static bool waits_for_removal(const struct plan *plan, const struct slot *slot, const struct slot *victim)
+{
+    bool is_new = slot > victim && !slot->pod && !plan_had_pod_before(plan, slot);
+    return victim->is_desired && (slot == victim || is_new);
+}
+
 /* Under OrderedReady, no pod may be terminating, and every pod that stays must be available. */
 static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
 {
@@ -24,6 +32,8 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
                         victim_name, slot->pod->name);
             return false;
         }
+        if (waits_for_removal(plan, slot, victim))
+            continue;
         /* Only desired pods count: two failing pods that are scaled away would wait for each other. */
         if (slot->is_desired && !slot->available) {
             CLEANUP_FREE char *name = slot_name(plan, slot);

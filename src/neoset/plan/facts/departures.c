@@ -67,7 +67,7 @@ bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot
 {
     const struct neoset_spec *spec = plan->spec;
     if (spec->management != NEOSET_ORDERED_READY || !(plan->canary_due || plan_template_is_new(plan)) ||
-        spec->replicas == 0 || plan_is_held_back(plan, plan->order[0]))
+        spec->replicas == 0 || slot->is_desired || plan_is_held_back(plan, plan->order[0]))
         return false;
     return slot->ordinal < spec->start ||
            joined_us(plan, plan_find_slot(plan, spec->start)) > joined_us(plan, slot);
