@@ -16,6 +16,9 @@ check steps_were db beforeUpdate:2 beforeUpdate:1 update:1 afterUpdate:1
 check status_is db postponedOrdinals '[2]'
 check reserved_are db
 check event_says 'UpdatePostponed: .*db-2|hook for db-2 postponed its update'
+And the replica has not waited for that reservation to age
+[[ $SERVER_HAS = *clock* ]] || check is true "$(pod_events | gojq -s 'map(select(.type == "ADDED").object.metadata |
+    select(.name | contains("-hook-")).creationTimestamp | fromdate) | .[1] - .[0] < 5')"
 When the partition is lifted
 edit db partition=0
 Then the primary goes last, and may not be postponed again

@@ -99,6 +99,14 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
     return plan_awaits_catch_up(plan, slot);
 }
 
+/* A postponed pod that is early is selected only because its hook has just run, under our reservation. */
+static bool is_ours(const struct plan *plan, const struct slot *slot)
+{
+    if (plan_replacement_hook(plan, slot))
+        return plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE);
+    return slot->updated || (slot->is_postponed && plan_primary_is_early(plan, slot));
+}
+
 static void keep_or_release(struct plan *plan, const struct slot *slot)
 {
     int64_t at_us = 0;
@@ -108,12 +116,10 @@ static void keep_or_release(struct plan *plan, const struct slot *slot)
     if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us))
         return;
     bool is_ahead = at_us > plan->snapshot->wall_us + RESERVATION_RENEW_US;
-    bool is_ours = plan_replacement_hook(plan, slot) ? plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)
-                                                     : slot->updated;
     if (is_needed(plan, slot)) {
         if (is_ahead || plan_has_passed(plan, at_us + RESERVATION_RENEW_US))
             plan_write_entry(plan, slot, STEP_RESERVE);
-    } else if (is_ours || is_ahead || plan_has_passed(plan, at_us + EVICTION_US)) {
+    } else if (is_ours(plan, slot) || is_ahead || plan_has_passed(plan, at_us + EVICTION_US)) {
         plan_write_entry(plan, slot, STEP_UNRESERVE);
     }
 }
