@@ -6,6 +6,8 @@
 
 /* What beforeUpdate has found or done is trusted this long. */
 #define RESULT_VALID_US (300 * US_PER_S)
+/* About the time that a hook's pod needs to start, and its kubelet to report the result. */
+#define POD_START_US (2 * US_PER_S)
 
 static bool awaits_update(const struct slot *slot)
 {
@@ -64,6 +66,17 @@ static bool is_next_update_held(const struct plan *plan)
     return plan->spec->pause || (plan_budget(plan) && budget_is_exceeded(plan_budget(plan)));
 }
 
+/* The hook's pod starts during the end of the canary's wait. Any earlier, the hook would check a pod that has
+ * had less time to go wrong. minReadySeconds is never shortened, and the pod is available no sooner. */
+static bool is_ready_for_hook(struct plan *plan, const struct slot *slot)
+{
+    if (slot->settled || !slot->serving || !slot->updated || !plan->canary_due)
+        return slot->settled;
+    int64_t at_us = slot->available_boot_us - POD_START_US;
+    plan_requeue_at(plan, at_us);
+    return plan->snapshot->boot_us >= at_us;
+}
+
 static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -82,7 +95,8 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
         else
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
-    } else if (slot->settled && !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
+    } else if (is_ready_for_hook(plan, slot) &&
+               !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
                (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
                 plan_is_called_off(plan, slot) ||
                 (is_next_update_held(plan) && plan_is_between_updates(plan, slot)))) {
