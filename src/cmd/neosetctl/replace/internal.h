@@ -19,6 +19,8 @@ struct replace {
     char *old_uids;
     bool is_resumed; /* old_uids is from the journal */
     char *last_wait; /* printed only when it changes */
+    struct buf said; /* everything so far, to compare two previews */
+    bool is_quiet;   /* nothing is printed */
     bool has_written;
     bool others_have_data; /* the option */
 

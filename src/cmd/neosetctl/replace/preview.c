@@ -17,6 +17,9 @@ void replace_say(struct replace *replace, const char *format, ...)
     va_start(arguments, format);
     CLEANUP_FREE char *line = xvasprintf(format, arguments);
     va_end(arguments);
+    (void)buf_addf(&replace->said, "%s\n", line);
+    if (replace->is_quiet)
+        return;
     escape_plain(&replace->out->text, line);
     buf_add_char(&replace->out->text, '\n');
     (void)out_flush(replace->out, NULL);

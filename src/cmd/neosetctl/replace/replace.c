@@ -15,6 +15,7 @@
 
 #define OPERATION "replace"
 #define CHECKS_LAST_US (5 * US_PER_S)
+#define SAID_MAX (1 << 20)
 #define POLL_US (1 * US_PER_S)
 
 static int parse_pod(struct replace *replace, const char *argument, struct error **err)
@@ -232,6 +233,34 @@ static int carry_out(struct replace *replace, struct ctl_limit limit, struct err
     return r;
 }
 
+static int preview(struct replace *replace, struct ctl_limit limit, struct error **err)
+{
+    struct kube_ref set = {KUBE_NEOSET, replace->server->namespace, replace->set_name};
+    buf_clear(&replace->said);
+    ctl_session_open_dry(&replace->session, replace->server, &set, limit);
+    int r = replace_preview(replace, err);
+    ctl_session_close(&replace->session, OPERATION, NULL, NULL);
+    return r;
+}
+
+/* The prompt may have waited for hours, and the answer is to what it showed. */
+static int preview_again(struct replace *replace, struct ctl_limit limit, struct error **err)
+{
+    CLEANUP_FREE char *shown = buf_take(&replace->said);
+    int r = replace_read(replace, err);
+    if (r == 0)
+        r = check(replace, err);
+    replace->is_quiet = true;
+    if (r == 0)
+        r = preview(replace, limit, err);
+    replace->is_quiet = false;
+    if (r == 0 && !str_equal(shown, buf_text(&replace->said)))
+        return error_set(
+            err, ERROR_REFUSED,
+            "nothing was written: what was shown has changed since. Rerun this command to see it");
+    return r;
+}
+
 static int prepare(struct replace *replace, bool may_resume, struct ctl_limit limit, struct error **err)
 {
     int r = replace_read(replace, err);
@@ -248,20 +277,16 @@ static int prepare(struct replace *replace, bool may_resume, struct ctl_limit li
     if (r == 0 && !has_writes_left(replace))
         r = error_set(err, ERROR_REFUSED, "%s has no PVC to delete: neosetctl why %s -n %s", replace->pod,
                       replace->set_name, replace->server->namespace);
-    if (r < 0)
-        return r;
-    struct kube_ref set = {KUBE_NEOSET, replace->server->namespace, replace->set_name};
-    ctl_session_open_dry(&replace->session, replace->server, &set, limit);
-    r = replace_preview(replace, err);
-    ctl_session_close(&replace->session, OPERATION, NULL, NULL);
-    return r;
+    return r < 0 ? r : preview(replace, limit, err);
 }
 
 int ctl_replace(struct ctl_server *server, const struct options *options, int64_t limit_us, struct out *out,
                 struct error **err)
 {
-    struct replace replace = {
-        .server = server, .out = out, .others_have_data = option_flag(options, "others-have-data")};
+    struct replace replace = {.server = server,
+                              .out = out,
+                              .said = BUF_INIT(SAID_MAX),
+                              .others_have_data = option_flag(options, "others-have-data")};
     struct ctl_limit limit = {limit_us, "--timeout"};
     bool is_dry = option_flag(options, "dry-run");
     int r = parse_pod(&replace, option_argument(options, 0), err);
@@ -269,13 +294,17 @@ int ctl_replace(struct ctl_server *server, const struct options *options, int64_
         r = prepare(&replace, !option_flag(options, "again"), limit, err);
     if (r == 0 && is_dry)
         replace_say(&replace, "nothing was written (--dry-run)");
-    if (r == 0 && !is_dry && has_writes_left(&replace) && !option_flag(options, "yes"))
+    if (r == 0 && !is_dry && has_writes_left(&replace) && !option_flag(options, "yes")) {
         r = confirm(&replace, err);
+        if (r == 0)
+            r = preview_again(&replace, limit, err);
+    }
     if (r == 0 && !is_dry)
         r = carry_out(&replace, limit, err);
     replace_forget(&replace);
     free(replace.set_name);
     free(replace.old_uids);
     free(replace.last_wait);
+    buf_done(&replace.said);
     return r;
 }
