@@ -10,7 +10,7 @@ wait_until hooks_are db beforeUpdate:2:Failed
 When it then always exits with 75
 edit db 'hooks.beforeUpdate.command=["hook:postpone"]'
 Then only the first pod gets an afterUpdate, and the last pod is not postponed
-wait_until 120 message_says db 'beforeUpdate hook for db-0 failed.*code 75'
+wait_until 120 message_says db 'beforeUpdate hook for db-0 failed.*code 75 to postpone the pod, although NEOSET_MAY_POSTPONE was false'
 check steps_match db '^(beforeUpdate:2 ){2,}afterUpdate:2 beforeUpdate:1( beforeUpdate:0)+$'
 check status_is db postponedOrdinals '[1,2]'
 check always_ready db 3

@@ -256,9 +256,10 @@ static int conclude(const struct apply *apply, const struct planned *planned, un
     if (unchanged > 0)
         say(apply, "%zu of %zu objects would not change", unchanged, apply->count);
     if (occurring & 1U << FORECAST_REFUSED)
-        return error_set(err, ERROR_REFUSED,
-                         "the deployment would be refused; `kubectl apply --dry-run=server` shows the API "
-                         "server's full message");
+        return error_set(
+            err, ERROR_REFUSED,
+            "the deployment would be refused: correct what each `refused` row names. For a manifest that the "
+            "API server rejects, `kubectl apply --dry-run=server` shows the full message");
     for (int action = 0; action < FORECAST_ACTION_COUNT; action++)
         if (occurring & fail_on & 1U << action)
             say(apply, "--fail-on: the plan has %s", forecast_action_text((enum forecast_action)action));

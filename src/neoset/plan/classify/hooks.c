@@ -109,7 +109,8 @@ static void postpone(struct plan *plan, struct hook_run *run)
         hook_runs_remove(&plan->next.hooks, run->ordinal, HOOK_AFTER_UPDATE);
 }
 
-static char *describe_end(const struct cached_pod *pod, const struct cached_container *container)
+static char *describe_end(const struct plan *plan, const struct hook_run *run, const struct cached_pod *pod,
+                          const struct cached_container *container)
 {
     if (pod->deleting)
         return xstrdup("its pod was deleted");
@@ -118,6 +119,9 @@ static char *describe_end(const struct cached_pod *pod, const struct cached_cont
     if (!container || container->state != CONTAINER_TERMINATED)
         return xstrdup("an init container failed");
     bool is_plain = is_plain_exit(container);
+    if (is_plain && run->kind == HOOK_BEFORE_UPDATE && pod->exit_code == plan->spec->postpone_exit_code)
+        return xasprintf("it exited with code %d to postpone the pod, although NEOSET_MAY_POSTPONE was false",
+                         pod->exit_code);
     return xasprintf("it exited with code %d%s%s", pod->exit_code, is_plain ? "" : ", ",
                      is_plain ? "" : container->reason);
 }
@@ -172,7 +176,7 @@ static void check_running(struct plan *plan, struct hook_run *run)
         postpone(plan, run);
     } else if (hook_pod_has_stopped(pod)) {
         run->has_started |= has_started;
-        fail(plan, run, describe_end(pod, container));
+        fail(plan, run, describe_end(plan, run, pod, container));
     } else if (plan_has_passed(plan, pod->created_us + hook->timeout_seconds * US_PER_S)) {
         CLEANUP_FREE char *obstacle = hook_pod_obstacle(pod);
         run->has_started |= has_started;
