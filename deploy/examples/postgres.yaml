@@ -78,6 +78,27 @@ data:
         loop_wait: 2
         synchronous_mode: true
         postgresql: {use_pg_rewind: true}
+
+  step-down: |
+    [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
+    # A pod on a dead node looks Ready for a while, so ask the primary whether a standby would remain.
+    standbys() {
+      for i in $(seq "$NEOSET_REPLICAS"); do
+        curl -fs -m 2 "$NEOSET_NAME-$((i - 1)).postgres:8008/primary" || true
+      done | tr , '\n' | sed -n '/"state": "streaming"/p' | wc -l
+    }
+    while [ "$NEOSET_HOOK" = beforeUpdate ] && [ "$(standbys)" -lt $((NEOSET_REPLICAS > 2 ? 2 : 1)) ]; do
+      echo "waiting for the primary and its standbys" && sleep 1
+    done
+    [ "$NEOSET_ROLE" = primary ] || exit 0
+    # Patroni refuses until it has a synchronous standby, which may have just restarted.
+    until curl -fs -o /dev/null "$NEOSET_POD_IP:8008/replica" ||
+      curl -sS --fail-with-body -u "patroni:$PATRONI_RESTAPI_PASSWORD" "$NEOSET_POD_IP:8008/switchover" \
+        -d "{\"leader\":\"$NEOSET_POD\"}"; do sleep 2; done
+
+  after-update: |
+    until curl -fs -o /dev/null "$NEOSET_POD_IP:8008/primary" ||
+      curl -fsS -o /dev/null "$NEOSET_POD_IP:8008/replica?lag=1MB"; do sleep 1; done
 ---
 apiVersion: apps.neo.io/v1alpha1
 kind: NeoSet
@@ -93,11 +114,21 @@ spec:
       count: 1
       update: AfterSwitchover
     podDisruptionBudget: postgres
+  hooks:
+    beforeUpdate: &step-down
+      fromContainer: postgres
+      command: [sh, -e, /config/step-down]
+      timeoutSeconds: 120
+    beforeScaleDown: *step-down
+    afterUpdate:
+      fromContainer: postgres
+      command: [sh, -e, /config/after-update]
+      afterReplacement: true # a drain waits for it too
   template:
     metadata: {labels: {app: postgres, cluster-name: postgres}}
     spec:
       serviceAccountName: postgres
-      securityContext: &user
+      securityContext:
         runAsNonRoot: true
         runAsUser: 999
         runAsGroup: 999
@@ -117,7 +148,7 @@ spec:
             - {name: PATRONI_POSTGRESQL_CONNECT_ADDRESS, value: "$(POD_IP):5432"}
             - {name: PATRONI_RESTAPI_CONNECT_ADDRESS, value: "$(POD_IP):8008"}
             - {name: PATRONI_RESTAPI_USERNAME, value: patroni}
-            - &password {name: PATRONI_RESTAPI_PASSWORD, valueFrom: {secretKeyRef: {name: postgres, key: patroni}}}
+            - {name: PATRONI_RESTAPI_PASSWORD, valueFrom: {secretKeyRef: {name: postgres, key: patroni}}}
             - {name: PATRONI_SUPERUSER_USERNAME, value: postgres}
             - {name: PATRONI_SUPERUSER_PASSWORD, valueFrom: {secretKeyRef: {name: postgres, key: superuser}}}
             - {name: PATRONI_REPLICATION_USERNAME, value: replicator}
@@ -126,55 +157,9 @@ spec:
             - {name: PGHOST, value: /tmp}
           ports: [{name: postgres, containerPort: 5432}, {name: patroni, containerPort: 8008}]
           readinessProbe: {httpGet: {path: /readiness, port: patroni}, periodSeconds: 2, timeoutSeconds: 5}
-          securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: config, mountPath: /config}, {name: data, mountPath: /data}]
       volumes: [{name: config, configMap: {name: postgres-patroni}}]
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
-  hooks:
-    beforeUpdate: &switchover
-      timeoutSeconds: 120
-      template:
-        spec:
-          automountServiceAccountToken: false
-          securityContext: *user
-          containers:
-            - name: switchover
-              image: postgres-patroni:15
-              command: [sh, -ec]
-              args:
-                - |
-                  [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
-                  # A pod on a dead node looks Ready for a while, so ask the primary whether a standby would remain.
-                  standbys() {
-                    for i in $(seq "$NEOSET_REPLICAS"); do
-                      curl -fs -m 2 "$NEOSET_NAME-$((i - 1)).postgres:8008/primary" || true
-                    done | tr , '\n' | sed -n '/"state": "streaming"/p' | wc -l
-                  }
-                  while [ "$NEOSET_HOOK" = beforeUpdate ] && [ "$(standbys)" -lt $((NEOSET_REPLICAS > 2 ? 2 : 1)) ]; do
-                    echo "waiting for the primary and its standbys" && sleep 1
-                  done
-                  [ "$NEOSET_ROLE" = primary ] || exit 0
-                  # Patroni refuses until it has a synchronous standby, which may have just restarted.
-                  until curl -fs -o /dev/null "$NEOSET_POD_IP:8008/replica" ||
-                    curl -sS --fail-with-body -u "patroni:$PATRONI_RESTAPI_PASSWORD" "$NEOSET_POD_IP:8008/switchover" \
-                      -d "{\"leader\":\"$NEOSET_POD\"}"; do sleep 2; done
-              env: [*password]
-              securityContext: *restricted
-    beforeScaleDown: *switchover
-    afterUpdate:
-      afterReplacement: true # a drain waits for it too
-      template:
-        spec:
-          automountServiceAccountToken: false
-          securityContext: *user
-          containers:
-            - name: caught-up
-              image: postgres-patroni:15
-              command: [sh, -ec]
-              args:
-                - |
-                  until curl -fs -o /dev/null "$NEOSET_POD_IP:8008/primary" ||
-                    curl -fsS -o /dev/null "$NEOSET_POD_IP:8008/replica?lag=1MB"; do sleep 1; done
-              securityContext: *restricted

@@ -130,11 +130,16 @@ data:
     sync /data
     sleep 2 # a primary that has chosen this pod needs its refusal
 
-  # caught-up HOST: waits until it has every write that the primary has now.
-  caught-up: |
+  step-down: |
+    [ "$NEOSET_ROLE" = primary ] || exit 0
+    [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
+    exec sh -e /scripts/switchover "$NEOSET_POD_IP"
+
+  # Waits until the pod has every write that the primary has now.
+  after-update: |
     . /scripts/functions
     until offset=$(field redis-primary master_repl_offset) && [ -n "$offset" ]; do sleep 1; done
-    until [ "$(field "$1" master_link_status)" != down ] && [ "$(field "$1" master_repl_offset)" -ge "$offset" ]; do
+    until [ "$(field "$NEOSET_POD_IP" master_link_status)" != down ] && [ "$(field "$NEOSET_POD_IP" master_repl_offset)" -ge "$offset" ]; do
       sleep 0.2
     done
 ---
@@ -152,11 +157,25 @@ spec:
       count: 1
       update: AfterSwitchover
     podDisruptionBudget: redis
+  hooks:
+    beforeUpdate:
+      fromContainer: redis
+      command: [sh, -e, /scripts/step-down]
+      primaryOnly: true
+      timeoutSeconds: 120
+    beforeScaleDown:
+      fromContainer: redis
+      command: [sh, -e, /scripts/step-down]
+      timeoutSeconds: 120
+    afterUpdate:
+      fromContainer: redis
+      command: [sh, -e, /scripts/after-update]
+      afterReplacement: true # a drain waits for it too
   template:
     metadata: {labels: {app: redis}}
     spec:
       serviceAccountName: redis
-      securityContext: &user
+      securityContext:
         {runAsNonRoot: true, runAsUser: 999, runAsGroup: 999, fsGroup: 999, seccompProfile: {type: RuntimeDefault}}
       topologySpreadConstraints:
         - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: redis}}}
@@ -186,45 +205,9 @@ spec:
           securityContext: *restricted
           volumeMounts: [*scripts-mount, {name: data, mountPath: /data}]
       volumes:
-        - &scripts {name: scripts, configMap: {name: redis-scripts}}
+        - {name: scripts, configMap: {name: redis-scripts}}
         - name: account
           projected: {sources: [{serviceAccountToken: {path: token}}, {configMap: {name: kube-root-ca.crt}}]}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
-  hooks:
-    beforeUpdate:
-      primaryOnly: true
-      timeoutSeconds: 120
-      template: &switchover
-        spec:
-          automountServiceAccountToken: false
-          securityContext: *user
-          containers:
-            - name: switchover
-              image: redis:7.4
-              command: [sh, -ec]
-              args:
-                - |
-                  [ "$NEOSET_ROLE" = primary ] || exit 0
-                  [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
-                  exec sh -e /scripts/switchover "$NEOSET_POD_IP"
-              env: [*password]
-              securityContext: *restricted
-              volumeMounts: [*scripts-mount]
-          volumes: [*scripts]
-    beforeScaleDown: {timeoutSeconds: 120, template: *switchover}
-    afterUpdate:
-      afterReplacement: true # a drain waits for it too
-      template:
-        spec:
-          automountServiceAccountToken: false
-          securityContext: *user
-          containers:
-            - name: caught-up
-              image: redis:7.4
-              command: [sh, -ec, 'exec sh -e /scripts/caught-up "$NEOSET_POD_IP"']
-              env: [*password]
-              securityContext: *restricted
-              volumeMounts: [*scripts-mount]
-          volumes: [*scripts]
