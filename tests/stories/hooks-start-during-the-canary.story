@@ -24,6 +24,18 @@ check is_at_least 8 hook
 check is_at_least 10 next-pod
 check steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
 
+When a canary crashes between its hook and the end of its 10 s, and recovers
+from_now
+set_image db app:v3
+soon_seconds=0.05 poll_seconds=0.05 wait_until 120 steps_match db afterUpdate:2
+soon_seconds=0.05 poll_seconds=0.05 wait_until not hooks_are db afterUpdate:2:Running
+behave db-2 crash,never-ready
+wait_until pod_ready db-2 False
+behave db-2 ''
+Then the hook runs again before the next pod goes down
+wait_until 300 completed db
+[[ $SERVER_HAS = *clock* ]] || check steps_were db update:2 afterUpdate:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
+
 When the next release comes with a longer minReadySeconds
 edit db minReadySeconds=11
 wait_until settled db

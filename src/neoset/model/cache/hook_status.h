@@ -15,7 +15,7 @@ const char *hook_kind_text(enum hook_kind kind);
  *                |
  *   Due ----> Running --> Succeeded
  *              ^   |          |
- *     back-off |   v          | the pod is still the primary
+ *     back-off |   v          | the pod is still the primary, or a canary went down
  *              Failed <-------+
  *
  * An edit of the hook, a new template or a new pod leads back to Due. A run is removed once its pod's update

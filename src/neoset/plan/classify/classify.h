@@ -56,6 +56,8 @@ void plan_owe_hook(struct plan *plan, int ordinal, enum hook_kind kind);
 void plan_reset_hook(const struct plan *plan, struct hook_run *run);
 /* Starts the next attempt, unless one runs, has succeeded or has failed too recently. */
 void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
+/* The next attempt follows after a back-off. Takes failure. */
+void plan_fail_hook(const struct plan *plan, struct hook_run *run, char *failure);
 /* Notes the results of attempts. */
 void plan_follow_hooks(struct plan *plan);
 

@@ -74,8 +74,7 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
 
 /* --- results -------------------------------------------------------------------------------------------- */
 
-/* Takes failure. */
-static void fail(const struct plan *plan, struct hook_run *run, char *failure)
+void plan_fail_hook(const struct plan *plan, struct hook_run *run, char *failure)
 {
     enter(plan, run, HOOK_FAILED);
     const struct cached_pod *previous = plan_find_hook_pod(plan, run->failed_pod);
@@ -136,16 +135,17 @@ static void check_creation(struct plan *plan, struct hook_run *run, bool is_open
     bool is_retried = run->kind == HOOK_AFTER_UPDATE && plan->set->after_replacement;
     if (refusal && refusal->http != 409 &&
         (!is_retried || plan_has_passed(plan, run->since_us + seconds * US_PER_S)))
-        fail(plan, run,
-             xasprintf("the API server rejected its pod: %s",
-                       *refusal->message ? refusal->message : "no reason given"));
+        plan_fail_hook(plan, run,
+                       xasprintf("the API server rejected its pod: %s",
+                                 *refusal->message ? refusal->message : "no reason given"));
     const struct cached_pod *stopping = plan_stopping_hook_pod(plan);
     if (run->state == HOOK_RUNNING && (stopping || is_open) &&
         plan_has_passed(plan, run->since_us + seconds * US_PER_S))
-        fail(plan, run,
-             stopping ? xasprintf("it did not start within %lld s, because the hook pod %s has not stopped",
-                                  (long long)seconds, stopping->name)
-                      : xasprintf("its pod could not be created within %lld s", (long long)seconds));
+        plan_fail_hook(
+            plan, run,
+            stopping ? xasprintf("it did not start within %lld s, because the hook pod %s has not stopped",
+                                 (long long)seconds, stopping->name)
+                     : xasprintf("its pod could not be created within %lld s", (long long)seconds));
 }
 
 static void check_running(struct plan *plan, struct hook_run *run)
@@ -176,13 +176,13 @@ static void check_running(struct plan *plan, struct hook_run *run)
         postpone(plan, run);
     } else if (hook_pod_has_stopped(pod)) {
         run->has_started |= has_started;
-        fail(plan, run, describe_end(plan, run, pod, container));
+        plan_fail_hook(plan, run, describe_end(plan, run, pod, container));
     } else if (plan_has_passed(plan, pod->created_us + hook->timeout_seconds * US_PER_S)) {
         CLEANUP_FREE char *obstacle = hook_pod_obstacle(pod);
         run->has_started |= has_started;
-        fail(plan, run,
-             xasprintf("it did not finish within %lld s%s%s", (long long)hook->timeout_seconds,
-                       obstacle ? ", because its pod " : "", obstacle ? obstacle : ""));
+        plan_fail_hook(plan, run,
+                       xasprintf("it did not finish within %lld s%s%s", (long long)hook->timeout_seconds,
+                                 obstacle ? ", because its pod " : "", obstacle ? obstacle : ""));
     } else if (!has_started && !str_equal(run->digest, hook->digest)) {
         plan_reset_hook(plan, run);
     }
@@ -193,9 +193,9 @@ static void check_switchover(struct plan *plan, struct hook_run *run)
     const struct slot *slot = plan_find_slot(plan, run->ordinal);
     if (run->kind != HOOK_AFTER_UPDATE && slot && plan_must_switch_over(plan, slot) &&
         plan_hook_state_lasted(plan, run, SWITCHOVER_US))
-        fail(plan, run,
-             xasprintf("it succeeded, but the pod was still the primary (%s) %lld s later",
-                       plan->set->primary_text, (long long)(SWITCHOVER_US / US_PER_S)));
+        plan_fail_hook(plan, run,
+                       xasprintf("it succeeded, but the pod was still the primary (%s) %lld s later",
+                                 plan->set->primary_text, (long long)(SWITCHOVER_US / US_PER_S)));
 }
 
 void plan_follow_hooks(struct plan *plan)

@@ -66,15 +66,41 @@ static bool is_next_update_held(const struct plan *plan)
     return plan->spec->pause || (plan_budget(plan) && budget_is_exceeded(plan_budget(plan)));
 }
 
-/* The hook's pod starts during the end of the canary's wait. Any earlier, the hook would check a pod that has
- * had less time to go wrong. minReadySeconds is never shortened, and the pod is available no sooner. */
-static bool is_ready_for_hook(struct plan *plan, const struct slot *slot)
+static bool is_waiting_canary(const struct plan *plan, const struct slot *slot)
 {
-    if (slot->settled || !slot->serving || !slot->updated || !plan->canary_due)
+    return plan->canary_due && slot->updated && slot_is_live(slot) && !slot->settled;
+}
+
+/* The pod of the first attempt starts during the end of the canary's wait. Any earlier, the hook would check
+ * a pod that has had less time to go wrong. minReadySeconds is never shortened. */
+static bool is_ready_for_hook(struct plan *plan, const struct slot *slot, const struct hook_run *run)
+{
+    if (!is_waiting_canary(plan, slot) || !slot->serving || run->state != HOOK_DUE)
         return slot->settled;
     int64_t at_us = slot->available_boot_us - POD_START_US;
     plan_requeue_at(plan, at_us);
     return plan->snapshot->boot_us >= at_us;
+}
+
+/* The start times show a restart that happened while no controller was watching. */
+static bool went_down(const struct plan *plan, const struct slot *slot, const struct hook_run *run)
+{
+    const struct cached_pod *hook = plan_find_hook_pod(plan, run->pod);
+    for (size_t i = 0; i < slot->pod->container_count; i++)
+        if (slot->pod->containers[i].started_us > (hook ? hook->created_us : run->since_us))
+            return true;
+    return !slot->ready;
+}
+
+/* An attempt that may have begun early counts only if the canary lasts to the end of its wait. A retry always
+ * counts, so a hook that restarts the pod itself cannot loop. */
+static void follow_success(struct plan *plan, const struct slot *slot)
+{
+    struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    if (!is_waiting_canary(plan, slot) || run->attempt > 1)
+        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+    else if (went_down(plan, slot, run))
+        plan_fail_hook(plan, run, xstrdup("it succeeded, but the canary did not stay ready"));
 }
 
 static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
@@ -85,7 +111,7 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
     } else if (run && run->is_replacement) {
         follow_replacement(plan, slot, run);
     } else if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)) {
-        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
+        follow_success(plan, slot);
     } else if (!run) {
         if (returns_updated(plan, slot))
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -95,7 +121,7 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
         else
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
-    } else if (is_ready_for_hook(plan, slot) &&
+    } else if (is_ready_for_hook(plan, slot, run) &&
                !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
                (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
                 plan_is_called_off(plan, slot) ||
