@@ -192,8 +192,8 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
         if (!below->is_desired || below->available || (lost && !selected && below->serving))
             continue;
         /* Its hook may need this pod. */
-        bool awaits_hook = plan_replacement_hook(plan, below) || plan_removal_began(plan, below);
-        if (lost && (is_selected(plan, below) || (below->serving && awaits_hook)))
+        if (lost && (is_selected(plan, below) || plan_removal_began(plan, below) ||
+                     (below->serving && plan_replacement_hook(plan, below))))
             continue;
         if (selected && (below->failing || below->node_lost || waiting[below - plan->slots]))
             continue;

@@ -34,8 +34,10 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
         }
         if (waits_for_removal(plan, slot, victim))
             continue;
-        /* Only desired pods count: two failing pods that are scaled away would wait for each other. */
-        if (slot->is_desired && !slot->available) {
+        /* Two failing pods that are scaled away would wait for each other. But a victim that is wanted again
+         * may have only such pods beside it. */
+        bool counts = slot->is_desired || victim->is_desired;
+        if (counts && !slot->available) {
             CLEANUP_FREE char *name = slot_name(plan, slot);
             plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once %s is available.",
                         victim_name, name);
