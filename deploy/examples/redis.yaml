@@ -136,7 +136,7 @@ data:
     exec sh -e /scripts/switchover "$NEOSET_POD_IP"
 
   # Waits until the pod has every write that the primary has now.
-  after-update: |
+  caught-up: |
     . /scripts/functions
     until offset=$(field redis-primary master_repl_offset) && [ -n "$offset" ]; do sleep 1; done
     until [ "$(field "$NEOSET_POD_IP" master_link_status)" != down ] && [ "$(field "$NEOSET_POD_IP" master_repl_offset)" -ge "$offset" ]; do
@@ -169,7 +169,7 @@ spec:
       timeoutSeconds: 120
     afterUpdate:
       fromContainer: redis
-      command: [sh, -e, /scripts/after-update]
+      command: [sh, -e, /scripts/caught-up]
       afterReplacement: true # a drain waits for it too
   template:
     metadata: {labels: {app: redis}}

@@ -296,7 +296,7 @@ int ctl_replace(struct ctl_server *server, const struct options *options, int64_
         replace_say(&replace, "nothing was written (--dry-run)");
     if (r == 0 && !is_dry && has_writes_left(&replace) && !option_flag(options, "yes")) {
         r = confirm(&replace, err);
-        if (r == 0)
+        if (r == 0 && !has_terminating_claim(&replace)) /* otherwise it is too late to keep the data */
             r = preview_again(&replace, limit, err);
     }
     if (r == 0 && !is_dry)

@@ -99,12 +99,14 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
     return plan_awaits_catch_up(plan, slot);
 }
 
-/* A postponed pod that is early is selected only because its hook has just run, under our reservation. */
+/* A postponed pod that is early, and owes nothing, is selected only because beforeUpdate has just run under
+ * our reservation. */
 static bool is_ours(const struct plan *plan, const struct slot *slot)
 {
     if (plan_replacement_hook(plan, slot))
         return plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE);
-    return slot->updated || (slot->is_postponed && plan_primary_is_early(plan, slot));
+    return slot->updated ||
+           (slot->is_postponed && plan_primary_is_early(plan, slot) && !plan_owes_after_update(plan, slot));
 }
 
 static void keep_or_release(struct plan *plan, const struct slot *slot)
