@@ -2,6 +2,7 @@
 #include "journal/write/notes.h"
 
 #include "base/time_text.h"
+#include "journal/history.h"
 #include "journal/row.h"
 #include "journal/write/internal.h"
 
@@ -54,8 +55,8 @@ void journal_recent_notes_each(struct journal *journal,
                                void (*each)(void *context, const struct journal_entry *note), void *context)
 {
     each_earlier(journal,
-                 EARLIER_ENTRIES " AND kind = 'note' AND object NOTNULL AND name NOTNULL AND detail NOTNULL"
-                                 " ORDER BY seq",
+                 EARLIER_ENTRIES " AND kind = 'note' AND (action = '" HISTORY_NOTE_STANDBY "'"
+                                 " OR object NOTNULL AND name NOTNULL AND detail NOTNULL) ORDER BY seq",
                  JOURNAL_RECENT_ENTRIES, each, context);
 }
 

@@ -11,8 +11,9 @@ enum { JOURNAL_NOTE_DELAY_S = 5, JOURNAL_RECENT_ENTRIES = 100000 };
 int64_t journal_note(struct journal *journal, struct journal_entry entry, const cJSON *detail);
 /* journal_commit(), unless everything that is pending came from journal_note(). */
 void journal_commit_unless_notes(struct journal *journal);
-/* Visits the notes about objects among the last JOURNAL_RECENT_ENTRIES entries of earlier runs, oldest first.
- * It blocks, so call it at startup. A read error ends the visit early. */
+/* Visits the notes about objects, and those of becoming a standby, among the last JOURNAL_RECENT_ENTRIES
+ * entries of earlier runs, oldest first. It blocks, so call it at startup. A read error ends the visit early.
+ */
 void journal_recent_notes_each(struct journal *journal,
                                void (*each)(void *context, const struct journal_entry *note), void *context);
 /* The wall time of the previous run's last entry, or 0. It blocks too. */

@@ -436,8 +436,23 @@ static void restore_failover(struct controller *controller, const struct journal
         list->open->primaries = xstrdup_or_null(json_str(detail, HISTORY_TO));
 }
 
+/* A standby writes no ends, so what its journal has open may have ended since, and begun again. */
+static void forget_exact_ends(const struct controller *controller)
+{
+    for (struct tracked_set *tracked = controller->tracked; tracked; tracked = tracked->hh.next) {
+        struct outages *lists[] = {&tracked->outages, &tracked->failovers.outages,
+                                   &tracked->failovers.overlaps};
+        for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
+            for (struct outage *outage = lists[i]->open; outage; outage = outage->hh.next)
+                if (outage->bound == OUTAGE_EXACT)
+                    outage->bound = OUTAGE_AT_MOST;
+    }
+}
+
 static void restore(void *context, const struct journal_entry *note)
 {
+    if (str_equal(note->action, HISTORY_NOTE_STANDBY))
+        forget_exact_ends(context);
     if (!note->namespace)
         return;
     if (str_equal(note->action, HISTORY_NOTE_STALLED))

@@ -341,6 +341,30 @@ static void a_standby_writes_what_it_saw_once_it_leads(void **state)
     kill_program(&standby);
 }
 
+static void a_former_standby_does_not_take_two_outages_for_one(void **state)
+{
+    ((struct scene *)*state)->with_lease = true;
+    struct scene *scene = running_with_gate(state);
+    CLEANUP_FREE char *path = xasprintf("%s.standby", scene->files.path);
+    struct program other;
+    start_program(scene, &other, path, "pod-1");
+    gate_for(scene, "False", 10);
+    kill_program(&scene->program);
+    pass(scene, 60 * US_PER_S);
+    start(scene);
+    pass(scene, 20 * US_PER_S);
+    gate_for(scene, "True", 300);
+    delete_object(scene, POD);
+    pass(scene, 2 * US_PER_S);
+    stop_program(scene, &scene->program);
+    kill_program(&other);
+    start(scene);
+    pass(scene, 60 * US_PER_S);
+    gate_for(scene, "True", 30);
+    assert_string_equal(notes_in(path, "up", "detail ->> 'bound'"), "-");
+    assert_string_equal(notes(scene, "up", "detail ->> 'bound'"), "at_most");
+}
+
 static void a_new_leader_blames_no_later_rollout(void **state)
 {
     ((struct scene *)*state)->with_lease = true;
@@ -417,6 +441,7 @@ int main(void)
         scene_test(an_unobserved_end_is_an_upper_bound),
         scene_test(a_wholly_unobserved_outage_leaves_a_trace),
         scene_test(a_standby_writes_what_it_saw_once_it_leads),
+        scene_test(a_former_standby_does_not_take_two_outages_for_one),
         scene_test(a_new_leader_blames_no_later_rollout),
         scene_test(notes_share_one_commit),
         scene_test(a_full_disk_delays_the_notes),
