@@ -24,9 +24,25 @@ bool plan_hook_has_failed(const struct plan *plan)
     return false;
 }
 
+/* The first other pod that uses up maxUnavailable, and so holds back the retry of beforeUpdate; or NULL. */
+static const struct slot *find_blocker(const struct plan *plan, const struct hook_run *run)
+{
+    const struct slot *slot = plan_find_slot(plan, run->ordinal);
+    if (run->kind != HOOK_BEFORE_UPDATE || run->state != HOOK_FAILED || !slot ||
+        plan_has_room_to_start(plan, &plan->disruptions, slot))
+        return NULL;
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (plan->order[i] != slot && !plan->order[i]->available)
+            return plan->order[i];
+    return NULL;
+}
+
 /* After a scale-down was taken back, a hook that succeeds removes a member that is wanted again. */
 static char *advise_on_failure(const struct plan *plan, const struct hook_run *run)
 {
+    const struct slot *blocker = find_blocker(plan, run);
+    if (blocker)
+        return xasprintf("It is retried once %s-%d is available.", plan->set->name, blocker->ordinal);
     if (run->kind != HOOK_BEFORE_SCALE_DOWN || !spec_has_ordinal(plan->spec, run->ordinal))
         return xasprintf("It is retried until it succeeds; fix the cause, or change or remove spec.hooks.%s.",
                          hook_kind_text(run->kind));
@@ -47,6 +63,8 @@ static void explain_failure(struct plan *plan, const struct hook_run *run, int f
             : xstrdup("");
     CLEANUP_FREE char *advice = advise_on_failure(plan, run);
     bool is_late = failures >= HOOK_FAILURES_REPORTED && !plan->spec->pause;
+    if (!is_late && plan->message && find_blocker(plan, run)) /* that pod is probably why the hook failed */
+        return;
     plan_report_as(plan, is_late ? MESSAGE_FAILED : MESSAGE_RETRYING,
                    is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK, "%s failed (attempt %d): %s. %s%s",
                    title, failures, run->failure ? run->failure : "no reason given", advice, logs);
