@@ -64,6 +64,8 @@ is "scaling down comes first" "- db-4 delete|- db-3 delete|1 db-2 restart|*" "$(
 is "a PVC goes with its pod" "delete: scale to 4; deletes PVC data-db-4" \
     "$(first '.spec.replicas = 4 | .spec.persistentVolumeClaimRetentionPolicy.whenScaled = "Delete"')"
 is "a setting alone" "patch: spec.minReadySeconds changes; no pod changes" "$(first '.spec.minReadySeconds = 5')"
+is "two settings" "patch: spec.minReadySeconds changes, and 1 more; no pod changes" \
+    "$(first '.spec.minReadySeconds = 5 | .spec.revisionHistoryLimit = 3')"
 
 write() { curl -fsS --noproxy '*' -o /dev/null -X "$1" -H "Content-Type: application/$2" -d "$4" "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$3"; }
 write PATCH merge-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db '{"spec": {"newVolumesMayBeSmaller": true}}'

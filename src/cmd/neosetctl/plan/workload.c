@@ -395,13 +395,22 @@ static bool check_name(struct workload *workload)
     return forecast->count == 0 && workload->result == 0;
 }
 
+struct differences {
+    bool has_defaults;
+    char *first; /* its path */
+    size_t others;
+};
+
 /* Without defaults, a field that only the live object has is no change. */
 static void note_difference(void *context, const struct kube_difference *difference)
 {
-    struct workload *workload = context;
-    if (workload->forecast->count == 0 && (difference->after || workload->input.has_defaults))
-        forecast_add(workload->forecast, FORECAST_PATCH, NULL, "%s changes; no pod changes",
-                     difference->path);
+    struct differences *found = context;
+    if (!difference->after && !found->has_defaults)
+        return;
+    if (found->first)
+        found->others++;
+    else
+        found->first = xstrdup(difference->path);
 }
 
 /* An adopted NeoSet has the defaults that its StatefulSet's templates got, and its manifest does not. */
@@ -425,7 +434,12 @@ static void add_other_change(struct workload *workload)
     static const char *const maps[] = {"labels", "annotations"};
     CLEANUP_JSON cJSON *live = spec_without_defaults(workload->live);
     CLEANUP_JSON cJSON *deployed = spec_without_defaults(workload->object);
-    kube_diff_specs(live, deployed, note_difference, workload);
+    struct differences found = {.has_defaults = workload->input.has_defaults};
+    kube_diff_specs(live, deployed, note_difference, &found);
+    CLEANUP_FREE char *first = found.first;
+    CLEANUP_FREE char *more = found.others > 0 ? xasprintf(", and %zu more", found.others) : xstrdup("");
+    if (first && workload->forecast->count == 0)
+        forecast_add(workload->forecast, FORECAST_PATCH, NULL, "%s changes%s; no pod changes", first, more);
     for (size_t i = 0; i < ARRAY_SIZE(maps) && workload->forecast->count == 0; i++) {
         const cJSON *after = json_path(workload->object, "metadata", maps[i], NULL);
         if (after && !json_equal(after, json_path(workload->live, "metadata", maps[i], NULL)))
