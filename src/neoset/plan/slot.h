@@ -86,6 +86,7 @@ struct slot {
     bool settled;        /* verified, in service, and ready for long enough */
     bool available;      /* and neither a hook nor the release of a reservation is outstanding */
     bool serving;        /* settled, without the longer wait for the canary and after crashes */
+    bool has_crashed;    /* a container has restarted since the pod's creation or update, and not for that */
     bool undisturbed;    /* ready for minReadySeconds, and its last update restarted nothing */
     int64_t available_boot_us; /* when it will be; INT64_MAX if waiting does not help */
     bool

@@ -75,21 +75,11 @@ static bool is_waiting_canary(const struct plan *plan, const struct slot *slot)
  * a pod that has had less time to go wrong. minReadySeconds is never shortened. */
 static bool is_ready_for_hook(struct plan *plan, const struct slot *slot, const struct hook_run *run)
 {
-    if (!is_waiting_canary(plan, slot) || !slot->serving || run->state != HOOK_DUE)
+    if (!is_waiting_canary(plan, slot) || !slot->serving || slot->has_crashed || run->state != HOOK_DUE)
         return slot->settled;
     int64_t at_us = slot->available_boot_us - POD_START_US;
     plan_requeue_at(plan, at_us);
     return plan->snapshot->boot_us >= at_us;
-}
-
-/* The start times show a restart that happened while no controller was watching. */
-static bool went_down(const struct plan *plan, const struct slot *slot, const struct hook_run *run)
-{
-    const struct cached_pod *hook = plan_find_hook_pod(plan, run->pod);
-    for (size_t i = 0; i < slot->pod->container_count; i++)
-        if (slot->pod->containers[i].started_us > (hook ? hook->created_us : run->since_us))
-            return true;
-    return !slot->ready;
 }
 
 /* An attempt that may have begun early counts only if the canary lasts to the end of its wait. A retry always
@@ -99,7 +89,7 @@ static void follow_success(struct plan *plan, const struct slot *slot)
     struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if (!is_waiting_canary(plan, slot) || run->attempt > 1)
         hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    else if (went_down(plan, slot, run))
+    else if (!slot->ready || slot->has_crashed)
         plan_fail_hook(plan, run, xstrdup("it succeeded, but the canary did not stay ready"));
 }
 

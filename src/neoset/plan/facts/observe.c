@@ -265,6 +265,7 @@ static void observe_pod(struct plan *plan, struct slot *slot)
                   is_ready(plan, pod);
     if (verification_timed_out(plan, slot))
         slot->verification = VERIFICATION_TIMED_OUT;
+    slot->has_crashed = count_crashes(pod) > 0;
     observe_availability(plan, slot);
     observe_failure(plan, slot);
     slot->is_reserved = plan_may_be_reserved(plan, slot);
