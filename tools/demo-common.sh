@@ -8,7 +8,8 @@ cleanup() {
     for pid in "${pids[@]}"; do
         kill "$pid" 2>/dev/null || true
     done
-    wait 2>/dev/null || true
+    # Without pids, bash can also wait for the control plane, which is still running.
+    [ "${#pids[@]}" = 0 ] || wait "${pids[@]}" 2>/dev/null || true
     [ -z "${real:-}" ] || stop_control_plane || true
 }
 trap cleanup EXIT
