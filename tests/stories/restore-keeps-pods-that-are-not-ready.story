@@ -24,7 +24,7 @@ Then only db-0 counts as being updated, and both pods stay past their deadline
 wait_until 120 message_says db 'db-0.*not recreated, because the NeoSet has never been fully available'
 check status_is db 'leftStableOrdinals | join(" ")' 0
 check reports db RetriesSuspended NeverFullyAvailable
-[[ $SERVER_HAS != *clock* ]] || check why_says db 'RetriesSuspended is True.*Next: kubectl describe pod db-0'
+[[ $SERVER_HAS != *clock* ]] || check why_says db 'RetriesSuspended is True.*Next: kubectl logs -c app db-0'
 stays 15 uids_are db "$restored"
 When they become Ready
 behave db-0 ok
