@@ -1,8 +1,8 @@
 # A scale-down meets a pod that is already terminating, and a hook that fails beside a rollout.
 needs behaviours
 
-Given three pods with a beforeScaleDown hook, the last of which is terminating
-neoset db podManagementPolicy=Parallel "$(hook beforeScaleDown "done")"
+Given three pods with a beforeScaleDown hook that fails, the last of which is terminating
+neoset db podManagementPolicy=Parallel "$(hook beforeScaleDown crash)"
 wait_until settled db
 patch pod db-2 '{"metadata":{"finalizers":["example.com/hold"]}}'
 delete pod db-2
@@ -12,7 +12,9 @@ from_now
 scale db 2
 wait_until object_is neoset db '.status.observedGeneration == .metadata.generation' true
 patch pod db-2 '{"metadata":{"finalizers":null}}'
-Then the pod comes back for its hook before it leaves
+Then the pod comes back, and leaves only once its hook has succeeded
+wait_until status_is db readyReplicas 3
+edit db "$(hook beforeScaleDown "done")"
 wait_until steps_match db 'beforeScaleDown:2 delete:2$'
 wait_until pods_are db "0 1"
 
