@@ -140,7 +140,7 @@ spec:
       containers:
         - name: postgres
           image: postgres-patroni:15
-          command: [patroni, /config/patroni.yaml]
+          command: [tini, --, patroni, /config/patroni.yaml] # as PID 1, Patroni 3.0 can deadlock when a child process exits
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: PATRONI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
