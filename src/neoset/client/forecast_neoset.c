@@ -171,6 +171,7 @@ struct updates {
     char *budget_obstacle;      /* of the last pod that had one */
     int reserving_batch;        /* the last batch with a pod that reserves a disruption */
     int reservations;           /* in that batch */
+    bool may_postpone;          /* the hook of an earlier row may send its pod to the end */
     struct preview_batches batches;
 };
 
@@ -312,9 +313,11 @@ static void note_preparation(struct updates *updates, const struct slot *slot, s
     const struct plan *plan = &updates->rehearsal->plan;
     if ((!slot_is_live(slot) || slot_is_healthy(slot)) && plan_needs_before_update(plan, slot) &&
         note_hook(plan, HOOK_BEFORE_UPDATE, row) && plan->spec->postpone_exit_code &&
-        plan->spec->replicas > 1)
+        plan->spec->replicas > 1) {
         forecast_note(row,
                       slot->is_postponed ? "the hook has postponed it" : "the hook may change the order");
+        updates->may_postpone |= !slot->is_postponed;
+    }
     note_hook(plan, HOOK_AFTER_UPDATE, row);
     note_budget(updates, slot, row);
 }
@@ -373,6 +376,8 @@ static bool add_update(struct updates *updates, const struct slot *slot)
         updates->forecast->waiting_actions |= 1U << row->action;
     if (slot->is_primary)
         forecast_note(row, "primary");
+    if (is_held_back && updates->may_postpone && !slot->is_postponed)
+        forecast_note(row, "it may take a postponed pod's place");
     if (obstacle)
         forecast_hold(row, obstacle);
     else if (row->batch > 0 && change->leaves_service)

@@ -26,16 +26,26 @@ def merged:
           else . + [$write] end)
     | map(select(.action != "retry"));
 
+# No plan knows which pods a hook will postpone. Once one is, a row may deviate only as it has announced: the postponed pod loses
+# its batch, and a pod that the partition held may be updated instead.
+def after_postponing($pods):
+    def may_step_in: .why | contains("may take a postponed pod");
+    any(may_step_in) as $may_be_held
+    | map(if $pods != [] and may_step_in then . + {action: (.why | capture("then (?<a>[a-z]+)").a), is_optional: true}
+          elif (.target | IN($pods[])) and (.why | contains("may change the order")) then . + {batch: null, is_optional: $may_be_held}
+          else . end);
+
 (map(select(.kind == "applied") | {key: "\(.step)", value: true}) | from_entries) as $applied
 | map(select(.kind == "intent" and $applied["\(.step)"]) | {seq, target: .name, action: action, is_resize: (.action == "resize-pod")} | select(.action)) as $all
+| map(select(.kind == "intent" and $applied["\(.step)"]) | {seq} + (.reason // "" | capture("hook for (?<pod>\\S+) postponed"))) as $postponed
 | $plans | map(. as $plan
-    | (.rows | map(select(.target))) as $rows
+    | (.rows | map(select(.target)) | after_postponing($postponed | map(select(.seq > $plan.after and .seq <= $plan.until).pod))) as $rows
     | ($all | map(select(.seq > $plan.after and .seq <= $plan.until and (.target | test("(^|-)\($plan.set)-[0-9]+$")))) | merged
         | map(. as $write | .row = ($rows | map(select(.target == $write.target and (.action == $write.action or [.action, $write.action] == ["resize", "recreate"]))) | first))) as $writes
     | ($writes | map(.row.batch // empty)) as $batches
     | {writes: ($writes | map(select(.row)) | length), wrong: [
         ($writes[] | select(.row | not) | "\(.action) of \(.target) is not in the plan"),
         (select($batches != ($batches | sort)) | "the batches came in the order \($batches)"),
-        (select($plan.finished) | $rows - ($writes | map(.row)) | .[] | select(.action | IN("held", "refused") | not) | "\(.action) of \(.target) did not happen")
+        (select($plan.finished) | $rows - ($writes | map(.row)) | .[] | select(.is_optional or (.action | IN("held", "refused")) | not) | "\(.action) of \(.target) did not happen")
         | "\($plan.step): \(.)"]})
 | {plans: length, writes: (map(.writes) | add), wrong: map(.wrong[])}

@@ -91,6 +91,9 @@ short='{fromContainer: "db", command: ["hunter2"]}'
 is "a hook that may postpone" "restart: *; canary; hook beforeUpdate; the hook may change the order" \
     "$(first "v2 | .spec.hooks.beforeUpdate = $short + {postponeExitCode: 75}")"
 is "and the warning about drains" "*db switches over in rollouts but not in drains*" "$(cat "$scratch/said")"
+is "a held pod may take the place" "db-4 restart false|db-3 held true|db-2 held true|db-1 held true|db-0 held true|" \
+    "$(rows "v2 | strategy.partition = 4 | .spec.hooks.beforeUpdate = $short + {postponeExitCode: 75}" \
+        '\(.target) \(.action) \(.why | test("postponed pod.s place"))')"
 is "an unknown container" "refused: *fromContainer*" "$(first "v2 | .spec.hooks.afterUpdate = $short + {fromContainer: \"other\"}")"
 write PATCH merge-patch+json /api/v1/namespaces/default/pods/db-3 '{"metadata": {"labels": {"role": "primary"}}}'
 is "two primaries" "held: more primaries than primary.count; then *" "$(first "$primary | strategy.primary.count = 1")"
