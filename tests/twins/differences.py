@@ -59,17 +59,28 @@ def broken_pod_holds_healthy_ones(comparison, finding):
             and finding.ordinal in new.ready and bool(new.broken) and not new.reports_success)
 
 
+def retention_policy_applies_at_once(comparison, finding):
+    """A StatefulSet changes the owners of PVCs in the order of their pods, and halts at one that is not Ready."""
+    old = comparison.statefulset.before
+    if finding.harm is not Harm.LOST_CLAIM or comparison.neoset.after.uid is not None:
+        return False
+    return (old.settings.whenDeleted == "Delete" and old.settings.policy == "OrderedReady"
+            and finding.ordinal in old.settings.desired and any(ordinal <= finding.ordinal for ordinal in old.broken))
+
+
 SCALE_DOWN = "A scale-down under `OrderedReady` waits only for the pods that stay."
 NEW_POD = "During a rollout, a new pod starts on the current revision."
 FIX = "A fix reaches failing pods where a StatefulSet is stuck, and without a prefetch."
 ANNOTATION = "Under `InPlace`, a changed annotation restarts nothing."
 BROKEN_POD = "Under `Parallel`, one broken pod holds the update of healthy ones."
+RETENTION = "A changed `whenDeleted` applies at once, also while a pod is not Ready."
 
 DIFFERENCES = {
     NEW_POD: new_pod_starts_on_current_revision,
     FIX: fix_reaches_failing_pods,
     BROKEN_POD: broken_pod_holds_healthy_ones,
     SCALE_DOWN: scale_down_does_not_wait,
+    RETENTION: retention_policy_applies_at_once,
     ANNOTATION: annotation_restarts_nothing,
     "Labels that an application sets on its pod outlive an update in place.": None,
     "An injected mesh proxy keeps its version in an update in place.": None,

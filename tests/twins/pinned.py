@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Situations that once went worse with a NeoSet, or that show an intended difference. Add each new fault here."""
-from differences import ANNOTATION, BROKEN_POD, FIX, NEW_POD, SCALE_DOWN
+from differences import ANNOTATION, BROKEN_POD, FIX, NEW_POD, RETENTION, SCALE_DOWN
 from situation import Situation
 
 PINNED = [
@@ -47,5 +47,6 @@ PINNED = [
     Situation("broken-pod-under-parallel", "replicas=3 policy=Parallel; crash=0; image=2", shows=BROKEN_POD),
     Situation("scale-down-past-unready-pods", "replicas=3 whenScaled=Delete; unready=1 unready=2; replicas=1",
               shows=SCALE_DOWN),
+    Situation("delete-policy-beside-unready-pod", "replicas=3; unready=1; whenDeleted=Delete; drop", shows=RETENTION),
     Situation("annotation-in-place", "replicas=1 strategy=unset; note=2", shows=ANNOTATION, in_ci=True),
 ]

@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from compare import Change, Comparison, Harm
-from differences import ANNOTATION, BROKEN_POD, DIFFERENCES, FIX, NEW_POD, SCALE_DOWN, explain
+from differences import ANNOTATION, BROKEN_POD, DIFFERENCES, FIX, NEW_POD, RETENTION, SCALE_DOWN, explain
 from generate import generate
 from observed import Observed
 from pinned import PINNED
@@ -86,6 +86,15 @@ class Verdicts(unittest.TestCase):
         self.neoset.remove(1)
         self.neoset.claim(1, is_gone=True)
         self.expect({Harm.LOST_CLAIM: None, Harm.LOST_POD: SCALE_DOWN, Harm.FEWER_READY: SCALE_DOWN})
+
+    def test_only_the_delete_policy_may_remove_a_pvc_that_a_stuck_statefulset_keeps(self):
+        for policy, ordinal, verdict in (("Delete", 1, RETENTION), ("Delete", 0, None), ("Retain", 1, None)):
+            self.create(replicas=2, whenDeleted=policy)
+            for twin in self.twins:
+                twin.hang(1)
+            self.edit()
+            self.neoset.claim(ordinal, is_gone=True)
+            self.expect({Harm.LOST_CLAIM: verdict})
 
     def test_a_new_pod_may_start_on_the_current_revision(self):
         self.create(replicas=0)
