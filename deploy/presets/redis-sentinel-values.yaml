@@ -57,6 +57,11 @@ sentinel:
                 case $key/$value in ip/*) ip=$value ;; flags/*s_down* | flags/*disconnected*) ;; flags/*) echo "$ip" ;; esac
               done
             }
+            reported_roles() { # HOST: what the replicas that are up last told that Sentinel
+              sentinel "$1" sentinel replicas "$group" | while read -r key && read -r value; do
+                case $key/$flags in flags/*) flags=$value ;; */*s_down*) ;; role-reported/*) echo "$value" ;; esac
+              done
+            }
 
             # Sets $group from the first member that answers. This pod comes last, because it may be the one to repair.
             find_group() {
@@ -99,6 +104,11 @@ sentinel:
                 [ "$host" = "$primary" ] || follows "$host" || return 1
               done
               [ "$primary" = "$pod" ] || return 0
+              # A Sentinel asks for roles every 10 s. If a replica was a primary last time, that Sentinel would undo its promotion.
+              for host in $peers "$pod"; do
+                why="the Sentinel at $host to see that the former primary is a replica"
+                case $(reported_roles "$host") in *master*) return 1 ;; esac
+              done
               why="the Sentinel at $guide to see every replica" replicas=$(healthy "$guide" replicas)
               [ "$(echo "$replicas" | wc -w)" -ge "$(echo "$peers" | wc -w)" ]
             }
