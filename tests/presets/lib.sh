@@ -18,6 +18,7 @@ prepare() { :; }
 initialize() { :; }
 before_rollout() { :; }
 check_rollout() { :; }
+before_eviction() { :; }
 check_eviction() { :; }
 after_delete_all() { :; }
 nothing_is_switched_off() { :; }

@@ -138,6 +138,7 @@ row_eviction() {
     drain=yes
     use_installation
     lead_from "$set-0"
+    before_eviction
     lose_nothing_during evict "$set-0"
     expect 1 result .leaderChanges
     check_eviction "$set-0"

@@ -46,3 +46,6 @@ after_delete_all() {
 all_are_connected() { [ "$(on_all 'redis-cli -h $host cluster nodes' | grep -v fail | grep -c ' connected')" = $((replicas * replicas)) ]; }
 
 move_leader() { redis "$1" cluster failover; }
+
+# Redis starts no new election for a replica within four times cluster-node-timeout of its last one.
+before_eviction() { sleep 60; }
