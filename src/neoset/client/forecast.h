@@ -34,6 +34,7 @@ struct forecast_row {
     char *target; /* a pod or PVC; NULL: the object itself */
     char *why;    /* phrases, joined by "; " */
     int batch;    /* from 1 for the update of a pod; otherwise 0 */
+    bool waits;   /* for something that the earlier batches do not resolve; `why` names it */
     char *hint;   /* the fields of inPlaceUpdateStrategy that would avoid a recreation, or NULL */
 };
 

@@ -304,6 +304,7 @@ static void note_budget(struct updates *updates, const struct slot *slot, struct
         forecast_note(row, "waits for the PodDisruptionBudget %s, as above", budget->name);
     else if (obstacle)
         forecast_note(row, "waits: %.*s", (int)strlen(obstacle) - 1, obstacle);
+    row->waits |= obstacle != NULL;
     str_replace(&updates->budget_obstacle, obstacle);
 }
 
