@@ -509,8 +509,8 @@ spec:
                       type: object
                       nullable: true
                       x-kubernetes-validations: &hook-rules
-                        - rule: "has(self.template) ? !(has(self.fromContainer) || has(self.command) || has(self.env) || has(self.labels) || has(self.resources)) : has(self.fromContainer) && has(self.command)"
-                          message: "a hook needs either template, or fromContainer and command with optional env, labels and resources"
+                        - rule: "has(self.template) ? !(has(self.fromContainer) || has(self.command) || has(self.env) || has(self.labels) || has(self.annotations) || has(self.resources)) : has(self.fromContainer) && has(self.command)"
+                          message: "a hook needs either template, or fromContainer and command with optional env, labels, annotations and resources"
                       properties:
                         fromContainer: &hook-container
                           description: >-
@@ -543,6 +543,11 @@ spec:
                           type: object
                           nullable: true
                           additionalProperties: {type: string, maxLength: 63}
+                        annotations: &hook-annotations
+                          description: With fromContainer, annotations of the hook's pod, such as for a service mesh.
+                          type: object
+                          nullable: true
+                          additionalProperties: {type: string}
                         resources: &hook-resources
                           description: With fromContainer, the hook's requests and limits. By default it has none, unless admission demands them.
                           type: object
@@ -606,6 +611,7 @@ spec:
                         command: *hook-command
                         env: *hook-env
                         labels: *hook-labels
+                        annotations: *hook-annotations
                         resources: *hook-resources
                         timeoutSeconds: *hook-timeout
                         template: *hook-template
@@ -624,6 +630,7 @@ spec:
                         command: *hook-command
                         env: *hook-env
                         labels: *hook-labels
+                        annotations: *hook-annotations
                         resources: *hook-resources
                         timeoutSeconds: *hook-timeout
                         template: *hook-template

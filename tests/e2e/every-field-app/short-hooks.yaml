@@ -5,4 +5,5 @@ env:
   - {name: SETTING, valueFrom: {configMapKeyRef: {name: config, key: setting, optional: true}}}
   - {name: PASSWORD, valueFrom: {secretKeyRef: {name: password, key: password, optional: true}}}
 labels: {job: hook}
+annotations: {example.com/mesh: enabled}
 resources: {limits: {cpu: 50m, memory: 32Mi}}

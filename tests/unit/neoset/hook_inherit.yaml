@@ -11,6 +11,7 @@ set:
         fromContainer: db
         command: [check]
         labels: {client: db}
+        annotations: {mesh: enabled}
         env: [{name: OWN, value: $(NAME)}, {name: HEAP, value: small}]
     template:
       metadata: {labels: {app: db}, annotations: {note: $(NAME)}}

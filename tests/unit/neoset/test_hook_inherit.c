@@ -52,6 +52,7 @@ static void it_takes_the_client_and_leaves_the_data(void **state)
     assert_string_equal(got, wanted);
     assert_null(kube_object_label(pod, "app"));
     assert_string_equal(kube_object_label(pod, "client"), "db");
+    assert_string_equal(kube_object_annotation(pod, "mesh"), "enabled");
     assert_null(json_path(pod, "metadata", "annotations", "note", NULL));
 }
 

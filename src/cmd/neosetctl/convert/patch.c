@@ -141,7 +141,8 @@ static int merge(cJSON *object, const cJSON *patch, const char *parent, bool gua
 /* A hook has a template or the short form, so the form that a patch sets replaces the other. */
 static void drop_other_hook_form(cJSON *object, const cJSON *patch)
 {
-    static const char *const short_form[] = {"fromContainer", "command", "env", "labels", "resources"};
+    static const char *const short_form[] = {"fromContainer", "command",     "env",
+                                             "labels",        "annotations", "resources"};
     const cJSON *hook = NULL;
     cJSON_ArrayForEach (hook, json_path(patch, "spec", "hooks", NULL)) {
         cJSON *old = hook->string ? json_path(object, "spec", "hooks", hook->string, NULL) : NULL;

@@ -56,7 +56,7 @@ static void copy_hash(cJSON *to, const cJSON *from, const char *key)
 /* A hook's command and environment may hold secrets, so only their hashes and its images are kept. */
 static void copy_hooks(cJSON *settings, const cJSON *spec)
 {
-    static const char *const hashed[] = {"template", "command", "env", "labels", "resources"};
+    static const char *const hashed[] = {"template", "command", "env", "labels", "annotations", "resources"};
     static const char *const plain[] = {"timeoutSeconds", "afterReplacement", "primaryOnly", "fromContainer",
                                         "postponeExitCode"};
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {

@@ -82,11 +82,11 @@ static bool check_form(struct cached_set *cached, const cJSON *spec, const char 
     const char *container = json_str(hook, "fromContainer");
     const cJSON *command = json_get(hook, "command");
     bool is_short = container || is_set(hook, "command") || is_set(hook, "env") || is_set(hook, "labels") ||
-                    is_set(hook, "resources");
+                    is_set(hook, "annotations") || is_set(hook, "resources");
     if (is_set(hook, "template") ? is_short : !container || !cJSON_IsArray(command) || !command->child)
         spec_complain(&cached->bad_setting,
                       "spec.hooks.%s needs either template, or fromContainer and command with optional env, "
-                      "labels and resources.",
+                      "labels, annotations and resources.",
                       name);
     else if (container &&
              !helper_find_container(json_path(spec, "template", "spec", NULL), "name", container))
@@ -106,6 +106,7 @@ static cJSON *template_of(const cJSON *hook)
         return json_copy(json_get(hook, "template"));
     cJSON *metadata = json_new_object(), *container = json_make("{name: hook}");
     helper_copy_field(metadata, hook, "labels");
+    helper_copy_field(metadata, hook, "annotations");
     helper_copy_field(container, hook, "command");
     helper_copy_field(container, hook, "env");
     helper_copy_field(container, hook, "resources");
