@@ -413,6 +413,10 @@ void draw_make(uint64_t seed, struct draw *ret)
         return;
     }
     draw_world(&dice, ret);
+    if (draw_is_coupled()) {
+        draw_coupled(ret);
+        return;
+    }
     ret->count = 2 + (int)dice_below(&dice, dice_one_in(&dice, 4) ? OPERATIONS_MAX - 2 : 16);
     for (int i = 0; i < ret->count;) {
         struct operation pattern[PATTERN_MAX];
@@ -525,6 +529,10 @@ static const char *const kind_names[OPERATION_KIND_COUNT] = {
     [DO_REFUSED_SIZE] = "refused-size",
     [DO_FOREIGN_CLAIM] = "foreign-claim",
     [DO_SETTING] = "setting",
+    [DO_UNDO] = "undo",
+    [DO_DESYNC] = "desync",
+    [DO_RESYNC] = "resync",
+    [DO_EXPIRE] = "expire",
 };
 
 const char *retention_text(int bits)
@@ -656,6 +664,14 @@ char *operation_tell(const struct operation *operation)
             "the server's storage is restored from its copy, and the controllers are started anew");
     case DO_STRANGER:
         return xasprintf("somebody makes a pod %s-+%d of kind %d", set, a, b);
+    case DO_UNDO:
+        return xasprintf("a person rolls %s back to its current revision", set);
+    case DO_DESYNC:
+        return xasprintf("%s-%d falls out of sync", set, a);
+    case DO_RESYNC:
+        return xasprintf("every member of %s is in sync again", set);
+    case DO_EXPIRE:
+        return xasprintf("the current release of %s crashes from now on", set);
     case DO_PROMOTE:
     case DO_HOOK_IMAGE:
     case DO_EVICT_HOOKS:

@@ -90,6 +90,11 @@ enum operation_kind {
     DO_FOREIGN_CLAIM,     /* another workload's PVC has one of the set's PVC names */
     /* What draw_settings.c draws. */
     DO_SETTING, /* text: a merge patch of the spec, or a JSON patch of the set */
+    /* What draw_coupled.c draws. */
+    DO_UNDO,   /* the template of the current revision is applied */
+    DO_DESYNC, /* ordinal a falls out of sync */
+    DO_RESYNC, /* every member is in sync again */
+    DO_EXPIRE, /* the current revision's image crashes from now on */
     OPERATION_KIND_COUNT,
 };
 
@@ -146,13 +151,24 @@ static inline bool database_has_roles(const struct database_draw *database)
     return database->has_primary || database->postpones;
 }
 
-enum world_kind { WORLDS_ALL, WORLDS_NEOSET, WORLDS_RESIZE, WORLDS_DATABASE };
+/* How the members of a coupled world depend on each other. All zero in other worlds. */
+struct coupled_draw {
+    bool is_on;
+    bool needs_majority;   /* a member is ready only while most members are up */
+    bool hooks_need_peers; /* a hook fails unless all other members are healthy */
+    bool ends_with_undo;   /* the working template is the current revision's, if that works */
+    int gate_period_s;     /* another controller sets its readiness gate this often; 0: there is none */
+    int upgrade_s;         /* the first start on another image takes this long */
+};
+
+enum world_kind { WORLDS_ALL, WORLDS_NEOSET, WORLDS_RESIZE, WORLDS_DATABASE, WORLDS_COUPLED };
 
 struct draw {
     uint64_t seed;
     bool is_resize; /* resize says the rest; no NeoSets */
     struct resize_draw resize;
     struct database_draw database;
+    struct coupled_draw coupled;
     int set_count;
     struct set_draw sets[SETS_MAX];
     const char *behaviour; /* of all pods; "" */
@@ -201,6 +217,9 @@ char *resize_operation_tell(const struct operation *operation);
 bool draw_is_database(uint64_t seed);
 void draw_database(struct draw *draw);
 char *database_operation_tell(const struct operation *operation);
+/* Part of draw_make(): the settings and all operations of a coupled world. */
+bool draw_is_coupled(void);
+void draw_coupled(struct draw *draw);
 /* Part of draw_make(): the less usual settings, in a third of the worlds of NeoSets. */
 void draw_settings(struct draw *draw);
 /* Part of draw_make(): a rare sequence, in an eighth of the worlds of NeoSets. */

@@ -14,6 +14,7 @@ struct judge *judge_make(struct world *world)
     judge->world = world;
     judge->report = world->report;
     judge->blind_until_us = NEVER_US;
+    judge->members = world->draw->coupled.is_on ? judge_members_make() : NULL;
     for (int i = 0; i < SETS_MAX; i++)
         judge->sets[i].index = i;
     return judge;
@@ -163,6 +164,8 @@ void judge_take_change(struct judge *judge, const struct kubesim_change *change)
         take_resize_change(judge, change);
         return;
     }
+    if (judge->members)
+        judge_members_take_change(judge, change);
     if (str_equal(change->kind, "Pod"))
         judge_take_pod(judge, change);
     else if (str_equal(change->kind, "NeoSet"))

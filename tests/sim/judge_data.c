@@ -82,8 +82,8 @@ void judge_take_data(struct judge *judge, const struct seen_set *set, struct see
 }
 
 /* A partition that holds the pod back wins, as in a StatefulSet. With a primary it may hold any ordinal. */
-static bool may_be_held_back(const struct judge *judge, const struct seen_set *set, int ordinal,
-                             int64_t since_us)
+bool judge_may_be_held_back(const struct judge *judge, const struct seen_set *set, int ordinal,
+                            int64_t since_us)
 {
     unsigned at = 0;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
@@ -99,7 +99,7 @@ void judge_return_on_current(struct judge *judge, const struct seen_set *set, in
     const struct seen_pod *pod = &set->pods[ordinal];
     if (pod->member.upgraded_epoch == at->epoch && !str_equal(at->stable, at->target) &&
         str_equal(pod->member.upgraded_claim, claim_uid_of(judge, pod->name)) &&
-        !may_be_held_back(judge, set, ordinal, since_us))
+        !judge_may_be_held_back(judge, set, ordinal, since_us))
         judge_break(judge, 4, "%s is created on %s, and its PVC has been used by %s", pod->name, at->stable,
                     at->target);
 }

@@ -23,7 +23,12 @@ static const struct database_draw *database_of(const struct judge *judge)
     return &judge->world->draw->database;
 }
 
-static bool is_always_in_range(const struct seen_set *set, int ordinal, int64_t since_us)
+bool judge_has_hook(const struct judge *judge, enum hook_kind kind)
+{
+    return database_of(judge)->has_hook[kind] && !judge->world->hook_is_removed[kind];
+}
+
+bool judge_is_always_in_range(const struct seen_set *set, int ordinal, int64_t since_us)
 {
     unsigned at = 0;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
@@ -86,7 +91,7 @@ static void check_primary_is_last(struct judge *judge, const struct seen_set *se
     int outdated = 0; /* a partition holds back that many */
     for (int i = 0; status && i < POD_ORDINALS_MAX; i++) {
         const struct seen_pod *other = &set->pods[i];
-        if (i == ordinal || !is_always_in_range(set, i, since_us))
+        if (i == ordinal || !judge_is_always_in_range(set, i, since_us))
             continue;
         if (!other->serving && other->good_until_us <= since_us)
             judge_break(judge, 23, "the primary %s goes down while %s-%d is unavailable", key->name,
@@ -254,7 +259,7 @@ static bool has_result(const struct judge *judge, const struct seen_pod *pod, en
                        int64_t after_us)
 {
     int64_t succeeded_us = pod->member.hooks[kind].succeeded_us;
-    return !database_of(judge)->has_hook[kind] ||
+    return !judge_has_hook(judge, kind) ||
            (succeeded_us > 0 && (succeeded_us > after_us || judge->rewound_us >= after_us));
 }
 
@@ -344,7 +349,7 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     if (database_of(judge)->after_replacement && member->replaced_us && pod->there && pod->gate == 1 &&
         before->gate == 0 && member->reserved_until_us < now_us && now_us - pod->created_us < GATE_WAITS_US &&
         seen_spec_now(set)->at_us < since_us && judge->budget_edited_us < since_us - GATE_WAITS_US &&
-        is_always_in_range(set, ordinal, since_us) && !seen_spec_now(set)->has_bad_setting &&
+        judge_is_always_in_range(set, ordinal, since_us) && !seen_spec_now(set)->has_bad_setting &&
         judge_find(judge, "policy", "poddisruptionbudgets", DATABASE_BUDGET))
         judge_break(judge, 23, "the replacement %s may become Ready without an entry in the PDB", pod->name);
 }
@@ -390,7 +395,7 @@ void judge_database_update(struct judge *judge, struct seen_set *set, int ordina
 
 bool judge_is_decommissioned(const struct judge *judge, const struct seen_pod *pod)
 {
-    return database_of(judge)->has_hook[HOOK_BEFORE_SCALE_DOWN] &&
+    return judge_has_hook(judge, HOOK_BEFORE_SCALE_DOWN) &&
            has_result(judge, pod, HOOK_BEFORE_SCALE_DOWN, pod->member.scaled_down_us);
 }
 

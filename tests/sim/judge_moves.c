@@ -6,9 +6,6 @@
 
 #include <limits.h>
 
-/* MOVE_PREPARE: an announcement or a resize. The pod keeps its revision and stays in service. */
-enum move_kind { MOVE_CREATE, MOVE_PREPARE, MOVE_DRAIN, MOVE_PATCH, MOVE_METADATA, MOVE_DELETE, MOVE_NONE };
-
 struct move {
     struct judge *judge;
     struct seen_set *set;
@@ -486,7 +483,7 @@ static const char *revision_of(const cJSON *pod)
     return revision ? revision : "";
 }
 
-static enum move_kind kind_of(const struct kubesim_change *change)
+enum move_kind judge_kind_of_move(const struct kubesim_change *change)
 {
     const cJSON *before = change->before, *after = change->after;
     if (!before)
@@ -527,7 +524,7 @@ void judge_move(struct judge *judge, struct seen_set *set, int ordinal, const st
         .set = set,
         .pod = &set->pods[ordinal],
         .ordinal = ordinal,
-        .kind = kind_of(change),
+        .kind = judge_kind_of_move(change),
         .change = change,
         .key = key,
         .since_us = key->decided_us == NEVER_US ? NEVER_US : judge_since_us(judge, key->decided_us),

@@ -34,7 +34,7 @@ struct seen_spec {
     int64_t at_us;
     bool there; /* and not being deleted */
     int replicas, start, budget, fence, min_ready_s, timeout_s, grace_s, history;
-    bool pause, recreate, has_bad_setting, is_ordered;
+    bool pause, recreate, has_bad_setting, is_ordered, deletes_scaled_claims;
     bool fixes_hung_pods; /* under Parallel, unless every pod needs beforeUpdate */
     unsigned permissions;
     int64_t generation;
@@ -223,6 +223,7 @@ struct judge {
     unsigned run_count;
     struct report *report;
     struct seen_set sets[SETS_MAX];
+    struct seen_members *members; /* of a coupled world */
     struct seen_key *keys;
     struct reader readers[PROGRAMS_MAX];
     int64_t blind_until_us;                  /* watches may be silent or old up to then */
@@ -297,13 +298,25 @@ bool judge_template_is_refused(struct judge *judge, const cJSON *set);
 bool judge_same_template(const cJSON *a, const cJSON *b);
 
 /* judge_moves.c */
+/* MOVE_PREPARE: an announcement or a resize. The pod keeps its revision and stays in service. */
+enum move_kind { MOVE_CREATE, MOVE_PREPARE, MOVE_DRAIN, MOVE_PATCH, MOVE_METADATA, MOVE_DELETE, MOVE_NONE };
+enum move_kind judge_kind_of_move(const struct kubesim_change *change);
 /* A write of ours to a pod of the set; before: as it was. */
 void judge_move(struct judge *judge, struct seen_set *set, int ordinal, const struct kubesim_change *change,
                 const struct seen_key *key);
 /* A DELETE of ours was accepted; it may have been of no effect. */
 void judge_note_delete(struct judge *judge, const struct seen_key *key);
 
+/* judge_members.c */
+struct seen_members *judge_members_make(void);
+/* Call it before the change is taken into seen_set. */
+void judge_members_take_change(struct judge *judge, const struct kubesim_change *change);
+/* The image of the database's container in a pod or template. */
+const char *judge_version_of(const cJSON *pod);
+
 /* judge_database.c */
+bool judge_has_hook(const struct judge *judge, enum hook_kind kind);
+bool judge_is_always_in_range(const struct seen_set *set, int ordinal, int64_t since_us);
 void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordinal,
                             const struct seen_pod *before);
 void judge_take_role(struct judge *judge, struct seen_set *set, int ordinal,
@@ -346,6 +359,8 @@ void judge_take_data(struct judge *judge, const struct seen_set *set, struct see
 void judge_removal_order(struct judge *judge, const struct seen_set *set, int ordinal, int64_t since_us);
 /* We delete a pod that is on the update revision already. */
 void judge_start_is_left_alone(struct judge *judge, const struct seen_pod *pod, int64_t since_us);
+bool judge_may_be_held_back(const struct judge *judge, const struct seen_set *set, int ordinal,
+                            int64_t since_us);
 /* We create the pod on the current revision. */
 void judge_return_on_current(struct judge *judge, const struct seen_set *set, int ordinal,
                              const struct seen_status *at, int64_t since_us);

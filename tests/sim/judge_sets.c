@@ -58,6 +58,8 @@ static void take_spec(struct judge *judge, struct seen_set *set, const cJSON *ob
         .recreate = str_equal(json_str(strategy, "type"), "Recreate"),
         .has_bad_setting = database_has_bad_setting(spec),
         .is_ordered = !str_equal(json_str(spec, "podManagementPolicy"), "Parallel"),
+        .deletes_scaled_claims = str_equal(
+            json_path_str(spec, "persistentVolumeClaimRetentionPolicy", "whenScaled", NULL), "Delete"),
         .permissions = judge_read_permissions(strategy),
         .generation = json_int64_or(metadata, "generation", 0),
     };

@@ -269,6 +269,8 @@ static int run_many(struct world *world)
 
 static enum world_kind worlds_of(int invariant)
 {
+    if (invariant >= NO_HARM)
+        return WORLDS_COUPLED;
     if (invariant == DATABASE_INVARIANT)
         return WORLDS_DATABASE;
     return invariant < RESIZE_INVARIANTS_FIRST ? WORLDS_NEOSET : WORLDS_RESIZE;
@@ -364,8 +366,9 @@ static const char help[] =
     "  --aloud          print every event\n"
     "  --runs N         run N seeds; --minutes M: run for M minutes; --jobs J: J seeds at once (1)\n"
     "  --go-on          continue after a failure; print one line for each\n"
-    "  --worlds KIND    all, neoset, database (NeoSets with a primary, hooks or a PDB) or resize (of "
-    "volumes)\n"
+    "  --worlds KIND    all, neoset, database (NeoSets with a primary, hooks or a PDB),\n"
+    "                   coupled (members that depend on each other) or resize (of volumes)\n"
+    "  --invariant N    check only this invariant\n"
     "  --avoid NAME     leave out this operation (see --list-operations)\n"
     "  --plain          only NeoSets, without the operations of draw_more.c\n"
     "  --plant NAME     inject this bug (see --list-plants)\n"
@@ -377,7 +380,8 @@ static bool take_worlds(const char *word)
     static const char *const words[] = {[WORLDS_ALL] = "all",
                                         [WORLDS_NEOSET] = "neoset",
                                         [WORLDS_RESIZE] = "resize",
-                                        [WORLDS_DATABASE] = "database"};
+                                        [WORLDS_DATABASE] = "database",
+                                        [WORLDS_COUPLED] = "coupled"};
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         if (strcmp(words[i], word) == 0) {
             draw_only((enum world_kind)i);
@@ -400,6 +404,10 @@ static bool take_draw_option(const char *name, const char *value)
         return draw_avoid(value);
     if (strcmp(name, "--worlds") == 0)
         return take_worlds(value);
+    if (strcmp(name, "--invariant") == 0) {
+        sought = atoi(value);
+        return sought >= 1 && sought <= A_WAY_BACK;
+    }
     if (strcmp(name, "--with") == 0)
         return draw_with(value);
     if (strcmp(name, "--plant") != 0)

@@ -3,6 +3,7 @@
  * What people, nodes, the network and the disk do to a world. */
 #include "world.h"
 
+#include "coupled.h"
 #include "database.h"
 #include "judge.h"
 #include "resize.h"
@@ -88,6 +89,8 @@ cJSON *world_template(const struct world *world, int index)
     json_add_str(labels, "app", world_label(world, index));
     cJSON *pod = json_add_object(template, "spec");
     json_add_int64(pod, "terminationGracePeriodSeconds", 2);
+    if (world->draw->coupled.gate_period_s > 0)
+        json_add_item(pod, "readinessGates", json_make("[{conditionType: %s}]", COUPLED_GATE));
     if (set->init) {
         cJSON *init = json_new_object();
         json_add_str(init, "name", "prepare");
@@ -564,7 +567,8 @@ void world_do(struct world *world, const struct operation *operation)
 {
     if (world->draw->is_resize && resize_do(world, operation))
         return;
-    if (world_edit_set(world, operation) || do_to_pod(world, operation) || database_do(world, operation))
+    if (world_edit_set(world, operation) || do_to_pod(world, operation) || database_do(world, operation) ||
+        coupled_do(world, operation))
         return;
     CLEANUP_FREE char *path = set_path(operation->set);
     switch (operation->kind) {
@@ -669,7 +673,8 @@ static void heal_set(struct world *world, int set)
     if (json_path(strategy, "rollingUpdate", "partition", NULL))
         apply_setting(world, set, "{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}");
     int replicas = (int)json_int64_or(json_get(there, "spec"), "replicas", 1);
-    for (int i = 0; i < world->draw->sets[set].containers; i++)
+    bool is_undone = coupled_heal(world);
+    for (int i = 0; !is_undone && i < world->draw->sets[set].containers; i++)
         set_image(world, set, i, i == 0 ? "db:good" : "log:good");
     if (world->draw->sets[set].init)
         json_patch(world, set, "replace", "/spec/template/spec/initContainers/0/image", "\"init:v1\"");

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "world.h"
 
+#include "coupled.h"
 #include "database.h"
 #include "disk.h"
 #include "exemptions.h"
 #include "judge.h"
+#include "plants.h"
 #include "resize.h"
 #include "strangers.h"
 
@@ -18,6 +20,9 @@
 #include <unistd.h>
 
 #define HOME_WITHIN_US (4 * 3600 * US_PER_S)
+/* Longer than any back-off. */
+#define ADVICE_AFTER_US (12 * 60 * US_PER_S)
+#define ADVISED_WITHIN_US (8 * ADVICE_AFTER_US)
 #define QUIET_US (75 * US_PER_S)
 
 int64_t world_now_us(const struct world *world)
@@ -36,6 +41,8 @@ static void changed(void *context, const struct kubesim_change *change)
     judge_take_change(world->judge, change);
     if (str_equal(change->kind, "Pod"))
         database_note_change(world);
+    if (str_equal(change->kind, "Pod") || str_equal(change->kind, "NeoSet"))
+        coupled_note_change(world);
 }
 
 static void answered(void *context, const struct env_sim_call *call, int status, bool told)
@@ -296,6 +303,7 @@ static void attach_kubelet(struct world *world)
     const struct draw *draw = world->draw;
     sim_server_attach_kubelet(world->server, &(struct kubelet_options){
                                                  .seed = draw->seed,
+                                                 .caller_answers_probes = draw->coupled.is_on,
                                                  .behaviour = *draw->behaviour ? draw->behaviour : NULL,
                                                  .node_count = (unsigned)draw->nodes,
                                                  .jitter_percent = draw->jitter_percent,
@@ -349,14 +357,20 @@ static void come_home(struct world *world)
 {
     report_tell(world->report, "* the world is healed: a good template, no faults, fair kubelets");
     world_heal(world);
-    int64_t until_us = world_now_us(world) + HOME_WITHIN_US;
+    int64_t within_us = world->coupled ? ADVISED_WITHIN_US : HOME_WITHIN_US;
+    int64_t until_us = world_now_us(world) + within_us, advice_us = world_now_us(world) + ADVICE_AFTER_US;
     char why[SENTENCE_MAX] = "";
     while (!judge_is_home(world->judge, why, sizeof(why))) {
         if (world_now_us(world) > until_us)
             judge_tell_open(world->judge);
         if (world_now_us(world) > until_us)
-            report_break(world->report, 7, "a good template does not complete within %lld min: %s",
-                         (long long)(HOME_WITHIN_US / US_PER_S / 60), why);
+            report_break(world->report, world->coupled ? A_WAY_BACK : 7,
+                         "a good template does not complete within %lld min: %s",
+                         (long long)(within_us / US_PER_S / 60), why);
+        if (world->coupled && world_now_us(world) > advice_us) {
+            advice_follow(world);
+            advice_us += ADVICE_AFTER_US;
+        }
         world_run_for(world, US_PER_S);
         make_missing_sets(world);
     }
@@ -418,6 +432,7 @@ static void run_neosets(struct world *world, int operations)
 {
     const struct draw *draw = world->draw;
     database_begin(world);
+    coupled_begin(world);
     for (int i = 0; i < draw->set_count; i++)
         if (draw->sets[i].handed_over)
             strangers_leave_pods(world, i);

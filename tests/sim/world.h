@@ -17,6 +17,7 @@ enum { CONTROLLERS_MAX = 2, FIRST_USER = 1, PROGRAMS_MAX = FIRST_USER + USERS_MA
 struct judge;
 struct command;
 struct command_wish;
+struct coupled;
 struct resize;
 
 /* What a process of the world runs: a controller, or a person's command (command.h). */
@@ -57,7 +58,9 @@ struct world {
     uint64_t call_count;
     struct resize *resize;      /* of a world of a StatefulSet */
     struct env_timer *election; /* of a database world */
-    bool calm;                  /* nothing is done to it any more */
+    struct coupled *coupled;    /* of a coupled world */
+    bool hook_is_removed[HOOK_KIND_COUNT];
+    bool calm; /* nothing is done to it any more */
 };
 
 struct world *world_prepare(void);

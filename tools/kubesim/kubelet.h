@@ -73,25 +73,26 @@ struct kubelet_options {
     uint64_t seed;
     const char
         *behaviour; /* of pods without the annotation; NULL: ok. Must pass kubelet_behaviour_is_known() */
-    const char *node_prefix; /* nodes are PREFIX-0 ...; NULL: "kubesim-node" */
-    unsigned node_count;     /* 1 */
-    bool all_nodes;          /* takes pods of every node, not only of its own */
-    int jitter_percent;      /* each duration is longer by a random part of so much; 50. Below 0: none */
-    int64_t relist_us;       /* between two lists of all containers; 200 ms (a real one: 1 s) */
-    int64_t relist_phase_us; /* lists are at phase + k * relist_us */
-    int64_t sandbox_us;      /* 20 ms */
-    int64_t start_us;        /* 20 ms */
-    int64_t stop_us;         /* 60 ms; never more than the grace period */
-    int64_t pull_us;         /* of an image that the node does not have; 50 ms */
-    int64_t slow_pull_us;    /* 3 s */
-    int64_t init_us;         /* how long an init container runs; 100 ms */
-    int64_t probe_us;        /* a readiness probe; 20 ms */
-    int64_t startup_us;      /* a startup probe; 100 ms */
-    int64_t crash_after_us;  /* 1 s */
-    int64_t evict_after_us;  /* 2 s */
-    int64_t lost_after_us;   /* 40 s */
-    int64_t backoff_us;      /* 10 s, doubled up to 30 times as much */
-    int64_t post_us;         /* a status on its way; what comes in meanwhile waits for it; 1 ms */
+    const char *node_prefix;    /* nodes are PREFIX-0 ...; NULL: "kubesim-node" */
+    unsigned node_count;        /* 1 */
+    bool all_nodes;             /* takes pods of every node, not only of its own */
+    int jitter_percent;         /* each duration is longer by a random part of so much; 50. Below 0: none */
+    int64_t relist_us;          /* between two lists of all containers; 200 ms (a real one: 1 s) */
+    int64_t relist_phase_us;    /* lists are at phase + k * relist_us */
+    int64_t sandbox_us;         /* 20 ms */
+    int64_t start_us;           /* 20 ms */
+    int64_t stop_us;            /* 60 ms; never more than the grace period */
+    int64_t pull_us;            /* of an image that the node does not have; 50 ms */
+    int64_t slow_pull_us;       /* 3 s */
+    int64_t init_us;            /* how long an init container runs; 100 ms */
+    int64_t probe_us;           /* a readiness probe; 20 ms */
+    int64_t startup_us;         /* a startup probe; 100 ms */
+    int64_t crash_after_us;     /* 1 s */
+    int64_t evict_after_us;     /* 2 s */
+    int64_t lost_after_us;      /* 40 s */
+    int64_t backoff_us;         /* 10 s, doubled up to 30 times as much */
+    int64_t post_us;            /* a status on its way; what comes in meanwhile waits for it; 1 ms */
+    bool caller_answers_probes; /* see kubelet_answer_probe() */
     enum kubelet_race race;
     const struct kubelet_digest *digests; /* copied */
     size_t digest_count;
@@ -133,6 +134,10 @@ int64_t kubelet_next_us(const struct kubelet *kubelet);
 /* A container ends from outside, with exit code 137. False when no such container runs. */
 bool kubelet_kill_container(struct kubelet *kubelet, const char *namespace, const char *pod,
                             const char *container, int64_t now_us);
+
+/* Under caller_answers_probes, the readiness probe of a pod's first container has this result until the next
+ * call. It fails from each start of that container. Does nothing for an unknown pod. */
+void kubelet_answer_probe(struct kubelet *kubelet, const char *uid, bool passes, int64_t now_us);
 
 /* What runs, whatever was posted of it: for the judges of simulations. */
 struct kubelet_truth {

@@ -134,6 +134,7 @@ struct container {
     uint8_t probed_id[32];
     bool is_probed;
     bool readiness;
+    bool probe_fails;       /* by kubelet_answer_probe() */
     int64_t ready_due_us;   /* a probe ends */
     int64_t unready_due_us; /* the prober finds it dead, or gives it up */
     /* Startup. */

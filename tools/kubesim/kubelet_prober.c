@@ -16,7 +16,7 @@ static bool never_ready(const struct pod *pod, const struct container *container
     unsigned behaviour = pod->current->behaviour;
     if (container->now.image)
         behaviour |= container->now.image->behaviour;
-    return behaviour & BEHAVE_NEVER_READY;
+    return container->probe_fails || behaviour & BEHAVE_NEVER_READY;
 }
 
 static bool has_readiness(const struct pod *pod, size_t index)
@@ -106,6 +106,24 @@ void prober_container_ended(struct kubelet *kubelet, struct pod *pod, struct con
     /* A connection that is refused is a failure; an exec that finds no container is an error, no result. */
     if (spec->has_readiness && !spec->readiness_is_exec && container->readiness)
         container->unready_due_us = kubelet->now_us + spec->readiness_failures * spec->readiness_period_us;
+}
+
+void kubelet_answer_probe(struct kubelet *kubelet, const char *uid, bool passes, int64_t now_us)
+{
+    struct pod *pod = NULL;
+    HASH_FIND_STR(kubelet->pods, uid, pod);
+    struct container *container = pod ? &pod->containers[pod->current->init_count] : NULL;
+    if (!container || container->now.state != RUN_RUNNING || container->probe_fails == !passes)
+        return;
+    kubelet->now_us = MAX(kubelet->now_us, now_us);
+    container->probe_fails = !passes;
+    if (passes) {
+        look_at_readiness(kubelet, pod, pod->current->init_count);
+    } else {
+        container->readiness = false;
+        status_set_ready(kubelet, pod, container, false);
+    }
+    pod_schedule(kubelet, pod);
 }
 
 /* --- what is due --- */

@@ -218,6 +218,8 @@ static void started(struct kubelet *kubelet, struct pod *pod, size_t index)
     if (container->now.state != RUN_NONE)
         container->last = container->now;
     container->now = instance;
+    container->probe_fails =
+        kubelet->options.caller_answers_probes && spec->has_readiness && index == pod->sync->init_count;
     resize_apply(pod, pod->sync, index);
     container->reason = NULL;
     pod->sync_started_something = true;

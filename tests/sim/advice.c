@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The user of a coupled world, whose NeoSet does not become healthy. This user knows no remedy, and does only
+ * what the NeoSet's message names. */
+#include "coupled.h"
+
+#include "base/json.h"
+
+#include <stdio.h>
+
+static void act(struct world *world, const struct operation *operation)
+{
+    CLEANUP_FREE char *text = operation_tell(operation);
+    report_tell(world->report, "* as advised, %s", text);
+    world_do(world, operation);
+}
+
+static bool delete_named_pods(struct world *world, const char *message)
+{
+    static const char command[] = "kubectl delete pod", name[] = " db-";
+    const char *at = strstr(message, command);
+    if (!at)
+        return false;
+    for (at += strlen(command); str_starts_with(at, name);) {
+        char *end = NULL;
+        act(world, &(struct operation){.kind = DO_DELETE_POD, .a = (int)strtol(at + strlen(name), &end, 10)});
+        at = end;
+    }
+    return true;
+}
+
+static bool remove_named_hook(struct world *world, const char *message)
+{
+    for (int i = 0; i < HOOK_KIND_COUNT; i++) {
+        CLEANUP_FREE char *advice = xasprintf("remove spec.hooks.%s", hook_kind_name(i));
+        if (!strcasestr(message, advice))
+            continue;
+        struct operation operation = {.kind = DO_SETTING};
+        snprintf(operation.text, sizeof(operation.text), "{\"hooks\":{\"%s\":null}}", hook_kind_name(i));
+        world->hook_is_removed[i] = true;
+        act(world, &operation);
+        return true;
+    }
+    return false;
+}
+
+void advice_follow(struct world *world)
+{
+    CLEANUP_JSON cJSON *set = world_set(world, 0);
+    const char *message = json_path_str(set, "status", "message", NULL);
+    if (!message)
+        return;
+    report_tell(world->report, "* a person reads: %s", message);
+    if (delete_named_pods(world, message) || remove_named_hook(world, message))
+        return;
+    if (strcasestr(message, "raise maxUnavailable"))
+        act(world, &(struct operation){.kind = DO_BUDGET, .text = "\"100%\""});
+    else if (strcasestr(message, "raise readinessTimeoutSeconds"))
+        act(world, &(struct operation){.kind = DO_PATIENCE, .a = 120});
+}
