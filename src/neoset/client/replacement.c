@@ -288,10 +288,10 @@ static struct others count_others(const struct replacement *replacement)
         CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, set->spec.start + index);
         if (other == standing_of(replacement))
             continue;
-        others.first_down = other->unavailable ? other : others.first_down;
-        others.available += !other->unavailable;
+        others.first_down = other->down ? other : others.first_down;
+        others.available += !other->down;
         others.primaries += is_labelled_primary(set, find_pod(replacement, pod));
-        others.available_primaries += other->is_primary && !other->unavailable;
+        others.available_primaries += other->is_primary && !other->down;
     }
     return others;
 }
@@ -305,15 +305,15 @@ static char *refuse_beside_another(const struct replacement *replacement, const 
     if (own->is_healthy || others->primaries != 1 || others->available_primaries != 1 ||
         others->available <= set->spec.replicas / 2)
         return xasprintf("%s-%d %s, and every other pod must be available: neosetctl why %s -n %s", set->name,
-                         down->ordinal, down->unavailable, set->name, set->namespace);
+                         down->ordinal, down->down, set->name, set->namespace);
     if (set->spec.management == NEOSET_ORDERED_READY && down->ordinal < own->ordinal)
         return xasprintf("%s-%d %s, and under OrderedReady no higher pod is created meanwhile. Repair or "
                          "replace that pod first",
-                         set->name, down->ordinal, down->unavailable);
+                         set->name, down->ordinal, down->down);
     if (!replacement->others_have_data)
         return xasprintf("%s-%d %s too. The primary and a majority of the pods are available. If they hold "
                          "all the data of %s, which shards would not, confirm that with --others-have-data",
-                         set->name, down->ordinal, down->unavailable, replacement->name);
+                         set->name, down->ordinal, down->down, replacement->name);
     return NULL;
 }
 

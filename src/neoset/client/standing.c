@@ -50,6 +50,10 @@ void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, stru
             .is_healthy = slot_is_healthy(slot),
             .unavailable = why_unavailable(plan, slot),
         };
+        ret->items[i].down = !ret->items[i].unavailable && plan_gate_is_closed(plan, slot)
+                                 ? "is kept from being Ready by another controller's readiness gate "
+                                   "(readiness: Containers ignores such gates)"
+                                 : ret->items[i].unavailable;
         ret->available += slot->is_desired && !ret->items[i].unavailable;
     }
 }
@@ -68,7 +72,8 @@ static int compare_ordinal(const void *ordinal, const void *standing)
 
 const struct standing *standings_find(const struct standings *standings, int64_t ordinal)
 {
-    static const struct standing missing = {.ordinal = -1, .unavailable = "does not exist"};
+    static const struct standing missing = {
+        .ordinal = -1, .unavailable = "does not exist", .down = "does not exist"};
     const struct standing *found = standings->items ? bsearch(&ordinal, standings->items, standings->count,
                                                               sizeof(*found), compare_ordinal)
                                                     : NULL;

@@ -14,6 +14,7 @@ struct standing {
     bool is_queued;          /* behind currentPartition */
     bool is_healthy;         /* it serves, so taking it down would be a disruption */
     const char *unavailable; /* why it is not available, such as "is not Ready"; static; or NULL */
+    const char *down; /* the same, or why it is no reason to stop another pod although it is available */
 };
 
 struct standings {

@@ -42,6 +42,7 @@ enum failure {
 /* What counts against maxUnavailable. classify/disruptions.c has the rules. */
 struct disruptions {
     int unavailable;       /* desired pods */
+    int gated;             /* desired pods that are available, but that plan_gate_is_closed() */
     int began_unavailable; /* those of them whose update began */
     int in_progress;       /* desired pods whose update began and is not done */
     int departing;         /* pods that a scale-down has taken out of service, and that still exist */

@@ -15,6 +15,11 @@ hook() {
 short_hook() { echo "hooks.$1={\"timeoutSeconds\":${3:-600},\"fromContainer\":\"app\",\"command\":[\"hook:$2\"]}"; }
 
 # --- what the database and the cluster's administrator do --------------------------------------------------------
+other_gate() { echo 'template.spec.readinessGates=[{"conditionType":"example.com/in-sync"}]'; }
+set_gate() { # POD True|False
+    must "the gate of $1" PATCH "$(path_of pod "$1" status)" \
+        "{\"status\":{\"conditions\":[{\"type\":\"example.com/in-sync\",\"status\":\"$2\"}]}}" application/strategic-merge-patch+json
+}
 set_role() { patch pod "$1" "{\"metadata\":{\"labels\":{\"role\":\"$2\"}}}"; }
 promote() { # POD
     local old

@@ -69,6 +69,7 @@ void plan_count_disruptions(struct plan *plan)
         }
         plan->available += slot->available || slot->undisturbed;
         down->unavailable += !slot->available;
+        down->gated += slot->available && plan_gate_is_closed(plan, slot);
         down->began_unavailable += is_down_for_update(plan, slot);
         down->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
     }
@@ -77,13 +78,16 @@ void plan_count_disruptions(struct plan *plan)
 void disruptions_add(struct disruptions *down, const struct slot *slot)
 {
     down->unavailable += slot->available;
+    down->gated -= down->gated > 0 && slot->available && slot->pod->foreign_gate_down;
     down->began_unavailable += slot->available || !slot_update_began(slot);
     down->in_progress += !slot_update_began(slot);
 }
 
+/* Closed gates hold only a pod that is Ready itself. */
 int disruptions_besides(const struct disruptions *down, const struct slot *slot)
 {
-    return down->unavailable - !slot->available + down->departing;
+    bool is_ready = slot->pod && slot->pod->ready == IS_TRUE;
+    return down->unavailable - !slot->available + down->departing + (is_ready ? down->gated : 0);
 }
 
 /* Every pod that is down counts, whatever the reason. */

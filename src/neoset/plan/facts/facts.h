@@ -86,6 +86,8 @@ char *hook_title(const struct plan *plan, const struct hook_run *run);
 void plan_observe(struct plan *plan);
 /* For a pod of any kind. Requeues for the time when that becomes true. */
 bool plan_node_is_lost(struct plan *plan, const struct cached_pod *pod);
+/* Another controller's readiness gate keeps the pod from being Ready, so it is no reason to stop another. */
+bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot);
 /* The pod was Ready before its update, and another controller's readiness gate now holds it. */
 bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 

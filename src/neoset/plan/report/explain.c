@@ -73,6 +73,8 @@ void explain_unavailable_pods(struct plan *plan)
         plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
+        if (slot->available && plan_gate_is_closed(plan, slot))
+            plan_report(plan, MESSAGE_UPDATING, "waiting for %s: " GATE_ADVICE ".", slot->pod->name);
         if (slot->available || slot->updated || !slot_is_live(slot))
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
