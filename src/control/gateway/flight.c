@@ -170,6 +170,8 @@ static void write_done(void *context, const struct kube_answer *answer)
     remember_answer(flight, answer);
     if (answer->http != 0)
         gateway->not_sent_in_a_row = 0;
+    if (answer->http >= 500)
+        flight_count_server_error(flight);
     take_answer(flight, answer);
     gateway_check_stopped(gateway);
 }
@@ -244,6 +246,8 @@ void flight_close_attempt(struct flight *flight)
 
 void flight_park(struct flight *flight)
 {
+    if (!flight->parked)
+        flight_report_recovery(flight, "still in doubt", "for details, run: neoset-audit in-doubt");
     flight->parked = true;
     flight_close_attempt(flight);
 }

@@ -137,6 +137,8 @@ void gateway_free(struct gateway *gateway)
         flight_release(flight);
     }
     env_timer_cancel(gateway->options.env, &gateway->room_timer);
+    while (gateway->server_errors)
+        gateway_drop_server_error(gateway, gateway->server_errors);
     gateway_forget_closed(gateway);
     gateway_forget_done_edges(gateway);
     free(gateway);
@@ -507,6 +509,11 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
     PRE(flight->state != FLIGHT_INTENT || kind == JOURNAL_NOT_SENT);
     append_outcome(flight, kind, http, object, reason);
     count_outcome(&gateway->metrics, kind);
+    const char *evidence = http ? "it was sent again" : "the object shows the write, so it is not sent again";
+    flight_report_recovery(flight, journal_kind_text(kind),
+                           !reason && kind == JOURNAL_APPLIED ? evidence : reason);
+    if (kind == JOURNAL_APPLIED || kind == JOURNAL_REJECTED)
+        flight_end_server_error(flight);
     if (kind != JOURNAL_APPLIED)
         gateway_remember_closed(gateway, flight);
     /* Unlink first, because the callback may submit the next step for this object at once. */
@@ -604,6 +611,7 @@ char *gateway_parked_text(const struct gateway *gateway, enum kube_resource oper
 void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operation_resource,
                              const char *namespace, const char *name)
 {
+    gateway_forget_unwanted_error(gateway, operation_resource, namespace, name);
     const struct workload *workload = gateway_find_workload(gateway, operation_resource, namespace, name);
     if (!workload)
         return;

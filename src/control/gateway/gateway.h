@@ -43,6 +43,8 @@ struct gateway_options {
      * NULL. */
     void (*finished)(void *context, const struct journal_open_operation *operation, const char *outcome,
                      const char *reason);
+    /* A log line on what became of a step that an earlier run left open. May be NULL. */
+    void (*report_recovery)(void *context, const char *object, const char *sentence);
     void *context;
 };
 
@@ -76,6 +78,11 @@ bool gateway_lowers_availability(const struct gateway *gateway, enum kube_resour
  * none. The text has no full stop. The caller frees it. */
 char *gateway_parked_text(const struct gateway *gateway, enum kube_resource operation_resource,
                           const char *namespace, const char *name);
+/* Describes a write for this operation's object that keeps getting a 5xx, with its last error. NULL if there
+ * is none. The text has no full stop, and is valid until the gateway is called or the event loop runs again.
+ */
+const char *gateway_server_error(const struct gateway *gateway, enum kube_resource operation_resource,
+                                 const char *namespace, const char *name);
 /* Call after a complete reconcile of the object. Blocks and closes its steps that have the verdict open and
  * that the reconcile did not submit again. */
 void gateway_settle_unwanted(struct gateway *gateway, enum kube_resource operation_resource,

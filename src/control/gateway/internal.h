@@ -151,6 +151,7 @@ struct gateway {
     struct flight *by_object;
     struct workload *workloads;
     struct closed_key *closed_keys;
+    struct server_error *server_errors;
     struct late late;
     struct pending_end *pending_ends;
     struct done_edge *done_edges; /* in a build with crash points */
@@ -295,6 +296,18 @@ void flight_block_ended(struct flight *blocked, enum journal_kind kind);
 /* Call when a recovered step has its first verdict or is parked. With NULL, only checks whether recovery is
  * complete. */
 void gateway_note_decided(struct gateway *gateway, struct flight *decided);
+/* Logs what became of a step, if an earlier run left it open. reason may be NULL. */
+void flight_report_recovery(const struct flight *flight, const char *result, const char *reason);
+
+/* server_error.c */
+/* Call after a 5xx. */
+void flight_count_server_error(const struct flight *flight);
+/* Call when the step was applied or rejected. */
+void flight_end_server_error(const struct flight *flight);
+/* Forgets the error of this operation's object if its write was not submitted again. */
+void gateway_forget_unwanted_error(struct gateway *gateway, enum kube_resource resource,
+                                   const char *namespace, const char *name);
+void gateway_drop_server_error(struct gateway *gateway, struct server_error *error);
 
 /* late.c */
 void gateway_remember_closed(struct gateway *gateway, const struct flight *flight);

@@ -28,6 +28,32 @@ struct open_list {
     size_t count;
 };
 
+static void report(const struct gateway *gateway, const char *object, int64_t step, const char *action,
+                   const char *result, const char *reason)
+{
+    if (!gateway->options.report_recovery)
+        return;
+    bool has_reason = reason && *reason;
+    CLEANUP_FREE char *sentence = xasprintf("recovered step %lld (%s): %s%s%s", (long long)step, action,
+                                            result, has_reason ? "; " : "", has_reason ? reason : "");
+    gateway->options.report_recovery(gateway->options.context, object, sentence);
+}
+
+void flight_report_recovery(const struct flight *flight, const char *result, const char *reason)
+{
+    if (flight->recovered)
+        report(flight->gateway, flight->object_key, flight->step, step_kind_info(flight->kind)->text, result,
+               reason);
+}
+
+static void report_copy(const struct gateway *gateway, const struct open_copy *copy, const char *result,
+                        const char *reason)
+{
+    CLEANUP_FREE char *object =
+        xasprintf("%s/%s/%s", copy->object, copy->namespace ? copy->namespace : "", copy->name);
+    report(gateway, object, copy->seq, copy->action, result, reason);
+}
+
 static void collect(void *context, const struct journal_open_step *step)
 {
     struct open_list *list = context;
@@ -135,12 +161,13 @@ static void link_blocks(struct gateway *gateway, struct flight *block, const cha
 /* The journal is an older or forked copy, so its open steps say nothing about the cluster's state. */
 static void close_overtaken(struct gateway *gateway, const struct open_copy *copy)
 {
-    journal_append(gateway->options.journal,
-                   &(struct journal_entry){.kind = JOURNAL_OVERTAKEN,
-                                           .operation = copy->operation,
-                                           .step = copy->seq,
-                                           .attempt = copy->unknowns + 1,
-                                           .reason = "the journal went back or forked"});
+    const char *reason = "the journal went back or forked";
+    report_copy(gateway, copy, journal_kind_text(JOURNAL_OVERTAKEN), reason);
+    journal_append(gateway->options.journal, &(struct journal_entry){.kind = JOURNAL_OVERTAKEN,
+                                                                     .operation = copy->operation,
+                                                                     .step = copy->seq,
+                                                                     .attempt = copy->unknowns + 1,
+                                                                     .reason = reason});
     journal_commit_soon(gateway->options.journal);
 }
 
@@ -165,6 +192,7 @@ static void take_over(struct gateway *gateway, const struct open_copy *copy)
         /* A newer release wrote this step and must resolve it. It stays open and is counted in the
          * metrics. */
         gateway->metrics.unreadable++;
+        report_copy(gateway, copy, "still in doubt", "only the newer release that wrote it can resolve it");
         return;
     }
     struct flight *flight = flight_of_copy(gateway, copy, (enum step_kind)kind, resource);

@@ -119,6 +119,11 @@ static void on_finished(void *context, const struct journal_open_operation *oper
     manager->options.report_operation(manager->options.context, object, fields);
 }
 
+static void on_recovery(void *context, const char *object, const char *sentence)
+{
+    manager_report(context, REPORT_INFO, object, "%s", sentence);
+}
+
 static void on_wake(void *context, enum kube_resource resource, const char *namespace, const char *name)
 {
     manager_wake(context, &(struct kube_ref){resource, namespace, name});
@@ -156,6 +161,7 @@ struct manager *manager_make(const struct manager_options *options)
                                                                .room = on_room,
                                                                .wake = on_wake,
                                                                .finished = on_finished,
+                                                               .report_recovery = on_recovery,
                                                                .context = manager});
     return manager;
 }

@@ -158,6 +158,8 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     CLEANUP_FREE char *parked =
         gateway_parked_text(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     snapshot.parked = parked;
+    snapshot.server_error =
+        gateway_server_error(controller->gateway, KUBE_NEOSET, group->namespace, group->name);
     snapshot.overlap = controller_overlap_warning(controller, group);
     follow_show_quotas(controller_state_of(group), &snapshot);
     snapshot.same_selector = cache_find_same_selector(controller->store, group);
@@ -382,11 +384,17 @@ static void report_outcome(struct controller *controller, const struct step_outc
                    *outcome->summary ? ": " : "", outcome->summary);
 }
 
-/* A delete that returns an object without deletionTimestamp has removed it. */
+/* A delete that returns an object without deletionTimestamp has removed it. So has one that returns a pod
+ * without a grace period or finalizers, as for a pod that had finished. */
 static bool was_deleted_immediately(const struct step_outcome *outcome)
 {
-    return outcome->step_kind == STEP_DELETE && outcome->kind == JOURNAL_APPLIED &&
-           !json_path_str(outcome->object, "metadata", "deletionTimestamp", NULL);
+    if (outcome->step_kind != STEP_DELETE || outcome->kind != JOURNAL_APPLIED)
+        return false;
+    const cJSON *metadata = json_get(outcome->object, "metadata");
+    return !json_str(metadata, "deletionTimestamp") ||
+           (outcome->target.resource == KUBE_POD && outcome->http != 0 &&
+            json_int64_or(metadata, "deletionGracePeriodSeconds", -1) == 0 &&
+            cJSON_GetArraySize(json_get(metadata, "finalizers")) == 0);
 }
 
 /* Updates the cache from the outcome, so that the next reconcile need not wait for the watch. */

@@ -28,11 +28,12 @@ struct neoset_wait_view {
 struct neoset_snapshot {
     int64_t wall_us;
     int64_t boot_us;
-    bool fresh;             /* all kinds were listed, and their watches run; otherwise nothing is decided */
-    bool can_dry_run;       /* false skips all dry runs; for tests */
-    bool status_write_open; /* an unjournaled status write is in flight; an `advance` would conflict */
-    const char *parked;     /* describes a step whose outcome cannot be determined, or NULL */
-    const char *overlap;    /* warns of more primaries than expected, or NULL; only for the status */
+    bool fresh;               /* all kinds were listed, and their watches run; otherwise nothing is decided */
+    bool can_dry_run;         /* false skips all dry runs; for tests */
+    bool status_write_open;   /* an unjournaled status write is in flight; an `advance` would conflict */
+    const char *server_error; /* describes a write that keeps getting a 5xx, or NULL */
+    const char *parked;       /* describes a step whose outcome cannot be determined, or NULL */
+    const char *overlap;      /* warns of more primaries than expected, or NULL; only for the status */
     bool journal_went_back;
     bool is_stopping;          /* the controller is shutting down: no update starts or continues */
     bool journal_is_full;      /* only steps that return a pod to service are made */

@@ -141,6 +141,60 @@ static void a_prefetch_stalls_only_if_it_keeps_failing(void **state)
     assert_stays(scene, "Failed", 30);
 }
 
+/* The message must not flicker when a step expires and the next one replaces it. */
+static void assert_server_error_is_shown(struct scene *scene, const char *words)
+{
+    pass(scene, 40 * US_PER_S);
+    for (int i = 0; i < 100 * SAMPLES_PER_S; i++) {
+        pass(scene, US_PER_S / SAMPLES_PER_S);
+        assert_says(scene, words);
+    }
+}
+
+static void a_write_that_keeps_getting_a_5xx_is_shown(void **state)
+{
+    static const struct {
+        const char *requests, *image, *patch, *words;
+    } cases[] = {
+        {"verb=create,resource=pods", NULL, "{\"spec\":{\"replicas\":3}}", "create Pod mysql-2: 503"},
+        {"verb=delete,resource=pods", NULL, "{\"spec\":{\"replicas\":2}}", "delete Pod mysql-2: 503"},
+        {"verb=create,resource=controllerrevisions", "mysql:8.1", NULL, "create ControllerRevision mysql-"},
+        {"verb=patch,resource=pods/", "mysql:8.2", NULL, "update Pod mysql-1: 503"},
+        {"verb=patch,resource=pods/status", "mysql:8.3", NULL, "update Pod mysql-1: 503"},
+    };
+    struct scene *scene = *state;
+    start_idle_set(scene, 2, 1);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        int events = count_events(scene, "WriteFailing");
+        CLEANUP_FREE char *spec = xasprintf("503,dry=0,times=0,%s", cases[i].requests);
+        fault(scene, spec);
+        if (cases[i].image)
+            set_image(scene, cases[i].image);
+        else
+            patch_set(scene, cases[i].patch);
+        assert_server_error_is_shown(scene, cases[i].words);
+        assert_string_equal(kstatus(scene), "InProgress");
+        assert_int_equal(count_events(scene, "WriteFailing"), events + 1);
+        kubesim_fault_clear(sim_server_kubesim(scene->server));
+        assert_ends(scene, "Current");
+        assert_says(scene, " pods run ");
+    }
+}
+
+static void a_5xx_is_not_shown_if_it_is_brief_or_the_write_is_no_longer_needed(void **state)
+{
+    struct scene *scene = *state;
+    fault(scene, "500,verb=create,name=mysql-0,times=2");
+    start_idle_set(scene, 2, 1);
+    assert_int_equal(count_events(scene, "WriteFailing"), 0);
+    fault(scene, "500,verb=create,name=mysql-2,times=0");
+    patch_set(scene, "{\"spec\":{\"replicas\":3}}");
+    assert_server_error_is_shown(scene, "create Pod mysql-2: 500");
+    patch_set(scene, "{\"spec\":{\"replicas\":2}}");
+    pass(scene, 60 * US_PER_S);
+    assert_says(scene, "all 2 pods run");
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -152,6 +206,8 @@ int main(void)
         scene_test(an_undo_is_not_blamed_for_the_crashes_before_it),
         scene_test(a_dry_run_stalls_only_if_it_keeps_failing),
         scene_test(a_prefetch_stalls_only_if_it_keeps_failing),
+        scene_test(a_write_that_keeps_getting_a_5xx_is_shown),
+        scene_test(a_5xx_is_not_shown_if_it_is_brief_or_the_write_is_no_longer_needed),
     };
     return cmocka_run_group_tests_name("conditions", tests, NULL, NULL);
 }

@@ -344,6 +344,24 @@ static void answers_that_are_lost_or_late_leave_nothing_behind(void **state)
     }
 }
 
+static void delay_watches(void *context, const struct env_sim_call *call, struct env_sim_route *route)
+{
+    latency(context, call, route);
+    if (strstr(call->path, "watch="))
+        route->answer_us = 50 * US_PER_MS;
+}
+
+static void a_finished_pod_is_deleted_once_although_the_watch_lags(void **state)
+{
+    struct scene *scene = *state;
+    env_sim_on_route(scene->world, delay_watches, NULL);
+    begin(state, 1, "Required", 300);
+    set_image(scene, "mysql:8.1");
+    wait_for(scene, "Completed", "mysql:8.1", 1, 60 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent' AND action = 'delete'"),
+                        "1");
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -355,6 +373,7 @@ int main(void)
         scene_test(a_quota_is_one_where_it_is_required),
         scene_test(never_is_as_it_was),
         scene_test(its_deadline_goes_on_over_a_restart),
+        scene_test(a_finished_pod_is_deleted_once_although_the_watch_lags),
         scene_test(what_a_deleted_set_left_is_removed_at_start),
         cmocka_unit_test(a_set_that_is_deleted_leaves_nothing),
         cmocka_unit_test(killed_at_any_moment_nothing_is_left_behind),

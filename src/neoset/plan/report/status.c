@@ -76,6 +76,21 @@ static void report_in_doubt(struct plan *plan)
         plan_requeue_at(plan, snapshot->boot_us + OPEN_STEP_POLL_US);
 }
 
+/* Such an error often ends by itself, so it does not make the NeoSet Stalled. */
+static void report_server_error(struct plan *plan)
+{
+    const char *error = plan->snapshot->server_error;
+    if (!error)
+        return;
+    plan->advance_is_near = false; /* the status must not wait for the write that fails */
+    plan_event(plan, -1, true, "WriteFailing", NULL, "Retrying, because %s.", error);
+    if (plan->priority >= MESSAGE_RETRYING && plan->priority <= MESSAGE_FAILED) {
+        CLEANUP_FREE char *first = plan->message;
+        plan->message = xasprintf("%s Also: %s.", first, error);
+    }
+    plan_report(plan, MESSAGE_RETRYING, "retrying, because %s.", error);
+}
+
 /* Repairs continue, so what keeps one from succeeding must still be told. */
 static void report_bad_setting(struct plan *plan)
 {
@@ -105,6 +120,7 @@ static void report_overall_state(struct plan *plan)
     if (plan->spec->pause && !plan->set->waits_for_pods)
         plan_report(plan, MESSAGE_PAUSED, "paused: set spec.updateStrategy.pause to false to allow updates.");
     explain_lost_nodes(plan);
+    report_server_error(plan);
     CLEANUP_FREE char *version = revision_text(plan->update_revision, plan->current_revision);
     if (plan->spec->replicas == 0)
         plan_report(plan, MESSAGE_STEADY, "scaled to zero (replicas is 0).");
