@@ -33,11 +33,13 @@ WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wformat=2 -Wundef -Wstrict-prot
             -Wpointer-arith -Wwrite-strings -Wvla -Wnull-dereference $(if $(filter 1,$(WERROR)),-Werror)
 CPPFLAGS += -D_GNU_SOURCE -Isrc -Itools -I$(BASE)/gen
 # With sanitizers, -O2 costs more time to compile than it saves in the tests, and their reports need only line numbers.
-CFLAGS ?= $(if $(SAN),-O1 -g1,-O2 -g)
+# _FORTIFY_SOURCE needs optimization, so whoever sets CFLAGS decides on both. Some compilers predefine it.
+FORTIFY := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
+CFLAGS ?= $(if $(SAN),-O1 -g1,-O2 -g $(FORTIFY))
 ALL_CFLAGS = -std=gnu17 $(WARNINGS) -fno-strict-aliasing -fstack-protector-strong $(CFLAGS) $(SAN_FLAGS) $(PACKAGE_CFLAGS)
 PACKAGE_CFLAGS := $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g')
 LDLIBS := $(shell pkg-config --libs $(PACKAGES) 2>/dev/null) -lm -lpthread
-LDFLAGS += -Wl,--as-needed
+LDFLAGS += -Wl,--as-needed,-z,relro,-z,now
 # gcc's warnings follow paths that sanitizer instrumentation makes up, so only its build without sanitizers fails on them.
 SAN_FLAGS := $(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer -fno-sanitize-recover=all -Wno-null-dereference \
                          $(if $(findstring clang,$(CC)),,-Wno-error))
@@ -80,7 +82,7 @@ tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD
 # Tests include the headers of tests/lib without a folder.
 $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 # Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
-$(foreach folder,unit hostile power process volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O%,$(CFLAGS))
+$(foreach folder,unit hostile power process volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
 
 COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/%,$(LIBRARY_SOURCES)))
 $(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
@@ -153,7 +155,8 @@ $(BUILD)/crash-matrix: $(call object,$(wildcard tests/process/*.c)) $(LIBRARY)
 	$(link)
 # mold links a test in a third of the time. The programs that are shipped use the system's default linker.
 TEST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold -Wl,--no-fork,--no-threads)
-$(TESTS): EXTRA_LIBS := -lcmocka -lssl $(TEST_LINKER)
+# For tests/lib/one_case.c.
+$(TESTS): EXTRA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka -lssl $(TEST_LINKER)
 $(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
@@ -217,6 +220,31 @@ test-programs:
 	$(call with_deps,build,test-programs-now)
 test-programs-now: all tests $(if $(SAN)$(VARIANT),,crash-build)
 
+.PHONY: check-one
+check-one: ## (develop) build and run one C test program (TEST=test_lease), or only some of its cases (CASE='*restart*')
+	$(if $(filter 1,$(words $(ONE_TEST))),,$(error TEST must name one program, such as test_lease or control/test_lease$(if $(ONE_TEST),; it matches $(ONE_TEST))))
+	$(call with_deps,build,$(PROGRAM_FILES) $(ONE_TEST))
+	@NEOSET_TEST_CASE='$(CASE)' NEOSET_BUILD='$(abspath $(BUILD))' $(ONE_TEST)
+ONE_TEST = $(filter %/$(TEST:.c=),$(TESTS))
+
+.PHONY: coverage coverage-now
+coverage: ## (develop) report the lines of src/ that the C unit tests run, in build/coverage (TEST=control: only tests/unit/control*)
+	$(call with_deps,coverage,coverage-now FLAVOUR=gcc-coverage CC=gcc CFLAGS='-O0 -g1 --coverage -fprofile-update=atomic')
+COVERED_TESTS := $(filter $(BUILD)/tests/unit/$(TEST)%,$(TESTS))
+coverage-now: $(PROGRAM_FILES) $(BUILD)/fake/kubectl $(COVERED_TESTS)
+	$(if $(COVERED_TESTS),,$(error no test begins with tests/unit/$(TEST)))
+	@find $(BUILD) -name '*.gcda' -delete
+	@tests/run --build $(BUILD) $(COVERED_TESTS:$(BUILD)/%=%)
+	@mkdir -p build/coverage
+	@gcovr -j $(JOBS) --filter src/ --print-summary --txt build/coverage/files.txt --html-details build/coverage/index.html $(BUILD)/obj/src
+	@echo "wrote build/coverage/index.html and files.txt"
+
+# Bear sees only the compilers that run, so this compiles everything again.
+COMPILED ?= all tests benches
+compile_commands.json: FORCE ## (develop) write the compilation database for clangd and other tools
+	@tools/deps bear
+	@bear --output $@ -- $(MAKE) --no-print-directory -B -j$(JOBS) $(COMPILED)
+
 .PHONY: check-full
 check-full: ## (test) run the slow tests that `make check` and .ci/run leave out (STAGES="a b": only those; STAGES=--list)
 	@tests/tier full $(STAGES)
@@ -269,9 +297,14 @@ chart-manifests: ## (develop) copy the CRDs, RBAC and alert rules of deploy/ int
 	@find deploy/chart/manifests -type f -printf '%P\n' | while read -r file; do cp deploy/$$file deploy/chart/manifests/$$file; done
 
 .PHONY: demo
-demo: ## (start) show a rollout that survives a controller crash, on a simulated cluster (CLUSTER=real: a real one)
-	$(call with_deps,build,all crash-programs)
-	@tools/demo $(if $(filter real,$(CLUSTER)),--real)
+demo: ## (start) kill and resume an update, a hook, a resize and an orphan delete, on a simulated cluster (or CLUSTER=real)
+	$(call with_deps,build,all $(if $(filter real,$(CLUSTER)),crash-programs))
+	@NEOSET_BUILD='$(abspath $(BUILD))' tools/demo $(if $(filter real,$(CLUSTER)),--real)
+
+.PHONY: sandbox
+sandbox: ## (start) open a shell with a simulated cluster and a running controller, for your own manifests
+	$(call with_deps,build,all)
+	@NEOSET_BUILD='$(abspath $(BUILD))' tools/neoset-sandbox
 
 .PHONY: demo-gitlab
 demo-gitlab: ## (start) install a small chart as a GitLabCore on a simulated cluster, with a crash and a drift repair
@@ -389,6 +422,8 @@ $(patsubst %.c,$(BUILD)/%,$(FUZZ_SOURCES)): $(BUILD)/%: $(BUILD)/obj/%.o $(LIBRA
 # These paths are quoted for the shell.
 BIN := '$(DESTDIR)$(PREFIX)/bin'
 SHARE := '$(DESTDIR)$(PREFIX)/share'
+LIBEXEC := '$(DESTDIR)$(PREFIX)/libexec/neoset'
+SCRIPTS := neoset-history neoset-sandbox
 # Debian's zsh reads site-functions only below /usr/local.
 ZSH_COMPLETIONS := zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 COMPLETED_PROGRAMS := neosetctl neoset-audit
@@ -397,22 +432,23 @@ COMPLETIONS := $(foreach program,$(COMPLETED_PROGRAMS),$(addprefix $(program):,$
 install_output = install -D -m 0644 /dev/stdin $(SHARE)/$(1)
 
 .PHONY: install uninstall
-install: $(PROGRAMS:%=$(BUILD)/%) ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
-	@install -D -m 0755 -t $(BIN) $^ tools/neoset-history
+install: $(PROGRAM_FILES) ## (install) install under PREFIX (default /usr/local); DESTDIR is supported
+	@install -D -m 0755 -t $(BIN) $(PROGRAMS:%=$(BUILD)/%) $(SCRIPTS:%=tools/%)
+	@install -D -m 0755 -t $(LIBEXEC) $(BUILD)/kubesim
 	@for link in kubectl-neoset kubectl_complete-neoset; do ln -sf neosetctl $(BIN)/$$link; done
 	@install -D -m 0644 -t $(SHARE)/neoset deploy/*.yaml deploy/*.json
 	@rm -rf $(SHARE)/neoset/{chart,kustomize,helm-plugin} $(SHARE)/doc/neoset
 	@umask 022; cp -R --remove-destination --no-preserve=mode deploy/{argocd,chart,examples,gitlabcore,kustomize,helm-plugin,presets} $(SHARE)/neoset
 	@tools/package/manual $(SHARE)/doc/neoset
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man | $(call install_output,man/man1/$$program.1); done
-	@tools/package/history-man '$(VERSION)' | $(call install_output,man/man1/neoset-history.1)
+	@for script in $(SCRIPTS); do tools/package/script-man $$script '$(VERSION)' | $(call install_output,man/man1/$$script.1); done
 	@printf '%s\n' $(COMPLETIONS) | while IFS=: read -r program shell file; do \
 	    PATH=$(BUILD) $$program completion $$shell | $(call install_output,$$file); done
 	@echo "installed below $(DESTDIR)$(PREFIX)"
 uninstall: ## (install) remove the installed files
-	@for program in $(PROGRAMS) neoset-history; do rm -f $(BIN)/$$program $(SHARE)/man/man1/$$program.1; done
+	@for program in $(PROGRAMS) $(SCRIPTS); do rm -f $(BIN)/$$program $(SHARE)/man/man1/$$program.1; done
 	@for completion in $(COMPLETIONS); do rm -f $(SHARE)/$${completion##*:}; done
-	@rm -rf $(BIN)/{kubectl-neoset,kubectl_complete-neoset} $(SHARE)/{neoset,doc/neoset}
+	@rm -rf $(BIN)/{kubectl-neoset,kubectl_complete-neoset} $(LIBEXEC) $(SHARE)/{neoset,doc/neoset}
 
 OUT := build
 .PHONY: image image-now image-slim image-slim-now deb dist
@@ -441,6 +477,6 @@ HELP_GROUPS := start:Getting_started test:More_tests real:Tests_on_real_Kubernet
 help: ## (start) list the targets
 	@for group in $(HELP_GROUPS); do \
 	    echo "$${group#*:}:" | tr _ ' '; \
-	    sed -nE "s/^([a-z][a-zA-Z0-9_-]*):.*## \($${group%%:*}\) (.*)/\1\t\2/p" $(MAKEFILE_LIST) | \
+	    sed -nE "s/^([a-z][a-zA-Z0-9_.-]*):.*## \($${group%%:*}\) (.*)/\1\t\2/p" $(MAKEFILE_LIST) | \
 	        awk -F'\t' '{printf "  %-14s %s\n", $$1, $$2}'; \
 	done

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # SPDX-License-Identifier: Apache-2.0
-# What the demos share. Source it with $out set: it empties that folder, and stops the processes in $pids on exit.
+# What the demos share. Source it with $out set: it stops the processes in $pids on exit.
 
 pids=()
 cleanup() {
@@ -32,7 +32,5 @@ wait_for() {
     done
 }
 
-rm -rf "$out"
-mkdir -p "$out"
 export NEOSET_JOURNAL=$out/journal.db
 audit_log=$out/audit.log

@@ -14,7 +14,7 @@ struct fault {
     char *name;
     char *namespace;
     char *user;
-    bool hits_dry_patch;
+    enum { DRY_BUT_POD_PATCHES, DRY_ALL, DRY_NONE } hits_dry_runs;
     int64_t nth;   /* the first matching request that is hit, from 1 */
     int64_t times; /* how many from there on; 0: all */
     int64_t seen;
@@ -137,7 +137,7 @@ static int parse_match(struct fault *fault, const char *key, const char *value, 
     else if (strcmp(key, "user") == 0)
         str_replace(&fault->user, value);
     else if (strcmp(key, "dry") == 0)
-        fault->hits_dry_patch = strcmp(value, "1") == 0;
+        fault->hits_dry_runs = strcmp(value, "1") == 0 ? DRY_ALL : DRY_NONE;
     else if (strcmp(key, "nth") == 0)
         return parse_number(value, INT64_MAX, &fault->nth, err);
     else if (strcmp(key, "times") == 0)
@@ -232,7 +232,7 @@ const char *kubesim_fault_help(void)
            "pods/ for the pods themselves),\n"
            "name, namespace and user (globs), nth (the first one hit, from 1), times (how many from there; "
            "1; 0: all).\n"
-           "The dry run of a pod patch is hit only with dry=1.\n"
+           "The dry run of a pod patch is hit only with dry=1. With dry=0, no dry run is hit.\n"
            "  409,verb=patch,resource=pods,nth=2         the second patch of a pod conflicts\n"
            "  lost,verb=create,resource=pods,name=db-3   pod db-3 is created, nobody is told\n"
            "  late=3s,verb=patch,resource=pods           the next pod patch lands after three seconds\n"
@@ -274,12 +274,23 @@ static bool matches_glob(const char *glob, const char *text)
     return !glob || fnmatch(glob, text ? text : "", 0) == 0;
 }
 
+/* The options of a delete are in its body, which is not decoded yet. */
+static bool is_dry_run(const struct call *call)
+{
+    CLEANUP_JSON cJSON *options = NULL;
+    if (call->verb == VERB_DELETE && call->request->body_length > 0)
+        (void)json_parse(call->request->body, call->request->body_length, &options, NULL);
+    return options ? cJSON_GetArraySize(json_get(options, "dryRun")) > 0 : call->dry_run;
+}
+
 static bool matches(const struct fault *fault, const struct call *call)
 {
     const char *name = call->name ? call->name : call->own_name;
     /* The controller tries each pod patch first. That must not use up a fault meant for the real one. */
     if (call->dry_run && call->verb == VERB_PATCH && str_equal(call->resource, "pods") &&
-        !fault->hits_dry_patch)
+        fault->hits_dry_runs != DRY_ALL)
+        return false;
+    if (fault->hits_dry_runs == DRY_NONE && is_dry_run(call))
         return false;
     return matches_verb(fault, call) && matches_glob(fault->resource, call->resource) &&
            (!fault->subresource ||
