@@ -3,6 +3,7 @@
  * neoset-audit: what the controller did, when, why and how long it took. Reads journals, writes nothing but
  * its output, a cursor and a backup. */
 #include "audit/audit.h"
+#include "audit/events/export.h"
 #include "audit/postmortem/postmortem.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
@@ -118,6 +119,10 @@ static int run_export(struct audit *audit, const struct options *options, const 
                          "--troubled, --reason and --actor select operations: use `export operations`");
     if (!what || str_equal(what, "entries"))
         return audit_export_entries(audit, filter, err);
+    if (str_equal(what, "events"))
+        return audit_export_events(audit, filter, err);
+    if (str_equal(what, "hooks"))
+        return audit_export_hooks(audit, filter, err);
     if (str_equal(what, "steps"))
         return audit_export_steps(audit, filter, err);
     if (str_equal(what, "outages"))
@@ -142,6 +147,7 @@ static int run_postmortem(struct audit *audit, const struct options *options,
                                          .filter = *filter,
                                          .is_for_all = option_flag(options, "all-namespaces"),
                                          .is_markdown = is_preview || str_equal(format, "markdown"),
+                                         .is_csv = str_equal(format, "csv"),
                                          .csv_directory = option_text(options, "csv")};
     int r = audit_postmortem(audit, &request, &audit->out->text, err);
     if (r == 0)

@@ -19,7 +19,7 @@ wait_until why_says db 'db-2: postponed by its beforeUpdate hook: to be updated 
 check matches 'db-2 .* waiting .*postponed' "$(neosetctl status db)"
 wait_until 120 completed db
 And the postmortem says so, and has no failure
-wait_until postmortem_says db 'At .*, the beforeUpdate hook for db-2 postponed its update'
+wait_until postmortem_says db 'The beforeUpdate hook for db-2 postponed its update after .*, at '
 check postmortem_says db 'No failure recorded'
 check is '' "$(troubles)"
 

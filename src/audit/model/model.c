@@ -7,6 +7,8 @@
 #include "audit/model/joins.h"
 #include "audit/model/notes.h"
 #include "audit/model/resize.h"
+#include "audit/model/restarts.h"
+#include "audit/model/trouble.h"
 #include "audit/model/unplanned.h"
 #include "audit/query/filter_values.h"
 #include "audit/report/rows.h"
@@ -18,8 +20,6 @@
 enum { TEXT_BYTES_MAX = 1024 * 1024 };
 /* A `retry` wait with a longer back-off follows a recreated pod that timed out again. */
 #define FIRST_BACKOFF_US (10 * US_PER_S)
-/* A pod that was down for less when its rollout was replaced may just have been starting. */
-#define STARTING_US (10 * US_PER_S)
 
 /* What the entries of one part add to the operation. */
 struct summary {
@@ -86,6 +86,9 @@ static void take_wait(struct summary *summary, const struct journal_entry *entry
         summary->failures++;
         if (entry->reason)
             summary->operation->failure = keep(summary->operation, entry->reason);
+        trouble_add_entry(summary->operation, summary->journal, entry);
+    } else if (str_equal(entry->action, "hook")) {
+        summary->operation->has_hooks = true;
     } else if (str_equal(entry->action, "retry")) {
         CLEANUP_JSON cJSON *detail = record_detail(entry);
         summary->failures += json_int64_or(detail, "budget_us", 0) > FIRST_BACKOFF_US;
@@ -103,6 +106,13 @@ static void take_end(struct summary *summary, const struct journal_entry *entry)
     summary->failures += summary->has_last_retry || summary->failures == 0;
     if (entry->reason)
         summary->operation->failure = keep(summary->operation, entry->reason);
+    trouble_add_entry(summary->operation, summary->journal, entry);
+}
+
+static void take_recreation(struct summary *summary, const struct journal_entry *entry)
+{
+    summary->operation->recreations++;
+    trouble_add_entry(summary->operation, summary->journal, entry);
 }
 
 static bool take_entry(void *context, const struct journal_entry *entry)
@@ -117,7 +127,7 @@ static bool take_entry(void *context, const struct journal_entry *entry)
     else if (entry->kind == JOURNAL_WAIT_BEGIN)
         take_wait(summary, entry);
     else
-        summary->operation->recreations++;
+        take_recreation(summary, entry);
     return true;
 }
 
@@ -136,6 +146,7 @@ static void begin_operation(struct model_operation *operation, const struct join
     const struct journal_operation_record *record = first->record;
     *operation = (struct model_operation){.journal = first->journal,
                                           .is_edit = is_edit(record->kind),
+                                          .has_hooks = str_equal(record->kind, "hooks"),
                                           .replicas = MODEL_UNKNOWN,
                                           .outage_us = MODEL_UNKNOWN};
     operation->record = (struct journal_operation_record){.id = record->id,
@@ -146,6 +157,8 @@ static void begin_operation(struct model_operation *operation, const struct join
                                                           .come_from = keep(operation, record->come_from),
                                                           .go_to = keep(operation, record->go_to),
                                                           .begun_us = record->begun_us};
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", record->object, record->name);
+    operation->owner = keep(operation, owner);
 }
 
 static int add_part(struct model_operation *operation, const struct join_part *part, bool is_last,
@@ -162,6 +175,7 @@ static int add_part(struct model_operation *operation, const struct join_part *p
     whole->attempts += part->record->attempts;
     summary.is_handed_over |=
         !is_last && resize_is_of_statefulset(whole) && str_equal(part->record->outcome, "superseded");
+    operation->handed_over_us = summary.is_handed_over ? part->record->ended_us : 0;
     if (whole->ended_us == 0) {
         whole->ended_us = summary.is_handed_over ? 0 : part->record->ended_us;
         whole->outcome = summary.is_handed_over ? MODEL_HANDED_OVER : keep(operation, part->record->outcome);
@@ -218,59 +232,12 @@ static void sum_outages(struct model_operation *operation)
         operation->outage_bound |= BOUND_AT_LEAST;
 }
 
-/* Without trouble notes, the only trace of a bad template that was undone in time is an abandoned wait. */
-static bool take_abandoned_wait(void *context, const struct journal_wait_record *wait)
-{
-    struct model_operation *operation = context;
-    if (!str_equal(wait->begin.action, "ready") || !str_equal(wait->outcome, "dropped"))
-        return true;
-    char waited[TIME_TEXT_SIZE];
-    duration_format(MAX(wait->spent_us, 0), waited);
-    CLEANUP_FREE char *text = xasprintf("%s was not available after %s", wait->begin.name, waited);
-    operation->reason = keep(operation, text);
-    return true;
-}
-
-bool model_never_started(const struct journal_wait_record *wait)
-{
-    return str_equal(wait->begin.action, "ready") && !str_equal(wait->outcome, "done") &&
-           wait->spent_us >= STARTING_US;
-}
-
-/* A new replica has no outage, so only its wait shows that it did not become Ready. */
-static bool take_unstarted_replica(void *context, const struct journal_wait_record *wait)
-{
-    struct model_operation *operation = context;
-    if (!model_never_started(wait))
-        return true;
-    char waited[TIME_TEXT_SIZE];
-    duration_format(wait->spent_us, waited);
-    CLEANUP_FREE char *text = xasprintf("%s was still not Ready after %s", wait->begin.name, waited);
-    operation->reason = keep(operation, text);
-    return false;
-}
-
-/* A failing readiness probe leaves no reason in the pod's status, and so no trouble note. */
-static const char *abandoned_outage_text(struct model_operation *operation)
-{
-    int64_t ended_us = operation->record.ended_us;
-    for (size_t i = 0; i < operation->notes.outage_count; i++) {
-        const struct model_outage *outage = &operation->notes.outages[i];
-        bool was_down = outage->is_open || outage->up_us + (outage->is_removed ? US_PER_S : 0) >= ended_us;
-        if (!was_down || ended_us - outage->down_us < STARTING_US)
-            continue;
-        char lasted[TIME_TEXT_SIZE];
-        duration_format(ended_us - outage->down_us, lasted);
-        CLEANUP_FREE char *text = xasprintf("%s was still not Ready after %s", outage->pod, lasted);
-        return keep(operation, text);
-    }
-    return NULL;
-}
-
 static int summarize(struct audit *audit, struct causes *causes, const struct join *join,
                      struct model_operation *ret, struct error **err)
 {
     begin_operation(ret, &join->parts[0]);
+    for (size_t count = 0; count + 1 < join->count;)
+        APPEND(ret->takeovers_us, count, join->parts[count + 1].record->begun_us);
     int r = 0;
     for (size_t i = 0; r == 0 && i < join->count; i++)
         r = add_part(ret, &join->parts[i], i + 1 == join->count, err);
@@ -283,57 +250,17 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
     if (r < 0)
         return r;
     sum_outages(ret);
-    /* A pod can crash once more on the bad image while it is being undone. */
-    CLEANUP_FREE char *troubles = notes_reason(&ret->notes, !ret->is_undo, !ret->failure);
-    ret->reason = troubles ? keep(ret, troubles) : ret->failure;
-    r = resize_find_interruption(audit, ret, err);
-    const char *outcome = ret->record.outcome;
-    if (r < 0)
-        return r;
-    const struct model_part *last = &ret->parts[ret->part_count - 1];
-    const struct journal_wait_filter waits = {.operation = last->id};
-    if (!ret->reason && str_equal(ret->record.kind, "scale") && !str_equal(outcome, "completed") &&
-        !str_equal(outcome, MODEL_HANDED_OVER))
-        r = journal_read_waits(last->journal->reader, &waits, take_unstarted_replica, ret, err);
-    if (r < 0)
-        return r;
-    if (ret->reason || !(str_equal(outcome, "superseded") || str_equal(outcome, "cancelled")))
-        return 0;
-    if (ret->is_recorded) {
-        ret->reason = abandoned_outage_text(ret);
-        return 0;
-    }
-    return journal_read_waits(last->journal->reader, &waits, take_abandoned_wait, ret, err);
+    return trouble_find(audit, ret, err);
 }
 
 void model_operation_done(struct model_operation *operation)
 {
     free(operation->parts);
+    free(operation->takeovers_us);
+    events_done(&operation->events);
     json_delete(operation->detail);
     model_notes_done(&operation->notes);
     *operation = (struct model_operation){0};
-}
-
-/* A new or replaced replica is normally Unschedulable until its volume or its node is provisioned. */
-static bool only_awaited_volumes(const struct model_operation *operation)
-{
-    for (size_t i = 0; i < operation->notes.outage_count; i++)
-        if (!str_equal(operation->notes.outages[i].reason, HISTORY_REASON_REPLACED))
-            return false;
-    return str_equal(operation->reason, "Unschedulable") && str_equal(operation->record.outcome, "completed");
-}
-
-bool model_is_troubled(const struct model_operation *operation)
-{
-    const struct model_outage *failover = model_failover_of(operation);
-    if (failover)
-        return model_failover_may_be_long(failover) || model_outage_has_trouble(failover);
-    const struct model_outage *overlap = model_overlap_of(operation);
-    if (overlap)
-        return overlap->bound != BOUND_EXACT ||
-               overlap->up_us - overlap->down_us >= HISTORY_LONG_OVERLAP_S * US_PER_S;
-    return operation->is_unplanned || (operation->reason && !only_awaited_volumes(operation)) ||
-           operation->failures > 0 || operation->recreations > 0;
 }
 
 static bool copy_record(void *context, const struct journal_operation_record *record)
@@ -368,6 +295,7 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
 struct search {
     struct joins joins;
     struct causes causes;
+    struct restarts restarts; /* only for a search by reason */
     const struct audit_filter *filter;
     bool is_by_outcome; /* only parts with the wanted outcome are read */
     model_operation_each *each;
@@ -388,7 +316,30 @@ static bool has_reason(const struct model_operation *operation, const char *want
         if (contains(operation->notes.troubles[i].reason, wanted) ||
             contains(operation->notes.troubles[i].message, wanted))
             return true;
+    for (size_t i = 0; wanted && i < operation->events.count; i++)
+        if (operation->events.items[i].type == EVENT_INTERRUPTED && contains("Interrupted", wanted))
+            return true;
     return contains(operation->reason, wanted) || contains(operation->failure, wanted);
+}
+
+struct audit_filter model_operations_in(const struct audit_filter *filter)
+{
+    struct audit_filter operations = *filter;
+    operations.kind = filter->operation_kind;
+    operations.outcome = operations.operation_kind = NULL;
+    operations.limit = 0;
+    operations.overlaps = true;
+    return operations;
+}
+
+bool model_filter_covers(const struct audit_filter *filter, const char *owner, const char *kind,
+                         const char *name)
+{
+    if (!audit_filter_has_objects(filter) || (name && audit_filter_names(filter, kind, name)))
+        return true;
+    size_t length = strcspn(owner, "/");
+    CLEANUP_FREE char *owner_kind = xstrndup(owner, length);
+    return owner[length] && audit_filter_names(filter, owner_kind, owner + length + 1);
 }
 
 bool model_matches(const struct audit_filter *filter, const struct model_operation *operation)
@@ -432,6 +383,7 @@ static bool visit_part(void *context, const struct record *record)
         begin_operation(&operation, &join->parts[0]);
     else
         search->result = summarize(search->joins.audit, &search->causes, join, &operation, search->err);
+    restarts_add_interruptions(&search->restarts, &operation);
     bool more = search->result == 0;
     if (more && model_matches(filter, &operation))
         more = search->each(search->context, &operation) && ++search->found != filter->limit;
@@ -455,9 +407,12 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
         parts.outcome = "superseded";
     search.is_by_outcome = parts.outcome != NULL;
     int r = audit_check_words(audit, RECORD_OPERATION, filter, err);
+    if (r == 0 && filter->reason)
+        r = restarts_read(audit, &(struct audit_filter){0}, &search.restarts, err);
     if (r == 0)
         r = records_read(audit, RECORD_OPERATION, &parts, newest_first, visit_part, &search, err);
     joins_done(&search.joins);
     causes_clear(&search.causes);
+    restarts_done(&search.restarts);
     return r < 0 ? r : search.result;
 }

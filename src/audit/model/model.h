@@ -29,6 +29,12 @@ struct model_part {
     int64_t id;
 };
 
+/* Now if the journal is in use, else the time of its newest entry. */
+static inline int64_t model_known_until_us(const struct audit *audit, const struct audit_journal *journal)
+{
+    return journal->meta->lives ? audit->now_us : journal->meta->head_at_us;
+}
+
 /* One run of a controller. */
 struct model_run {
     const struct audit_journal *journal;
@@ -76,6 +82,8 @@ static inline bool model_failover_may_be_long(const struct model_outage *failove
     "Times without a primary follow the pods' labels. Writes can have stopped for longer"
 /* MODEL_KIND_FAILOVER if another pod became the primary, else MODEL_KIND_NO_PRIMARY. */
 const char *model_failover_kind(const struct model_outage *failover);
+/* It did not just lose its label. */
+bool model_primary_went_down(const struct model_outage *change);
 /* "db-2 -> db-0" with this arrow, "db-2 -> none" or "db-2 again". The caller frees it. */
 char *model_failover_text(const struct model_outage *failover, const char *arrow);
 
@@ -122,12 +130,25 @@ int model_read_failovers(struct audit *audit, const struct audit_filter *filter,
                          struct error **err);
 void model_notes_done(struct model_notes *notes);
 
+/* See event.h. */
+struct events {
+    struct event *items;
+    size_t count;
+    size_t added; /* including those that were removed since */
+};
+
 struct model_operation {
     /* The id and start of the first part, the end and outcome of the last, and the steps of all. */
     struct journal_operation_record record;
     const struct audit_journal *journal; /* of the first part */
     struct model_part *parts;            /* oldest first */
     size_t part_count;
+    int64_t *takeovers_us;  /* for each part but the last, when the next one began */
+    int64_t handed_over_us; /* when the last part learned of a leader whose journal was not read */
+    const char *owner;      /* the record's object as Kind/name */
+    struct events events;   /* what went wrong in it; see trouble.h */
+    bool is_troubled;
+    bool has_hooks;
     bool is_edit;      /* pause, resume, partition, undo, delete or edit */
     bool is_unplanned; /* not an operation: see model_find_unplanned() */
     bool is_recorded;  /* written by a version that records actors, troubles and outages */
@@ -140,9 +161,7 @@ struct model_operation {
     int replicas;
     const char *reason;  /* the distinct troubles, or else `failure` */
     const char *failure; /* the controller's message about the last failure */
-    /* A resize was interrupted: when it deleted the StatefulSet, and how long until that was recreated. */
-    int64_t interrupted_us;
-    int64_t absent_us;
+    int64_t absent_us;   /* of an interrupted resize: how long the StatefulSet was deleted */
     int failures;
     int recreations;
     int64_t outage_us; /* sum over notes.outages */
@@ -163,6 +182,11 @@ typedef bool model_operation_each(void *context, struct model_operation *operati
 int model_each_operation(struct audit *audit, const struct audit_filter *filter, bool newest_first,
                          model_operation_each *each, void *context, struct error **err);
 
+/* The filter for all operations that were under way in this one's range. */
+struct audit_filter model_operations_in(const struct audit_filter *filter);
+/* Whether the filter names no object, or this owner (Kind/name), or this target. */
+bool model_filter_covers(const struct audit_filter *filter, const char *owner, const char *kind,
+                         const char *name);
 /* Whether the operation has the filter's outcome, trouble, reason and actor. */
 bool model_matches(const struct audit_filter *filter, const struct model_operation *operation);
 
@@ -185,6 +209,11 @@ static inline const struct model_outage *model_failover_of(const struct model_op
 static inline const struct model_outage *model_overlap_of(const struct model_operation *event)
 {
     return event->is_unplanned && event->notes.overlap_count > 0 ? event->notes.overlaps : NULL;
+}
+/* Either of the two. */
+static inline const struct model_outage *model_primary_change_of(const struct model_operation *event)
+{
+    return model_failover_of(event) ? model_failover_of(event) : model_overlap_of(event);
 }
 /* The event for one of these notes' failovers, which has their strings. Call model_operation_done() on it. */
 struct model_operation model_failover_event(struct model_notes *notes, const struct model_outage *failover);

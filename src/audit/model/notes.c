@@ -51,6 +51,11 @@ const char *model_failover_kind(const struct model_outage *failover)
                                                                     : MODEL_KIND_NO_PRIMARY;
 }
 
+bool model_primary_went_down(const struct model_outage *change)
+{
+    return !change->is_overlap && change->reason && !str_equal(change->reason, HISTORY_REASON_DEMOTED);
+}
+
 char *model_failover_text(const struct model_outage *failover, const char *arrow)
 {
     if (failover->to && str_equal(failover->from, failover->to))
@@ -403,7 +408,7 @@ static int complete(struct audit *audit, struct arena *arena, struct model_outag
     return r;
 }
 
-static int compare_troubles(const void *a, const void *b)
+int notes_compare_troubles(const void *a, const void *b)
 {
     const struct model_trouble *left = a, *right = b;
     int order = COMPARE(left->at_us, right->at_us);
@@ -443,7 +448,7 @@ int notes_finish(struct audit *audit, struct model_notes *notes, struct error **
     merge_sorted(notes, by_time, merge_within_journal);
     separate_failovers(notes);
     if (notes->trouble_count > 1)
-        qsort(notes->troubles, notes->trouble_count, sizeof *notes->troubles, compare_troubles);
+        qsort(notes->troubles, notes->trouble_count, sizeof *notes->troubles, notes_compare_troubles);
     return r;
 }
 
@@ -593,7 +598,7 @@ int model_read_notes(struct audit *audit, const struct audit_filter *filter, str
     size_t kept = 0;
     for (size_t i = 0; i < ret->trouble_count; i++) {
         const struct model_trouble *trouble = &ret->troubles[i];
-        bool is_repeat = kept > 0 && compare_troubles(trouble, &ret->troubles[kept - 1]) == 0;
+        bool is_repeat = kept > 0 && notes_compare_troubles(trouble, &ret->troubles[kept - 1]) == 0;
         if (!is_repeat && record_overlaps(filter, trouble->at_us, trouble->at_us))
             ret->troubles[kept++] = *trouble;
     }

@@ -17,3 +17,5 @@ int notes_read_failovers_outside_rollouts(struct audit *audit, const struct audi
 char *notes_reason(const struct model_notes *notes, bool with_outages, bool with_stall);
 /* Orders two outages by pod, and two failovers by NeoSet. */
 int notes_compare_pods(const void *a, const void *b);
+/* Orders two troubles by time. */
+int notes_compare_troubles(const void *a, const void *b);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/model/resize.h"
 
+#include "audit/model/trouble.h"
+
 struct moment {
     struct model_run run;
     int64_t at_us; /* 0: it did not happen */
@@ -63,8 +65,12 @@ int resize_find_interruption(const struct audit *audit, struct model_operation *
     } else {
         return 0;
     }
-    operation->interrupted_us = deleted->at_us ? deleted->at_us : recreated->at_us;
-    if (!operation->reason)
-        operation->reason = arena_copy_text(&operation->notes.arena, text);
+    struct event event =
+        event_of_operation(operation, EVENT_INTERRUPTED, deleted->at_us ? deleted->at_us : recreated->at_us);
+    event.until_us = recreated->at_us ? recreated->at_us : INT64_MAX;
+    event_set_problem(&event, EVENT_ERROR, "interrupted");
+    if (operation->absent_us)
+        event_set_duration(&event, operation->absent_us, BOUND_EXACT);
+    trouble_add_reason(operation, event, text);
     return 0;
 }

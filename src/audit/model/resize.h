@@ -7,6 +7,6 @@
 #include "audit/model/model.h"
 
 bool resize_is_of_statefulset(const struct journal_operation_record *record);
-/* Sets interrupted_us, absent_us and reason if the run that deleted the StatefulSet did not recreate it. */
+/* Adds an event and sets absent_us if the run that deleted the StatefulSet did not recreate it. */
 int resize_find_interruption(const struct audit *audit, struct model_operation *operation,
                              struct error **err);

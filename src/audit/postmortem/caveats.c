@@ -52,8 +52,8 @@ static void say_downtime(struct incident *incident)
     size_t count = 0;
     int64_t total_us = 0;
     unsigned bound = BOUND_EXACT;
-    for (size_t i = 0; i < incident->restart_count; i++) {
-        const struct restart *restart = &incident->restarts[i];
+    for (size_t i = 0; i < incident->chronology.restarts.count; i++) {
+        const struct restart *restart = &incident->chronology.restarts.items[i];
         if (restart->skips_leader)
             continue;
         count++;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A postmortem's tables as CSV files, with every row. Those that `export` also has use its columns. */
+#include "audit/events/export.h"
 #include "audit/postmortem/sections.h"
 #include "audit/report/rows.h"
 #include "env/file.h"
@@ -46,6 +47,12 @@ static bool operation_row(const struct incident *incident, size_t i, struct audi
     return true;
 }
 
+static bool event_row(const struct incident *incident, size_t i, struct audit_row *row)
+{
+    audit_row_of_event(incident->audit, &incident->chronology.events.items[i], row);
+    return true;
+}
+
 static bool outage_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
     audit_row_of_outage(incident->audit, &incident->notes.outages[i], row);
@@ -82,11 +89,11 @@ static bool wait_row(const struct incident *incident, size_t i, struct audit_row
 
 static bool error_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
-    const struct problem *problem = &incident->problems[i];
+    const struct event *problem = incident->problems[i];
     *row = (struct audit_row){
-        .cells = {cell_number(problem->at_us), cell_text(problem->object), cell_text(problem->name),
+        .cells = {cell_number(problem->at_us), cell_text(problem->kind), cell_text(problem->name),
                   cell_text(problem->tone == TONE_BAD ? "error" : "warning"), cell_text(problem->label),
-                  cell_text(problem->text), cell_text(problem->namespace)}};
+                  cell_text(event_detail(problem)), cell_text(problem->namespace)}};
     return true;
 }
 
@@ -105,7 +112,7 @@ static bool downtime_row(const struct incident *incident, size_t i, struct audit
 
 static bool restart_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
-    const struct restart *restart = &incident->restarts[i];
+    const struct restart *restart = &incident->chronology.restarts.items[i];
     bool is_known = !restart->skips_leader;
     *row = (struct audit_row){
         .cells = {cell_number(restart->since_us), cell_text(restart->previous), cell_text(restart->how),
@@ -128,11 +135,14 @@ struct table {
     bool (*fill)(const struct incident *incident, size_t i, struct audit_row *row);
 };
 
-static int write_rows(const struct incident *incident, const struct table *table, int fd, struct error **err)
+static struct table events_table(const struct incident *incident)
 {
-    struct out out;
-    out_init(&out, fd);
-    struct sheet *sheet = sheet_begin(&out, &incident->audit->look, table->sheet.columns, table->sheet.count);
+    return (struct table){"events", audit_event_sheet, incident->chronology.events.count, event_row};
+}
+
+static void print_rows(const struct incident *incident, const struct table *table, struct out *out)
+{
+    struct sheet *sheet = sheet_begin(out, &incident->audit->look, table->sheet.columns, table->sheet.count);
     for (size_t i = 0; i < table->count; i++) {
         struct audit_row row = {0};
         if (table->fill(incident, i, &row))
@@ -140,6 +150,21 @@ static int write_rows(const struct incident *incident, const struct table *table
         audit_row_done(&row);
     }
     sheet_end(sheet);
+}
+
+void postmortem_print_events(const struct incident *incident)
+{
+    struct table table = events_table(incident);
+    print_rows(incident, &table, incident->audit->out);
+    for (size_t i = 0; i < incident->caveat_count; i++)
+        audit_say(incident->audit, "%s", incident->caveats[i]);
+}
+
+static int write_rows(const struct incident *incident, const struct table *table, int fd, struct error **err)
+{
+    struct out out;
+    out_init(&out, fd);
+    print_rows(incident, table, &out);
     int r = out_flush(&out, err);
     out_done(&out);
     return r;
@@ -166,6 +191,7 @@ int postmortem_csv(const struct incident *incident, const char *directory, struc
 {
     PRE(incident->audit->look.format == SHEET_CSV);
     const struct table tables[] = {
+        events_table(incident),
         {"operations", audit_operation_sheet, incident->operation_count, operation_row},
         {"downtime",
          {downtime_columns, ARRAY_SIZE(downtime_columns)},
@@ -177,7 +203,10 @@ int postmortem_csv(const struct incident *incident, const char *directory, struc
         {"steps", audit_step_sheet, incident->activity_count, step_row},
         {"waits", audit_wait_sheet, incident->activity_count, wait_row},
         {"errors", {error_columns, ARRAY_SIZE(error_columns)}, incident->problem_count, error_row},
-        {"restarts", {restart_columns, ARRAY_SIZE(restart_columns)}, incident->restart_count, restart_row},
+        {"restarts",
+         {restart_columns, ARRAY_SIZE(restart_columns)},
+         incident->chronology.restarts.count,
+         restart_row},
         {"gaps", {gap_columns, ARRAY_SIZE(gap_columns)}, incident->caveat_count, gap_row},
     };
     if (!*directory)

@@ -9,16 +9,27 @@
 
 struct reading {
     struct incident *incident;
-    struct model_part asked;                   /* first part of the operation that was asked for */
-    const struct audit_journal *journal;       /* being read */
-    int64_t operation;                         /* being read */
-    const struct model_operation *handed_over; /* if another leader continued the part being read */
+    struct model_part asked; /* first part of the operation that was asked for */
     int64_t steps;
 };
 
 static bool is_asked(const struct reading *reading, const struct model_operation *operation)
 {
     return operation->journal == reading->asked.journal && operation->record.id == reading->asked.id;
+}
+
+/* A switchover hook can have ended before the primary's label moved. */
+static int extend_to_hook(struct incident *incident, const struct model_outage *change, struct error **err)
+{
+    struct audit_filter before = incident->scope;
+    before.since_us -= HOOK_SWITCHOVER_US;
+    struct hook_attempts hooks;
+    int r = hooks_read(incident->audit, &before, &hooks, err);
+    const struct hook_attempt *hook = hooks_find_cause(&hooks, change);
+    if (hook)
+        incident->scope.since_us = MIN(incident->scope.since_us, hook->begun_us);
+    hooks_done(&hooks);
+    return r;
 }
 
 /* The scope is the operation's object, from the start to the end of both the operation and its outages. */
@@ -54,7 +65,8 @@ static int read_asked(struct reading *reading, const char *text, struct error **
                                             .name = operation.record.name,
                                             .since_us = since_us - MARGIN_US,
                                             .until_us = until_us + MARGIN_US};
-    return 0;
+    const struct model_outage *change = model_primary_change_of(&operation);
+    return change ? extend_to_hook(incident, change, err) : 0;
 }
 
 /* A report on a pod leaves out what its operations did to other pods. */
@@ -131,7 +143,9 @@ static enum severity severity_class(const struct model_operation *event)
         return SEVERITY_NOTABLE;
     if (event->is_edit)
         return SEVERITY_EDIT;
-    return str_equal(kind, "hooks") || str_equal(kind, "cleanup") ? SEVERITY_SECONDARY : SEVERITY_ROUTINE;
+    return str_equal(kind, "hooks") || str_equal(kind, "cleanup") || str_equal(kind, "settings")
+               ? SEVERITY_SECONDARY
+               : SEVERITY_ROUTINE;
 }
 
 int incident_compare_severity(const struct model_operation *a, const struct model_operation *b)
@@ -159,6 +173,18 @@ const struct model_operation *incident_find_operation(const struct incident *inc
                 return operation;
     }
     return NULL;
+}
+
+bool incident_is_of_focus(const struct incident *incident, const struct event *event)
+{
+    const struct model_operation *focus = incident->focus;
+    if (focus && !focus->is_unplanned)
+        return event->operation.journal == focus->journal && event->operation.id == focus->record.id;
+    for (size_t i = 0; focus && i < focus->notes.trouble_count; i++)
+        if (focus->notes.troubles[i].at_us == event->at_us &&
+            str_equal(focus->notes.troubles[i].name, event->name))
+            return true;
+    return false;
 }
 
 static bool is_same_object(const struct model_operation *a, const struct model_operation *b)
@@ -310,90 +336,44 @@ static int check_known(const struct incident *incident, struct error **err)
                      incident->gap_count ? incident->gaps[0].text : "");
 }
 
-static bool keep_step(void *context, const struct journal_step_record *step)
+/* Moves those in the time range to the incident, and frees the others. */
+static void keep_activities(struct incident *incident, struct activities *activities)
 {
-    const struct reading *reading = context;
-    struct incident *incident = reading->incident;
-    if (incident_overlaps(incident, step->intent.at_us, step->last_at_us)) {
-        struct journal_step_record *copy = record_copy_step(step);
-        APPEND(incident->activities, incident->activity_count,
-               (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us, BOUND_EXACT});
+    for (size_t i = 0; i < activities->count; i++) {
+        struct activity *activity = &activities->items[i];
+        if (!incident_overlaps(incident, activity->begin->at_us, activity->end_us))
+            continue;
+        APPEND(incident->activities, incident->activity_count, *activity);
+        *activity = (struct activity){0};
     }
-    return true;
+    activities_done(activities);
 }
 
-static bool keep_wait(void *context, const struct journal_wait_record *wait)
+static int read_chronology(struct incident *incident, struct error **err)
 {
-    const struct reading *reading = context;
-    struct incident *incident = reading->incident;
-    int64_t end_us = wait->has_end ? wait->end.at_us : incident_known_until_us(incident, reading->journal);
-    enum model_bound bound = wait->has_end ? BOUND_EXACT : BOUND_AT_LEAST;
-    /* A former leader drops its waits when it learns of the failover, which can be days later. */
-    if (reading->handed_over && str_equal(wait->outcome, "dropped")) {
-        end_us = MIN(end_us, incident_end_us(incident, reading->handed_over));
-        bound = BOUND_AT_MOST;
+    struct chronology *chronology = &incident->chronology;
+    struct activities activities = {0};
+    int r = chronology_begin(incident->audit, &incident->scope, &incident->notes, chronology, err);
+    if (r == 0)
+        r = chronology_add_loose_waits(chronology, &activities, err);
+    keep_activities(incident, &activities);
+    for (size_t i = 0; r == 0 && i < incident->operation_count; i++) {
+        r = chronology_add_operation(chronology, &incident->operations[i], &activities, err);
+        keep_activities(incident, &activities);
     }
-    end_us = MAX(end_us, wait->begin.at_us);
-    bool is_named = reading->operation || incident->scope.object_count == 0 ||
-                    audit_filter_names(&incident->scope, wait->begin.object, wait->begin.name);
-    if (wait->begin.operation == reading->operation && is_named &&
-        incident_overlaps(incident, wait->begin.at_us, end_us)) {
-        struct journal_wait_record *copy = record_copy_wait(wait);
-        APPEND(incident->activities, incident->activity_count,
-               (struct activity){reading->journal, NULL, copy, &copy->begin, end_us, bound});
-    }
-    return true;
-}
-
-static int read_parts(struct reading *reading, const struct model_operation *operation, struct error **err)
-{
-    const struct audit_filter *scope = &reading->incident->scope;
-    /* A report on a pod leaves out what its operations did to other pods. */
-    bool is_owner = audit_filter_names(scope, operation->record.object, operation->record.name);
-    const char *name = is_owner ? NULL : scope->name;
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
-        reading->journal = operation->parts[i].journal;
-        reading->operation = operation->parts[i].id;
-        bool is_last =
-            i + 1 == operation->part_count && !str_equal(operation->record.outcome, MODEL_HANDED_OVER);
-        reading->handed_over = is_last ? NULL : operation;
-        struct journal_step_filter steps = {.operation = reading->operation, .name = name};
-        struct journal_wait_filter waits = {.operation = reading->operation, .name = name};
-        r = journal_read_steps(reading->journal->reader, &steps, keep_step, reading, err);
-        if (r == 0)
-            r = journal_read_waits(reading->journal->reader, &waits, keep_wait, reading, err);
-    }
-    return r;
-}
-
-static int compare_activities(const void *a, const void *b)
-{
-    const struct activity *left = a, *right = b;
-    int order = COMPARE(left->begin->at_us, right->begin->at_us);
-    return order ? order : COMPARE(left->begin->seq, right->begin->seq);
-}
-
-static int read_activities(struct reading *reading, struct error **err)
-{
-    struct incident *incident = reading->incident;
-    const struct audit_filter *scope = &incident->scope;
-    int r = 0;
-    for (size_t i = 0; r == 0 && i < incident->operation_count; i++)
-        r = read_parts(reading, &incident->operations[i], err);
-    /* Some waits, such as a NeoSet's for its storage, belong to no operation. */
-    struct journal_wait_filter own = {.object = scope->object,
-                                      .namespace = scope->namespace,
-                                      .name = scope->name,
-                                      .since_us = scope->since_us,
-                                      .until_us = scope->until_us};
-    reading->operation = 0;
-    reading->handed_over = NULL;
-    for (size_t i = 0; r == 0 && i < incident->audit->count; i++) {
-        reading->journal = &incident->audit->journals[i];
-        r = journal_read_waits(reading->journal->reader, &own, keep_wait, reading, err);
-    }
-    SORT(incident->activities, incident->activity_count, compare_activities);
+    SORT(incident->activities, incident->activity_count, activities_compare);
+    for (size_t i = 0; i < incident->gap_count; i++)
+        chronology_add_gap(chronology, &incident->gaps[i]);
+    if (incident->cut_us)
+        chronology_add_gap(
+            chronology,
+            &(struct model_gap){
+                .since_us = incident->cut_us,
+                .text = "The report omits older operations. `neoset-audit export events` has no limit"});
+    size_t count = chronology_settle(chronology, INT64_MAX);
+    for (size_t i = 0; i < count; i++)
+        if (chronology->events.items[i].label)
+            APPEND(incident->problems, incident->problem_count, &chronology->events.items[i]);
     return r;
 }
 
@@ -437,7 +417,7 @@ int incident_read(struct audit *audit, const struct postmortem_request *request,
     *ret = (struct incident){
         .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
     for (size_t i = 0; i < audit->count; i++)
-        ret->known_until_us = MAX(ret->known_until_us, incident_known_until_us(ret, &audit->journals[i]));
+        ret->known_until_us = MAX(ret->known_until_us, model_known_until_us(audit, &audit->journals[i]));
     struct reading reading = {.incident = ret};
     int r = request->operation ? read_asked(&reading, request->operation, err) : 0;
     if (r == 0)
@@ -451,17 +431,13 @@ int incident_read(struct audit *audit, const struct postmortem_request *request,
     if (r == 0)
         r = check_known(ret, err);
     if (r == 0)
-        r = read_activities(&reading, err);
-    if (r == 0)
-        r = incident_read_restarts(ret, err);
+        r = read_chronology(ret, err);
     if (r < 0)
         return r;
     ret->unplanned = model_find_unplanned(&ret->notes, &ret->unplanned_count);
     incident_sum_downtime(ret);
     choose_focus(&reading);
     find_extent(ret);
-    incident_find_hook_pods(ret);
-    incident_find_problems(ret);
     incident_count_ready(ret);
     incident_find_caveats(ret);
     return 0;
@@ -471,24 +447,17 @@ void incident_done(struct incident *incident)
 {
     for (size_t i = 0; i < incident->operation_count; i++)
         model_operation_done(&incident->operations[i]);
-    for (size_t i = 0; i < incident->activity_count; i++) {
-        free(incident->activities[i].step);
-        free(incident->activities[i].wait);
-    }
-    for (size_t i = 0; i < incident->problem_count; i++)
-        free(incident->problems[i].text);
+    activities_done(&(struct activities){incident->activities, incident->activity_count});
+    chronology_done(&incident->chronology);
     for (size_t i = 0; i < incident->unplanned_count; i++)
         model_operation_done(&incident->unplanned[i]);
     model_operation_done(&incident->asked);
     free(incident->unplanned);
     free(incident->downtimes);
     free(incident->operations);
-    free(incident->activities);
     free(incident->problems);
-    free(incident->restarts);
     free(incident->gaps);
     free(incident->levels);
-    free(incident->hook_pods);
     free(incident->caveats);
     model_notes_done(&incident->notes);
     arena_done(&incident->arena);

@@ -2,6 +2,7 @@
 #include "audit/postmortem/lanes.h"
 
 #include "audit/postmortem/phrases.h"
+#include "neoset/model/cache/object.h"
 
 enum { OBJECT_LANES_MAX = 24 };
 
@@ -33,8 +34,12 @@ static void place(struct layout *layout, struct lane_key key, struct mark mark, 
 static struct lane_key object_key(const struct incident *incident, const char *kind, const char *namespace,
                                   const char *name)
 {
-    if (str_equal(kind, "Pod"))
-        name = incident_replica_of(incident, name);
+    size_t set_length = 0;
+    if (str_equal(kind, "Pod") && name && neoset_split_hook_name(name, &set_length)) {
+        /* A hook's pod has a hashed name, so it shares the lane of the pod that it ran for. */
+        const struct hook_attempt *attempt = hooks_find_runner(&incident->chronology.hooks, namespace, name);
+        name = attempt && !attempt->is_manual ? attempt->pod : NULL;
+    }
     if (!name)
         return others;
     const char *label = str_equal(kind, "Pod") ? "" : str_equal(kind, "PersistentVolumeClaim") ? "PVC" : kind;
@@ -90,13 +95,13 @@ static void place_objects(struct layout *layout, const struct incident *incident
         place(layout, object_key(incident, "Pod", outage->namespace, outage->pod), mark, outage->bound);
     }
     for (size_t i = 0; i < incident->problem_count; i++) {
-        const struct problem *problem = &incident->problems[i];
+        const struct event *problem = incident->problems[i];
         bool is_error = problem->tone == TONE_BAD;
         struct mark mark = {is_error ? MARK_ERROR : MARK_WARNING, problem->at_us, problem->at_us,
                             problem->label, NULL};
         place(layout,
-              is_error || is_workload(problem->object)
-                  ? object_key(incident, problem->object, problem->namespace, problem->name)
+              is_error || is_workload(problem->kind)
+                  ? object_key(incident, problem->kind, problem->namespace, problem->name)
                   : others,
               mark, BOUND_EXACT);
     }
@@ -133,8 +138,8 @@ static void place_context(struct layout *layout, const struct incident *incident
                             incident_end_us(incident, operation), phrase_kind(operation), operation};
         place(layout, operation->is_edit ? edits : operation_key(incident, operation), mark, BOUND_EXACT);
     }
-    for (size_t i = 0; i < incident->restart_count; i++) {
-        const struct restart *restart = &incident->restarts[i];
+    for (size_t i = 0; i < incident->chronology.restarts.count; i++) {
+        const struct restart *restart = &incident->chronology.restarts.items[i];
         if (!restart->skips_leader)
             place(layout, controller,
                   (struct mark){MARK_GAP, restart->since_us, restart->until_us, restart->how, NULL},

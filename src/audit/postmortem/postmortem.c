@@ -12,11 +12,19 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
             "postmortem needs an operation id from `neoset-audit list`, --for KIND/NAME, -n NAMESPACE or -A");
     if (request->operation && (has_subject || filter->since_us || filter->until_us))
         return error_set(err, ERROR_USAGE, "give either an operation id, or --for, -n, --since and --until");
-    struct incident incident;
-    int r = incident_read(audit, request, &incident, err);
+    struct incident incident = {0};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++)
+        r = journal_reader_hold(audit->journals[i].reader, err);
+    if (r == 0)
+        r = incident_read(audit, request, &incident, err);
+    for (size_t i = 0; i < audit->count; i++)
+        journal_reader_release(audit->journals[i].reader);
     if (r == 0 && request->csv_directory)
         r = postmortem_csv(&incident, request->csv_directory, err);
-    if (r == 0) {
+    if (r == 0 && request->is_csv) {
+        postmortem_print_events(&incident);
+    } else if (r == 0) {
         struct document document = {.out = out, .is_markdown = request->is_markdown};
         postmortem_summary(&document, &incident);
         postmortem_charts(&document, &incident);

@@ -14,10 +14,11 @@ struct postmortem_request {
     struct audit_filter filter; /* the objects, namespace, since_us and until_us */
     bool is_for_all;            /* a filter without object or namespace is meant */
     bool is_markdown;
+    bool is_csv;               /* only the events, to audit->out */
     const char *csv_directory; /* optional; created if it is missing. audit->look must be CSV */
 };
 
-/* Appends the report to out; audit->out is not used. -ERROR_USAGE unless the request names exactly one
+/* Appends the report to out. -ERROR_USAGE unless the request names exactly one
  * subject, -ERROR_NOT_FOUND if no journal knows it. */
 int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
                      struct error **err);

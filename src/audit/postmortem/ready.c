@@ -41,8 +41,9 @@ static void add_between(struct incident *incident, const struct transition *from
         const struct model_gap *gap = &incident->gaps[i];
         exclude(&head, &tail, gap->since_us, gap->until_us ? gap->until_us : INT64_MAX);
     }
-    for (size_t i = 0; i < incident->restart_count; i++)
-        exclude(&head, &tail, incident->restarts[i].since_us, incident->restarts[i].until_us);
+    for (size_t i = 0; i < incident->chronology.restarts.count; i++)
+        exclude(&head, &tail, incident->chronology.restarts.items[i].since_us,
+                incident->chronology.restarts.items[i].until_us);
     for (size_t i = 0; i < incident->operation_count; i++) {
         const struct model_operation *operation = &incident->operations[i];
         if (str_equal(operation->record.kind, HISTORY_KIND_DELETE))

@@ -15,3 +15,5 @@ void postmortem_charts(struct document *document, const struct incident *inciden
 void postmortem_tables(struct document *document, const struct incident *incident);
 
 int postmortem_csv(const struct incident *incident, const char *directory, struct error **err);
+/* To audit->out, with the caveats as remarks. */
+void postmortem_print_events(const struct incident *incident);

@@ -5,7 +5,7 @@
 #include "audit/report/rows.h"
 #include "journal/history.h"
 
-enum { CHANGES_SHOWN = 3, WAITS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
+enum { CHANGES_SHOWN = 3, EVENTS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
 
 /* One of the four answers. Its first line is the headline. */
 struct answer {
@@ -39,18 +39,35 @@ static const struct model_operation *rollout_of(const struct incident *incident,
     return failover ? incident_find_operation(incident, failover->operation) : NULL;
 }
 
+static void say_who_moved_label(struct answer *answer, const struct incident *incident,
+                                const struct model_outage *change)
+{
+    const struct hook_attempt *hook = hooks_find_cause(&incident->chronology.hooks, change);
+    if (hook && hook_moved_primary(hook, change)) {
+        say(answer, "%s", text_or(hook->actor, "Not recorded"));
+    } else {
+        say(answer, "Not known");
+        say(answer, "Only the API server's audit log shows who labelled the pods. If it was neosetctl "
+                    "run-hook, add neosetctl's journal with --journal");
+    }
+    CLEANUP_FREE char *title = hook ? hook_attempt_title(hook) : NULL;
+    if (hook)
+        say(answer, "The %s began at %s", title, phrase_time(incident, hook->begun_us).text);
+}
+
 static void answer_who(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
     const struct model_operation *rollout = focus ? rollout_of(incident, focus) : NULL;
     if (rollout)
         focus = rollout;
-    if (focus && model_overlap_of(focus)) {
-        say(answer, "Only the API server's audit log shows who labelled the pods");
+    const struct model_outage *change = focus ? model_primary_change_of(focus) : NULL;
+    if (change && !model_primary_went_down(change)) {
+        say_who_moved_label(answer, incident, change);
         return;
     }
     if (focus && focus->is_unplanned) {
-        say(answer, "No change to %s was under way", model_failover_of(focus) ? "the primary" : "this pod");
+        say(answer, "No change to %s was under way", change ? "the primary" : "this pod");
         return;
     }
     say(answer, "%s", text_or(focus ? focus->actor : NULL, "Not recorded"));
@@ -70,21 +87,20 @@ static void answer_who(struct answer *answer, const struct incident *incident)
             undo->actor ? " by " : "", text_or(undo->actor, ""));
 }
 
-/* They explain the order of the pods, and are no failure. */
-static void say_postponed_pods(struct answer *answer, const struct incident *incident)
+/* The first events of one type, of the summary's operation or of the whole scope. */
+static void say_events(struct answer *answer, const struct incident *incident, enum event_type type,
+                       bool is_of_focus)
 {
-    int count = 0;
-    for (size_t i = 0; i < incident->activity_count; i++) {
-        const struct activity *activity = &incident->activities[i];
-        const struct journal_entry *intent = activity->begin;
-        if (activity->step && activity->step->has_outcome &&
-            activity->step->outcome.kind == JOURNAL_APPLIED &&
-            str_ends_with(text_or(intent->reason, ""), " postponed its update") &&
-            incident_find_operation(incident, (struct model_part){activity->journal, intent->operation}) ==
-                incident->focus &&
-            count++ < CHANGES_SHOWN)
-            say(answer, "At %s, %s", phrase_time(incident, intent->at_us).text, intent->reason);
+    const struct events *events = &incident->chronology.events;
+    size_t count = 0;
+    for (size_t i = 0; i < events->count; i++) {
+        const struct event *event = &events->items[i];
+        if (event->type == type && (!is_of_focus || incident_is_of_focus(incident, event)) &&
+            count++ < EVENTS_SHOWN)
+            say(answer, "%s, at %s", event->message, phrase_time(incident, event->at_us).text);
     }
+    if (count > EVENTS_SHOWN)
+        say(answer, "And %zu more like that", count - EVENTS_SHOWN);
 }
 
 static void answer_what(struct answer *answer, const struct incident *incident)
@@ -121,27 +137,46 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     }
     if (more > 0)
         say(answer, "And %s", phrase_count((size_t)more, "more field").text);
-    say_postponed_pods(answer, incident);
+    say_events(answer, incident, EVENT_HOOK_POSTPONED, true);
+    say_events(answer, incident, EVENT_PVC_DELETED, false);
 }
 
-static bool is_of_event(const struct incident *incident, const struct problem *problem,
-                        const struct model_operation *event)
+static const struct event *first_error(const struct incident *incident)
 {
-    if (!event->is_unplanned)
-        return incident_find_operation(incident, problem->operation) == event;
-    for (size_t i = 0; i < event->notes.trouble_count; i++)
-        if (event->notes.troubles[i].at_us == problem->at_us &&
-            str_equal(event->notes.troubles[i].name, problem->name))
-            return true;
-    return false;
-}
-
-static const struct problem *first_error(const struct incident *incident, const struct model_operation *event)
-{
-    for (size_t i = 0; event && i < incident->problem_count; i++)
-        if (incident->problems[i].tone == TONE_BAD && is_of_event(incident, &incident->problems[i], event))
-            return &incident->problems[i];
+    for (size_t i = 0; i < incident->problem_count; i++)
+        if (incident->problems[i]->tone == TONE_BAD && incident_is_of_focus(incident, incident->problems[i]))
+            return incident->problems[i];
     return NULL;
+}
+
+/* Among equally severe events, one of the summary's operation matters more, and a gap less. */
+static int weight_of(const struct incident *incident, const struct event *event)
+{
+    return 3 * (int)event->severity + incident_is_of_focus(incident, event) - (event->type == EVENT_GAP);
+}
+
+/* For an operation without trouble. There was no failure only if nothing in the scope says otherwise. */
+static void say_worst_event(struct answer *answer, const struct incident *incident)
+{
+    const struct events *events = &incident->chronology.events;
+    const struct event *worst = NULL;
+    for (size_t i = 0; i < events->count; i++) {
+        const struct event *event = &events->items[i];
+        if (event->severity != EVENT_INFO &&
+            (!worst || weight_of(incident, event) > weight_of(incident, worst)))
+            worst = event;
+    }
+    bool is_own = worst && incident_is_of_focus(incident, worst);
+    if (worst && worst->type == EVENT_GAP)
+        say(answer, "Not known. %s", worst->message);
+    else if (worst && !(is_own && worst->type == EVENT_LONG_WAIT))
+        say(answer, "%s%s, at %s", is_own ? "" : "In the same time: ", worst->message,
+            phrase_time(incident, worst->at_us).text);
+    say_events(answer, incident, EVENT_LONG_WAIT, true);
+    if (incident->focus && !incident->focus->is_recorded)
+        say(answer, "Pod trouble not recorded");
+    else if (!worst)
+        say(answer, "No failure recorded");
 }
 
 static void say_failover_reason(struct answer *answer, const struct model_outage *failover)
@@ -157,19 +192,6 @@ static void say_failover_reason(struct answer *answer, const struct model_outage
         say(answer, "The primary was lost while no controller was watching");
     if (failover->node)
         say(answer, "On node %s", failover->node);
-}
-
-static void say_long_waits(struct answer *answer, const struct incident *incident)
-{
-    size_t count = 0;
-    for (size_t i = 0; incident->focus && i < incident->problem_count; i++) {
-        const struct problem *problem = &incident->problems[i];
-        if (str_equal(problem->label, PROBLEM_LONG_WAIT) && is_of_event(incident, problem, incident->focus) &&
-            count++ < WAITS_SHOWN)
-            say(answer, "%s %s", problem->name, problem->text);
-    }
-    if (count > WAITS_SHOWN)
-        say(answer, "And %s", phrase_count(count - WAITS_SHOWN, "more long wait").text);
 }
 
 /* A repair begins after its pod's trouble was noted, so it has only the outage. */
@@ -195,31 +217,29 @@ static void answer_why(struct answer *answer, const struct incident *incident)
         say(answer, "A pod became a Ready primary before another lost that label. Check the database's logs");
         return;
     }
-    bool is_troubled = focus && model_is_troubled(focus);
-    const struct problem *first = first_error(incident, focus);
-    if (is_troubled)
-        say(answer, "%s", text_or(focus->reason, "No reason recorded"));
-    else if (first)
-        say(answer, "%s%s%s", first->label, *first->text ? ": " : "", first->text);
-    say_long_waits(answer, incident);
-    if (!is_troubled && !first)
-        say(answer, "%s", focus && !focus->is_recorded ? "Pod trouble not recorded" : "No failure recorded");
-    if (is_troubled && strstr(text_or(focus->reason, ""), HISTORY_REASON_NO_LEADER))
+    if (!focus || !model_is_troubled(focus)) {
+        say_worst_event(answer, incident);
+        return;
+    }
+    const struct event *first = first_error(incident);
+    say(answer, "%s", text_or(focus->reason, "No reason recorded"));
+    say_events(answer, incident, EVENT_LONG_WAIT, true);
+    if (strstr(text_or(focus->reason, ""), HISTORY_REASON_NO_LEADER))
         say(answer, "A pod stayed out of service because the controller had no leader");
-    const char *lost_node = is_troubled ? find_lost_node(&focus->notes) : NULL;
+    const char *lost_node = find_lost_node(&focus->notes);
     if (lost_node)
         say(answer, "Node %s stopped responding", lost_node);
-    if (is_troubled && first && str_equal(first->label, PROBLEM_HOOK_FAILED))
-        say(answer, "%s", first->text);
+    if (first && first->type == EVENT_HOOK_FAILED && !str_equal(first->detail, focus->reason))
+        say(answer, "%s", event_detail(first));
     if (first)
-        say(answer, "On %s/%s, first seen at %s", first->object, first->name,
+        say(answer, "On %s/%s, first seen at %s", first->kind, first->name,
             phrase_time(incident, first->at_us).text);
-    if (is_troubled && focus->is_recorded && !first && !focus->failure && focus->notes.trouble_count == 0 &&
+    if (focus->is_recorded && !first && !focus->failure && focus->notes.trouble_count == 0 &&
         !(focus->notes.outage_count > 0 && model_outage_has_trouble(&focus->notes.outages[0])))
         say(answer, "No container failure was seen. Check the probes and the pod's Events");
-    if (is_troubled && focus->failure && !str_equal(focus->failure, focus->reason))
+    if (focus->failure && !str_equal(focus->failure, focus->reason))
         say(answer, "Failure: %s", focus->failure);
-    if (is_troubled && (focus->failures > 1 || focus->recreations > 0))
+    if (focus->failures > 1 || focus->recreations > 0)
         say(answer, "%s, %s", phrase_count((size_t)focus->failures, "failure").text,
             phrase_count((size_t)focus->recreations, "pod recreation").text);
 }

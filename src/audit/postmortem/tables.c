@@ -11,6 +11,7 @@
 enum {
     WORKLOADS_SHOWN = 30,
     EVENTS_SHOWN = 20,
+    CHRONOLOGY_SHOWN = 100,
     OPERATIONS_SHOWN = 30,
     ERRORS_SHOWN = 40,
     ERRORS_SHOWN_PER_LABEL = 8,
@@ -129,27 +130,11 @@ void postmortem_other_events(struct document *document, const struct incident *i
     end_table(document, EVENTS_SHOWN, count, "the worst", "operations.csv with outages.csv and errors.csv");
 }
 
-static char *describe_change(const struct model_operation *operation)
-{
-    const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
-    if (!fields || !fields->child)
-        return phrase_goal(operation);
-    CLEANUP_BUF struct buf all = BUF_INIT((size_t)1 << 20);
-    for (const cJSON *field = fields->child; field; field = field->next) {
-        CLEANUP_FREE char *text = phrase_field(field, NULL);
-        buf_addf(&all, "%s%s", text, field->next ? "; " : "");
-    }
-    int64_t more = json_int64_or(operation->detail, HISTORY_MORE_CHANGES, 0);
-    if (more > 0)
-        buf_addf(&all, "; and %" PRId64 " more", more);
-    return buf_take(&all);
-}
-
 static void add_operation(struct document *document, const struct incident *incident,
                           const struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
-    CLEANUP_FREE char *change = describe_change(operation);
+    CLEANUP_FREE char *change = phrase_changes(operation);
     const char *outcome = audit_outcome_text(record);
     document_cell(document, "%s", phrase_time(incident, record->begun_us).text);
     if (incident_is_wide(incident))
@@ -196,6 +181,49 @@ static void add_operations(struct document *document, const struct incident *inc
               "those with trouble, then those with the longest outages", "operations.csv");
 }
 
+/* Rows go to the errors, then the warnings, then the operation of the summary, then the rest. */
+enum { PRIORITIES = 4 };
+static size_t priority_of(const struct incident *incident, const struct event *event)
+{
+    return event->severity != EVENT_INFO           ? (size_t)(EVENT_ERROR - event->severity)
+           : incident_is_of_focus(incident, event) ? 2
+                                                   : 3;
+}
+
+static void add_chronology(struct document *document, const struct incident *incident)
+{
+    static const char *const titles[] = {"Time", "Severity", "What happened", "Who", NULL};
+    static const char *const wide_titles[] = {"Time", "Object", "Severity", "What happened", "Who", NULL};
+    const struct events *events = &incident->chronology.events;
+    if (!begin_table(document, "Chronology", events->count,
+                     incident_is_wide(incident) ? wide_titles : titles))
+        return;
+    size_t rows[PRIORITIES] = {0};
+    for (size_t i = 0; i < events->count; i++)
+        rows[priority_of(incident, &events->items[i])]++;
+    for (size_t i = 0, left = CHRONOLOGY_SHOWN; i < PRIORITIES; left -= rows[i++])
+        rows[i] = MIN(rows[i], left);
+    for (size_t i = 0; i < events->count; i++) {
+        const struct event *event = &events->items[i];
+        size_t *left = &rows[priority_of(incident, event)];
+        if (*left == 0)
+            continue;
+        --*left;
+        document_cell(document, "%s", phrase_time(incident, event->at_us).text);
+        if (incident_is_wide(incident))
+            object_cell(document, incident, NULL, event->namespace, text_or(event->owner, ""));
+        if (event->severity == EVENT_INFO)
+            document_cell(document, "info");
+        else
+            document_badge_cell(document, event_severity_tone(event->severity),
+                                event_severity_text(event->severity));
+        document_cell(document, "%s", event->message);
+        document_cell(document, "%s", text_or(event->actor, ""));
+    }
+    end_table(document, CHRONOLOGY_SHOWN, events->count, "errors and warnings before the others",
+              "events.csv");
+}
+
 static void add_errors(struct document *document, const struct incident *incident)
 {
     static const char *const titles[] = {"Time", "Object", "Error", "Detail", NULL};
@@ -204,7 +232,7 @@ static void add_errors(struct document *document, const struct incident *inciden
     const char *labels[ERRORS_SHOWN];
     size_t shown = 0;
     for (size_t i = 0; i < incident->problem_count && shown < ERRORS_SHOWN; i++) {
-        const struct problem *problem = &incident->problems[i];
+        const struct event *problem = incident->problems[i];
         size_t alike = 0;
         for (size_t j = 0; j < shown; j++)
             alike += str_equal(labels[j], problem->label);
@@ -212,9 +240,9 @@ static void add_errors(struct document *document, const struct incident *inciden
             continue;
         labels[shown++] = problem->label;
         document_cell(document, "%s", phrase_time(incident, problem->at_us).text);
-        object_cell(document, incident, problem->object, problem->namespace, problem->name);
+        object_cell(document, incident, problem->kind, problem->namespace, problem->name);
         document_badge_cell(document, problem->tone, problem->label);
-        document_cell(document, "%s", problem->text);
+        document_cell(document, "%s", event_detail(problem));
     }
     end_table(document, shown, incident->problem_count, "the first of each kind", "errors.csv");
 }
@@ -369,11 +397,11 @@ static void add_restarts(struct document *document, const struct incident *incid
 {
     static const char *const titles[] = {"Last entry",  "Leader",        "Resumed",
                                          "Next leader", "No leader for", NULL};
-    size_t count = incident->restart_count;
+    size_t count = incident->chronology.restarts.count;
     if (!begin_table(document, "Controller restarts and failovers", count, titles))
         return;
     for (size_t i = count - MIN(count, RESTARTS_SHOWN); i < count; i++) {
-        const struct restart *restart = &incident->restarts[i];
+        const struct restart *restart = &incident->chronology.restarts.items[i];
         document_cell(document, "%s", phrase_time(incident, restart->since_us).text);
         document_cell(document, "%s %s", restart->previous, restart->how);
         document_cell(document, "%s", phrase_time(incident, restart->until_us).text);
@@ -405,6 +433,7 @@ static void add_sources(struct document *document, const struct incident *incide
 
 void postmortem_tables(struct document *document, const struct incident *incident)
 {
+    add_chronology(document, incident);
     add_operations(document, incident);
     add_errors(document, incident);
     add_failovers(document, incident);

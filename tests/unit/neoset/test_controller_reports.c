@@ -356,7 +356,7 @@ static void a_rollout_that_rests_causes_nothing(void **state)
     seconds(scene, 60);
     read_journals(scene);
     EXPECT_ROWS("mysql-0 -; mysql-2 -; mysql-1 -", audit_export_failovers, whole_set, "to", "operation");
-    EXPECT(postmortem(), "**Who:** No change to the primary was under way", "!During rollout");
+    EXPECT(postmortem(), "**Who:** Not known", "!During rollout");
     CLEANUP_FREE char *rollout = rows(audit_list, of_kind("rollout"), (const char *const[]){"id", NULL});
     CLEANUP_FREE char *repair = rows(audit_list, of_kind("repair"), (const char *const[]){"id", NULL});
     CLEANUP_FREE char *wanted = xasprintf("Updating %s; Deleted %s", rollout, repair);

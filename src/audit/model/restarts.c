@@ -1,8 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Finds the times without a leading controller. Standbys and neosetctl write no `epoch` entry, so their runs
- * do not count. */
-#include "audit/postmortem/incident.h"
+ * Standbys and neosetctl write no `epoch` entry, so their runs are no change of leader. */
+#include "audit/model/restarts.h"
+
+#include "audit/model/wording.h"
+#include "audit/query/records.h"
+
+/* A run that ended without a `stop` entry. */
+struct crash {
+    const struct audit_journal *journal;
+    int64_t last_seq, last_us;
+    const char *identity;
+    bool is_certain; /* else the journal is a copy, and the run may have gone on */
+};
 
 /* One run's time as the leader. */
 struct term {
@@ -12,7 +22,8 @@ struct term {
 };
 
 struct terms {
-    struct incident *incident;
+    const struct audit_filter *range;
+    struct restarts *restarts;
     const struct audit_journal *journal; /* being read */
     struct term *items;
     size_t count;
@@ -28,24 +39,29 @@ static bool keep_term(void *context, const struct journal_entry *entry)
                          entry->seq,
                          entry->at_us,
                          {.run = entry->run, .identity = "unknown"}});
-    return entry->at_us >= terms->incident->scope.since_us;
+    return entry->at_us >= terms->range->since_us;
 }
 
 /* Terms and runs both come newest first. */
 static bool keep_run(void *context, const struct journal_run_record *run)
 {
     struct terms *terms = context;
-    int64_t pruned_seq = terms->journal->meta->pruned_seq;
+    const struct journal_meta *meta = terms->journal->meta;
+    const char *identity = arena_copy_text(&terms->restarts->arena, text_or(run->identity, "unknown"));
+    if (run->end == JOURNAL_RUN_DIED || run->end == JOURNAL_RUN_UNKNOWN)
+        APPEND(terms->restarts->crashes, terms->restarts->crash_count,
+               (struct crash){terms->journal, run->last_seq, run->last_us, identity,
+                              run->run != meta->newest_run || !(meta->is_backup || meta->notice)});
+    int64_t pruned_seq = meta->pruned_seq;
     if (terms->next == terms->count && run->run <= pruned_seq && run->epoch > 0)
         APPEND(terms->items, terms->count,
                (struct term){terms->journal, run->epoch, pruned_seq + 1, run->begun_us, {.run = run->run}});
     for (; terms->next < terms->count && terms->items[terms->next].run.run == run->run; terms->next++) {
         struct term *term = &terms->items[terms->next];
         term->run = *run;
-        term->run.identity =
-            arena_copy_text(&terms->incident->arena, run->identity ? run->identity : "unknown");
+        term->run.identity = identity;
     }
-    return terms->next < terms->count || run->begun_us >= terms->incident->scope.since_us;
+    return terms->next < terms->count || run->begun_us >= terms->range->since_us;
 }
 
 static int compare_terms(const void *a, const void *b)
@@ -60,11 +76,11 @@ static bool keep_time(void *context, const struct journal_entry *entry)
     return false;
 }
 
-static int add_restart(struct incident *incident, const struct term *previous, const struct term *next,
+static int add_restart(const struct terms *terms, const struct term *previous, const struct term *next,
                        struct error **err)
 {
     /* The epochs of one Lease only rise. */
-    if (next->epoch <= previous->epoch || !incident_overlaps(incident, previous->begun_us, next->begun_us))
+    if (next->epoch <= previous->epoch || !record_overlaps(terms->range, previous->begun_us, next->begun_us))
         return 0;
     struct restart restart = {.since_us = previous->run.last_us,
                               .until_us = next->begun_us,
@@ -89,18 +105,20 @@ static int add_restart(struct incident *incident, const struct term *previous, c
                                             .limit = 1};
         r = journal_read_entries(previous->journal->reader, &last, keep_time, &restart.since_us, err);
     }
-    if (incident_overlaps(incident, restart.since_us, restart.until_us))
-        APPEND(incident->restarts, incident->restart_count, restart);
+    if (record_overlaps(terms->range, restart.since_us, restart.until_us))
+        APPEND(terms->restarts->items, terms->restarts->count, restart);
     return r;
 }
 
-int incident_read_restarts(struct incident *incident, struct error **err)
+int restarts_read(const struct audit *audit, const struct audit_filter *range, struct restarts *ret,
+                  struct error **err)
 {
-    struct terms terms = {.incident = incident};
+    *ret = (struct restarts){0};
+    struct terms terms = {.range = range, .restarts = ret};
     struct journal_entry_filter epochs = {.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH), .newest_first = true};
     int r = 0;
-    for (size_t i = 0; r == 0 && i < incident->audit->count; i++) {
-        terms.journal = &incident->audit->journals[i];
+    for (size_t i = 0; r == 0 && i < audit->count; i++) {
+        terms.journal = &audit->journals[i];
         terms.next = terms.count;
         r = journal_read_entries(terms.journal->reader, &epochs, keep_term, &terms, err);
         if (r == 0)
@@ -108,7 +126,43 @@ int incident_read_restarts(struct incident *incident, struct error **err)
     }
     SORT(terms.items, terms.count, compare_terms);
     for (size_t i = 1; r == 0 && i < terms.count; i++)
-        r = add_restart(incident, &terms.items[i - 1], &terms.items[i], err);
+        r = add_restart(&terms, &terms.items[i - 1], &terms.items[i], err);
     free(terms.items);
     return r;
+}
+
+static bool has_interrupted(const struct crash *crash, const struct model_operation *operation, size_t part)
+{
+    if (crash->journal != operation->parts[part].journal || crash->last_seq < operation->parts[part].id ||
+        (operation->record.ended_us && operation->record.ended_us <= crash->last_us))
+        return false;
+    if (part + 1 < operation->part_count)
+        return crash->last_us < operation->takeovers_us[part];
+    return crash->is_certain && (!operation->handed_over_us || crash->last_us < operation->handed_over_us);
+}
+
+void restarts_add_interruptions(const struct restarts *restarts, struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->events.count; i++)
+        if (operation->events.items[i].type == EVENT_INTERRUPTED)
+            return; /* a resize has said more */
+    for (size_t i = 0; i < restarts->crash_count; i++) {
+        const struct crash *crash = &restarts->crashes[i];
+        for (size_t part = 0; part < operation->part_count; part++) {
+            if (!has_interrupted(crash, operation, part))
+                continue;
+            struct event event = event_of_operation(operation, EVENT_INTERRUPTED, crash->last_us);
+            event.severity = EVENT_WARNING;
+            events_add(&operation->events, event,
+                       "The %s was interrupted: %s died, and this is its last sign of life",
+                       phrase_noun(operation), crash->identity);
+        }
+    }
+}
+
+void restarts_done(struct restarts *restarts)
+{
+    free(restarts->items);
+    free(restarts->crashes);
+    arena_done(&restarts->arena);
 }

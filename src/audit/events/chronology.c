@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/events/chronology.h"
+
+#include "audit/events/sources.h"
+#include "audit/model/notes.h"
+#include "audit/model/trouble.h"
+#include "audit/query/records.h"
+#include "journal/history.h"
+
+/* An operation that begins this much later can no longer continue a hook or repeat an edit. */
+#define SETTLE_US (60 * US_PER_S)
+/* The controller records an edit within this time of neosetctl, by their two clocks. */
+#define REPEAT_US (5 * US_PER_S)
+
+int chronology_begin(struct audit *audit, const struct audit_filter *scope, const struct model_notes *notes,
+                     struct chronology *ret, struct error **err)
+{
+    *ret = (struct chronology){.audit = audit,
+                               .scope = scope,
+                               .notes = notes,
+                               .told_troubles = xcalloc(notes->trouble_count + 1, sizeof(bool))};
+    int r = restarts_read(audit, scope, &ret->restarts, err);
+    for (size_t i = 0; i < ret->restarts.count; i++)
+        events_add_restart(&ret->events, &ret->restarts.items[i]);
+    return r;
+}
+
+void chronology_add_gap(void *context, const struct model_gap *gap)
+{
+    struct chronology *chronology = context;
+    int64_t at_us = MAX(gap->since_us, chronology->scope->since_us);
+    if (at_us == 0) /* it has no start, so it stands at its end */
+        at_us = gap->until_us ? gap->until_us : chronology->audit->now_us;
+    if (chronology->scope->until_us)
+        at_us = MIN(at_us, chronology->scope->until_us - 1);
+    events_add(&chronology->events,
+               (struct event){.type = EVENT_GAP, .severity = EVENT_WARNING, .at_us = at_us}, "%s", gap->text);
+}
+
+int chronology_add_loose_waits(struct chronology *chronology, struct activities *ret, struct error **err)
+{
+    int r = activities_read_loose(chronology->audit, chronology->scope, ret, err);
+    for (size_t i = 0; i < ret->count; i++) {
+        const struct journal_entry *begin = ret->items[i].begin;
+        CLEANUP_FREE char *owner = xasprintf("%s/%s", begin->object, begin->name);
+        const struct model_operation none = {.record.namespace = begin->namespace, .owner = owner};
+        events_add_wait(&chronology->events, &none, &ret->items[i]);
+    }
+    return r;
+}
+
+/* The attempt's own event says more. */
+static bool is_told_by_hook(const struct hook_attempts *hooks, const struct event *event)
+{
+    const struct hook_attempt *last = hooks->count > 0 ? &hooks->items[hooks->count - 1] : NULL;
+    if (event->type == EVENT_ENDED)
+        return last && last->is_manual && last->ended_us == event->at_us;
+    return event->type == EVENT_HOOK_ABANDONED || (str_equal(event->label, HISTORY_REASON_HOOK_FAILED) &&
+                                                   hooks_find_runner(hooks, event->namespace, event->name));
+}
+
+static void add_troubles(struct chronology *chronology, const struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->events.count; i++) {
+        struct event event = operation->events.items[i];
+        if (event.type == EVENT_FAILED) /* it explains the rest of the operation */
+            event.until_us = operation->record.ended_us ? operation->record.ended_us : INT64_MAX;
+        if (!is_told_by_hook(&chronology->hooks, &event))
+            events_add(&chronology->events, event, "%s", event.message);
+    }
+    const struct model_notes *notes = chronology->notes;
+    for (size_t i = 0; notes->trouble_count > 0 && i < operation->notes.trouble_count; i++) {
+        const struct model_trouble *same =
+            bsearch(&operation->notes.troubles[i], notes->troubles, notes->trouble_count, sizeof *same,
+                    notes_compare_troubles);
+        if (same)
+            chronology->told_troubles[same - notes->troubles] = true;
+    }
+}
+
+int chronology_add_operation(struct chronology *chronology, struct model_operation *operation,
+                             struct activities *ret, struct error **err)
+{
+    const struct audit_filter *scope = chronology->scope;
+    /* A report on a pod leaves out what its operations did to other pods. */
+    const char *name =
+        audit_filter_names(scope, operation->record.object, operation->record.name) ? NULL : scope->name;
+    int r = activities_read(chronology->audit, operation, name, ret, err);
+    if (!name)
+        hooks_add(&chronology->hooks, chronology->audit, operation, ret);
+    else if (r == 0)
+        r = hooks_read_operation(&chronology->hooks, chronology->audit, operation, err);
+    events_add_operation(&chronology->events, operation);
+    for (size_t i = 0; i < ret->count; i++)
+        if (ret->items[i].step)
+            events_add_step(&chronology->events, operation, &ret->items[i], ret->items + ret->count);
+        else
+            events_add_wait(&chronology->events, operation, &ret->items[i]);
+    restarts_add_interruptions(&chronology->restarts, operation);
+    add_troubles(chronology, operation);
+    return r;
+}
+
+/* Returns the time from which events can still be added. */
+static int64_t add_hooks(struct chronology *chronology, int64_t until_us)
+{
+    const struct hook_attempts *hooks = &chronology->hooks;
+    while (chronology->next_hook < hooks->count && hooks->items[chronology->next_hook].ended_us < until_us)
+        events_add_hook(&chronology->events, &hooks->items[chronology->next_hook++]);
+    for (size_t i = chronology->next_hook; i < hooks->count; i++)
+        until_us = MIN(until_us, hooks->items[i].begun_us);
+    return until_us;
+}
+
+static void add_notes(struct chronology *chronology, int64_t until_us)
+{
+    const struct model_notes *notes = chronology->notes;
+    struct events *events = &chronology->events;
+    for (size_t *i = &chronology->next_outage;
+         *i < notes->outage_count && notes->outages[*i].down_us < until_us; ++*i)
+        events_add_outage(events, &notes->outages[*i]);
+    for (size_t *i = &chronology->next_trouble;
+         *i < notes->trouble_count && notes->troubles[*i].at_us < until_us; ++*i)
+        if (!chronology->told_troubles[*i])
+            trouble_add_note(events, &notes->troubles[*i], NULL);
+    for (size_t *i = &chronology->next_overlap;
+         *i < notes->overlap_count && notes->overlaps[*i].down_us < until_us; ++*i)
+        events_add_primary(events, &notes->overlaps[*i], &chronology->hooks);
+    for (size_t *i = &chronology->next_failover;
+         *i < notes->failover_count && notes->failovers[*i].down_us < until_us; ++*i)
+        events_add_primary(events, &notes->failovers[*i], &chronology->hooks);
+}
+
+static bool is_in_scope(const struct audit_filter *scope, const struct event *event)
+{
+    if (!record_overlaps(scope, event->at_us, MAX(event->at_us, scope->overlaps ? event->until_us : 0)))
+        return false;
+    return !event->owner || model_filter_covers(scope, event->owner, event->kind, event->name) ||
+           event_is_of_owner(event);
+}
+
+/* neosetctl records its edit, and the controller records it too. The row with the person's name stays. */
+static bool repeats_edit(const struct event *event, const struct event *other)
+{
+    return event->type == other->type && event->journal != other->journal &&
+           str_equal(event->owner, other->owner) && str_equal(event->namespace, other->namespace) &&
+           (str_equal(event->actor, other->actor) ? event > other : str_equal(event->actor, "neosetctl"));
+}
+
+static bool is_repeated_edit(const struct events *events, const struct event *event)
+{
+    if (event->type != EVENT_EDIT && event->type != EVENT_UNDO && event->type != EVENT_PAUSE &&
+        event->type != EVENT_RESUME)
+        return false;
+    const struct event *other = event;
+    while (other > events->items && event->at_us - other[-1].at_us < REPEAT_US)
+        other--;
+    for (; other < events->items + events->count && other->at_us - event->at_us < REPEAT_US; other++)
+        if (repeats_edit(event, other))
+            return true;
+    return false;
+}
+
+static int by_time(const void *a, const void *b)
+{
+    const struct event *left = a, *right = b;
+    return left->at_us != right->at_us ? COMPARE(left->at_us, right->at_us)
+                                       : COMPARE(left->order, right->order);
+}
+
+size_t chronology_settle(struct chronology *chronology, int64_t added_us)
+{
+    struct events *events = &chronology->events;
+    int64_t final_us = add_hooks(chronology, added_us - SETTLE_US);
+    add_notes(chronology, final_us);
+    SORT(events->items, events->count, by_time);
+    CLEANUP_FREE bool *keeps = xcalloc(events->count + 1, sizeof *keeps);
+    for (size_t i = 0; i < events->count; i++)
+        keeps[i] =
+            is_in_scope(chronology->scope, &events->items[i]) && !is_repeated_edit(events, &events->items[i]);
+    size_t kept = 0, final = 0;
+    for (size_t i = 0; i < events->count; i++) {
+        final += keeps[i] && events->items[i].at_us < final_us;
+        if (keeps[i])
+            events->items[kept++] = events->items[i];
+        else
+            free(events->items[i].message);
+    }
+    events->count = kept;
+    return final;
+}
+
+void chronology_done(struct chronology *chronology)
+{
+    events_done(&chronology->events);
+    hooks_done(&chronology->hooks);
+    restarts_done(&chronology->restarts);
+    free(chronology->told_troubles);
+}

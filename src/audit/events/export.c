@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/events/export.h"
+
+#include "audit/events/chronology.h"
+#include "audit/report/columns.h"
+
+static const struct sheet_column event_columns[] = {
+    SHOWN("time", "TIME", SHEET_TIME),
+    COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(4)),
+    COLUMN("object", "OBJECT", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(1)),
+    COLUMN("target", "TARGET", SHEET_TEXT, IN_WIDE | IN_DATA, 0, NARROW_CUT),
+    COLUMN("event", "EVENT", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(3)),
+    SHOWN("severity", "SEVERITY", SHEET_TEXT),
+    COLUMN("actor", "ACTOR", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(2)),
+    DATA("duration_s", SHEET_DURATION),
+    COLUMN("message", "MESSAGE", SHEET_TEXT, IN_ALL, 1, NARROW_CUT),
+    COLUMN("whole_operation", "OPERATION", SHEET_ID, IN_WIDE | IN_DATA, 0, 0),
+    DATA("bound", SHEET_TEXT),
+};
+const struct audit_sheet audit_event_sheet = {event_columns, ARRAY_SIZE(event_columns)};
+
+static const struct sheet_column hook_columns[] = {
+    SHOWN("begun", "BEGUN", SHEET_TIME),
+    COLUMN("namespace", "NAMESPACE", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(4)),
+    COLUMN("object", "OBJECT", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(5)),
+    SHOWN("pod", "POD", SHEET_TEXT),
+    SHOWN("hook", "HOOK", SHEET_TEXT),
+    SHOWN("attempt", "ATTEMPT", SHEET_NUMBER),
+    SHOWN("duration_s", "DURATION", SHEET_DURATION),
+    COLUMN("bound", "BOUND", SHEET_TEXT, IN_ALL, 0, NARROW_DROP(1)),
+    SHOWN("result", "RESULT", SHEET_TEXT),
+    COLUMN("exit_code", "EXIT-CODE", SHEET_NUMBER, IN_ALL, 0, NARROW_DROP(2)),
+    COLUMN("actor", "ACTOR", SHEET_TEXT, IN_ALL, 0, NARROW_CUT | NARROW_DROP(3)),
+    DATA("manual", SHEET_BOOL),
+    COLUMN("reason", "REASON", SHEET_TEXT, IN_WIDE | IN_DATA, 1, NARROW_CUT),
+    COLUMN("whole_operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(6)),
+};
+const struct audit_sheet audit_hook_sheet = {hook_columns, ARRAY_SIZE(hook_columns)};
+
+void audit_row_of_event(const struct audit *audit, const struct event *event, struct audit_row *row)
+{
+    free(row->object);
+    row->object =
+        event->name && !event_is_of_owner(event) ? xasprintf("%s/%s", event->kind, event->name) : NULL;
+    struct sheet_cell severity = cell_text(event_severity_text(event->severity));
+    severity.tone = event_severity_tone(event->severity);
+    const struct sheet_cell cells[ARRAY_SIZE(event_columns)] = {
+        cell_number(event->at_us),
+        cell_text(event->namespace),
+        cell_text(event->owner),
+        cell_text(row->object),
+        cell_text(event_type_text(event->type)),
+        severity,
+        cell_text(event->actor),
+        event->has_duration ? cell_number(event->duration_us) : cell_null(),
+        cell_text(event->message),
+        audit_id_cell(audit, event->operation.journal, event->operation.id, &row->ids[0]),
+        cell_text(event->has_duration ? model_bound_name(event->bound) : NULL)};
+    memcpy(row->cells, cells, sizeof cells);
+}
+
+/* Sorting and printing waits for this many new events. */
+enum { BATCH_EVENTS = 1000 };
+
+struct stream {
+    struct chronology chronology;
+    struct sheet *sheet;
+    size_t held; /* events that the last batch could not print yet */
+    int64_t printed;
+    bool is_stopped;
+    int result;
+    struct error **err;
+};
+
+static void print_settled(struct stream *stream, int64_t added_us)
+{
+    struct chronology *chronology = &stream->chronology;
+    struct events *events = &chronology->events;
+    size_t count = chronology_settle(chronology, added_us);
+    struct audit_row row = {0};
+    for (size_t i = 0; i < count; i++) {
+        audit_row_of_event(chronology->audit, &events->items[i], &row);
+        if (!stream->is_stopped)
+            stream->is_stopped =
+                !sheet_row(stream->sheet, row.cells) || ++stream->printed == chronology->scope->limit;
+        free(events->items[i].message);
+    }
+    audit_row_done(&row);
+    stream->held = events->count -= count;
+    if (count > 0)
+        memmove(events->items, events->items + count, events->count * sizeof *events->items);
+}
+
+static bool take_operation(void *context, struct model_operation *operation)
+{
+    struct stream *stream = context;
+    if (stream->chronology.events.count >= 2 * stream->held + BATCH_EVENTS)
+        print_settled(stream, operation->record.begun_us);
+    struct activities activities;
+    stream->result = chronology_add_operation(&stream->chronology, operation, &activities, stream->err);
+    activities_done(&activities);
+    return stream->result == 0 && !stream->is_stopped;
+}
+
+static int print_events(struct audit *audit, const struct audit_filter *filter, struct sheet *sheet,
+                        struct error **err)
+{
+    struct stream stream = {.sheet = sheet, .err = err};
+    struct activities waits = {0};
+    struct model_notes notes;
+    int r = model_read_notes(audit, filter, &notes, err);
+    if (r == 0)
+        r = chronology_begin(audit, filter, &notes, &stream.chronology, err);
+    if (r == 0)
+        r = model_each_gap(audit, filter->since_us, filter->until_us, chronology_add_gap, &stream.chronology,
+                           err);
+    if (r == 0)
+        r = chronology_add_loose_waits(&stream.chronology, &waits, err);
+    activities_done(&waits);
+    /* An operation just outside the range can explain a change of primary in it, or repeat an edit. */
+    struct audit_filter operations = model_operations_in(filter);
+    operations.since_us -= filter->since_us ? HOOK_SWITCHOVER_US : 0;
+    operations.until_us += filter->until_us ? HOOK_SWITCHOVER_US : 0;
+    if (r == 0)
+        r = model_each_operation(audit, &operations, false, take_operation, &stream, err);
+    if (r == 0 && stream.result == 0 && !stream.is_stopped)
+        print_settled(&stream, INT64_MAX);
+    chronology_done(&stream.chronology);
+    model_notes_done(&notes);
+    return r < 0 ? r : stream.result;
+}
+
+static bool print_attempt(const struct audit *audit, const struct hook_attempt *attempt, struct sheet *sheet)
+{
+    static const char *const results[] = {[ATTEMPT_RUNNING] = "running",
+                                          [ATTEMPT_ABANDONED] = "abandoned",
+                                          [ATTEMPT_SUCCEEDED] = "succeeded",
+                                          [ATTEMPT_POSTPONED] = "postponed",
+                                          [ATTEMPT_FAILED] = "failed"};
+    struct id_text id;
+    const struct sheet_cell cells[ARRAY_SIZE(hook_columns)] = {
+        cell_number(attempt->begun_us),
+        cell_text(attempt->namespace),
+        cell_text(attempt->owner),
+        cell_text(attempt->pod),
+        cell_text(attempt->hook),
+        cell_if_known(attempt->number),
+        cell_number(attempt->ended_us - attempt->begun_us),
+        cell_text(model_bound_name(attempt->bound)),
+        cell_text(results[attempt->result]),
+        cell_if_known(attempt->exit_code),
+        cell_text(attempt->actor),
+        cell_number(attempt->is_manual),
+        cell_text(attempt->failure),
+        audit_id_cell(audit, attempt->operation.journal, attempt->operation.id, &id)};
+    return sheet_row(sheet, cells);
+}
+
+static int by_start(const void *a, const void *b)
+{
+    return COMPARE(((const struct hook_attempt *)a)->begun_us, ((const struct hook_attempt *)b)->begun_us);
+}
+
+static int print_hooks(struct audit *audit, const struct audit_filter *filter, struct sheet *sheet,
+                       struct error **err)
+{
+    struct hook_attempts hooks;
+    /* A hook can run for a pod that no step or wait of its operation names. */
+    struct audit_filter owners = *filter;
+    if (!record_is_owner(filter->object)) {
+        owners.object = owners.name = NULL;
+        owners.object_count = 0;
+    }
+    int r = hooks_read(audit, &owners, &hooks, err);
+    SORT(hooks.items, hooks.count, by_start);
+    int64_t printed = 0;
+    for (size_t i = 0; r == 0 && i < hooks.count; i++) {
+        const struct hook_attempt *attempt = &hooks.items[i];
+        bool is_named = model_filter_covers(filter, attempt->owner, "Pod", attempt->pod) ||
+                        model_filter_covers(filter, attempt->owner, attempt->runner_kind, attempt->runner);
+        if (is_named && record_overlaps(filter, attempt->begun_us, attempt->begun_us) &&
+            (!print_attempt(audit, attempt, sheet) || ++printed == filter->limit))
+            break;
+    }
+    hooks_done(&hooks);
+    return r;
+}
+
+typedef int print_rows(struct audit *audit, const struct audit_filter *filter, struct sheet *sheet,
+                       struct error **err);
+
+static int print_sheet(struct audit *audit, const struct audit_filter *filter, const char *what,
+                       const struct audit_sheet *columns, print_rows *print, struct error **err)
+{
+    if (filter->kind || filter->outcome || filter->operation_kind)
+        return error_set(
+            err, ERROR_USAGE,
+            "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
+            what);
+    struct sheet *sheet = sheet_begin(audit->out, &audit->look, columns->columns, columns->count);
+    int r = print(audit, filter, sheet, err);
+    if (sheet_end(sheet) == 0 && r == 0)
+        audit_say(audit, "no %s were recorded", what);
+    return r < 0 ? r : out_flush(audit->out, err);
+}
+
+int audit_export_events(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return print_sheet(audit, filter, "events", &audit_event_sheet, print_events, err);
+}
+
+int audit_export_hooks(struct audit *audit, const struct audit_filter *filter, struct error **err)
+{
+    return print_sheet(audit, filter, "hooks", &audit_hook_sheet, print_hooks, err);
+}

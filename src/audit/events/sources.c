@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/events/sources.h"
+
+#include "audit/model/trouble.h"
+#include "journal/history.h"
+#include "neoset/model/observed/waits.h"
+
+/* A shorter wait for a role, a hook or a PodDisruptionBudget is a normal part of a rollout. */
+#define LONG_WAIT_US (60 * US_PER_S)
+
+static void add_start(struct events *events, const struct model_operation *operation)
+{
+    static const struct {
+        const char *kind, *text;
+        enum event_type type;
+    } edits[] = {{HISTORY_KIND_PAUSE, "paused", EVENT_PAUSE},
+                 {HISTORY_KIND_RESUME, "resumed", EVENT_RESUME},
+                 {HISTORY_KIND_UNDO, "rolled back", EVENT_UNDO},
+                 {HISTORY_KIND_DELETE, "deleted", EVENT_DELETED},
+                 {NULL, "edited", EVENT_EDIT}};
+    struct event event = event_of_operation(operation, EVENT_STARTED, operation->record.begun_us);
+    event.actor = operation->actor;
+    event.journal = operation->journal;
+    CLEANUP_FREE char *change = phrase_changes(operation);
+    CLEANUP_FREE char *rest =
+        xasprintf("%s%s%s%s", *change ? ": " : "", change, operation->cause ? ". Change cause: " : "",
+                  text_or(operation->cause, ""));
+    if (!operation->is_edit) {
+        event.until_us = operation->record.ended_us ? operation->record.ended_us : INT64_MAX;
+        events_add(events, event, "The %s began%s", phrase_noun(operation), rest);
+        return;
+    }
+    size_t i = 0;
+    while (edits[i].kind && !str_equal(edits[i].kind, operation->record.kind))
+        i++;
+    event.type = edits[i].type;
+    events_add(events, event, "%s %s was %s%s", event.kind, event.name, edits[i].text, rest);
+}
+
+/* Its steps or its hook say all that it did. */
+static bool is_wrapper(const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    return str_equal(record->kind, "cleanup") || str_equal(record->kind, "settings") ||
+           (operation->is_edit && record->steps > 0) ||
+           (str_equal(record->kind, "hooks") && str_equal(record->object, "NeoSet"));
+}
+
+void events_add_operation(struct events *events, const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    if (is_wrapper(operation))
+        return;
+    add_start(events, operation);
+    /* An end in failure is among the operation's own events. */
+    if (operation->is_edit || record->ended_us == 0 || str_equal(record->outcome, "failed"))
+        return;
+    struct event event = event_of_operation(operation, EVENT_ENDED, record->ended_us);
+    event.actor = operation->actor;
+    event_set_duration(&event, record->ended_us - record->begun_us, BOUND_EXACT);
+    events_add(events, event, "The %s was %s after %s", phrase_noun(operation),
+               str_equal(record->outcome, "superseded") ? "replaced by a later change" : record->outcome,
+               phrase_duration(event.duration_us, event.bound).text);
+}
+
+void events_add_wait(struct events *events, const struct model_operation *operation,
+                     const struct activity *wait)
+{
+    const struct journal_entry *begin = wait->begin;
+    struct event event = event_of_entry(operation, EVENT_LONG_WAIT, begin);
+    event.until_us = wait->end_us;
+    if (begin->operation == 0 && str_equal(begin->action, JOURNAL_WAIT_FAILED)) {
+        event.type = EVENT_FAILED;
+        event_set_problem(&event, EVENT_ERROR, "failed");
+        events_add(events, event, "%s", text_or(begin->reason, "No reason recorded"));
+    }
+    bool holds_rollout = str_equal(begin->action, WAIT_PRIMARY) ||
+                         str_equal(begin->action, WAIT_SWITCHOVER) || str_equal(begin->action, WAIT_BUDGET);
+    if (!holds_rollout || wait->end_us - begin->at_us < LONG_WAIT_US)
+        return;
+    event_set_problem(&event, EVENT_WARNING, "long wait");
+    event_set_duration(&event, wait->end_us - begin->at_us, wait->bound);
+    CLEANUP_FREE char *detail =
+        xasprintf("waited %s %s", phrase_duration(event.duration_us, event.bound).text,
+                  text_or(begin->reason, begin->action));
+    event.detail = detail;
+    events_add(events, event, "%s %s", event.name, detail);
+}
+
+void events_add_hook(struct events *events, const struct hook_attempt *attempt)
+{
+    static const struct {
+        enum event_type type;
+        enum event_severity severity;
+        const char *text, *label;
+    } ends[] = {
+        [ATTEMPT_UNKNOWN] = {EVENT_GAP, EVENT_WARNING, "has no recorded result", NULL},
+        [ATTEMPT_RUNNING] = {EVENT_LONG_WAIT, EVENT_WARNING, "is still running", "long wait"},
+        [ATTEMPT_ABANDONED] = {EVENT_HOOK_ABANDONED, EVENT_WARNING, "was abandoned", "hook abandoned"},
+        [ATTEMPT_SUCCEEDED] = {EVENT_HOOK_SUCCEEDED, EVENT_INFO, "succeeded", NULL},
+        [ATTEMPT_POSTPONED] = {EVENT_HOOK_POSTPONED, EVENT_INFO, "postponed its update", NULL},
+        [ATTEMPT_FAILED] = {EVENT_HOOK_FAILED, EVENT_ERROR, "failed", "hook failed"},
+    };
+    struct event event = {.type = EVENT_HOOK_STARTED,
+                          .at_us = attempt->begun_us,
+                          .until_us = attempt->ended_us,
+                          .namespace = attempt->namespace,
+                          .owner = attempt->owner,
+                          .kind = attempt->pod ? "Pod" : attempt->runner_kind,
+                          .name = attempt->pod ? attempt->pod : attempt->runner,
+                          .actor = attempt->actor,
+                          .operation = attempt->operation};
+    CLEANUP_FREE char *title = hook_attempt_title(attempt);
+    if (attempt->number == MODEL_UNKNOWN)
+        events_add(events, event, "The %s had begun by now", title);
+    else
+        events_add(events, event, "The %s began (attempt %d)", title, attempt->number);
+    event_set_duration(&event, attempt->ended_us - attempt->begun_us, attempt->bound);
+    if (attempt->result == ATTEMPT_RUNNING && event.duration_us < LONG_WAIT_US)
+        return;
+    event.type = ends[attempt->result].type;
+    event.at_us = attempt->result == ATTEMPT_RUNNING ? attempt->begun_us : attempt->ended_us;
+    event.detail = attempt->failure;
+    event_set_problem(&event, ends[attempt->result].severity, ends[attempt->result].label);
+    /* The controller's reason repeats the title before its colon. */
+    const char *why = attempt->failure ? strstr(attempt->failure, "): ") : NULL;
+    events_add(events, event, "The %s %s after %s%s%s", title, ends[attempt->result].text,
+               phrase_duration(event.duration_us, event.bound).text, attempt->failure ? ": " : "",
+               why ? why + strlen("): ") : text_or(attempt->failure, ""));
+}
+
+static struct event event_of_outage(const struct model_outage *outage, enum event_type type)
+{
+    return (struct event){.type = type,
+                          .severity = trouble_severity_of(outage),
+                          .at_us = outage->down_us,
+                          .until_us = outage->is_open ? INT64_MAX : outage->up_us,
+                          .namespace = outage->namespace,
+                          .owner = outage->owner,
+                          .kind = outage->is_failover ? "NeoSet" : "Pod",
+                          .name = outage->pod,
+                          .operation = outage->operation};
+}
+
+static void add_cause(struct buf *text, const struct model_outage *outage)
+{
+    if (outage->node)
+        buf_addf(text, " on node %s", outage->node);
+    if (outage->reason)
+        buf_addf(text, ": %s", outage->reason);
+    if (outage->exit_code != MODEL_UNKNOWN)
+        buf_addf(text, " (exit code %d)", outage->exit_code);
+}
+
+/* Only one of its two events has the duration, so that a sum counts it once. */
+void events_add_outage(struct events *events, const struct model_outage *outage)
+{
+    struct event event = event_of_outage(outage, EVENT_POD_DOWN);
+    struct phrase lasted = phrase_duration(outage->up_us - outage->down_us, outage->bound);
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    add_cause(&text, outage);
+    if (outage->ready_down >= 0 && outage->replicas >= 0)
+        buf_addf(&text, ". %d of %d pods were Ready", outage->ready_down, outage->replicas);
+    if (outage->is_open) {
+        buf_addf(&text, ". No recovery is recorded after %s", lasted.text);
+        event_set_duration(&event, outage->up_us - outage->down_us, outage->bound);
+    }
+    events_add(events, event, "Pod %s went down%s", outage->pod, buf_text(&text));
+    if (outage->is_open)
+        return;
+    event.type = EVENT_POD_UP;
+    event.at_us = outage->up_us;
+    event_set_duration(&event, outage->up_us - outage->down_us, outage->bound);
+    if (outage->is_removed)
+        event.type = EVENT_POD_REMOVED;
+    events_add(events, event, "Pod %s %s %s", outage->pod,
+               outage->is_removed ? "was no longer desired, and had been down for" : "was Ready again after",
+               lasted.text);
+}
+
+void events_add_primary(struct events *events, const struct model_outage *change,
+                        const struct hook_attempts *hooks)
+{
+    struct event event = event_of_outage(change, EVENT_PRIMARY_MISSING);
+    event_set_duration(&event, change->up_us - change->down_us, change->bound);
+    struct phrase lasted = phrase_duration(event.duration_us, event.bound);
+    const char *from = text_or(change->from, "an unknown pod");
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    if (change->is_overlap) {
+        event.type = EVENT_PRIMARY_OVERLAP;
+        buf_addf(&text, "There were too many primaries for %s: %s", lasted.text,
+                 text_or(change->to, "unknown pods"));
+    } else if (str_equal(model_failover_kind(change), MODEL_KIND_FAILOVER)) {
+        event.type = EVENT_PRIMARY_MOVED;
+        buf_addf(&text, "The primary moved from %s to %s, with %s without a primary", from, change->to,
+                 lasted.text);
+    } else {
+        buf_addf(&text, "There was no primary for %s, %s %s%s", lasted.text, change->to ? "until" : "after",
+                 from, change->to ? " was back" : "");
+    }
+    if (model_primary_went_down(change)) {
+        buf_addf(&text, ". Pod %s went down", from);
+        add_cause(&text, change);
+    }
+    const struct hook_attempt *hook = hooks_find_cause(hooks, change);
+    if (hook) {
+        CLEANUP_FREE char *title = hook_attempt_title(hook);
+        buf_addf(&text, ". The %s %s", title,
+                 hook->ended_us < change->down_us ? "had just succeeded" : "was running");
+        event.actor = hook_moved_primary(hook, change) ? hook->actor : NULL;
+    }
+    events_add(events, event, "%s", buf_text(&text));
+}
+
+void events_add_restart(struct events *events, const struct restart *restart)
+{
+    struct event event = {.type = EVENT_LEADER_CHANGED,
+                          .severity = str_equal(restart->how, "stopped") ? EVENT_INFO : EVENT_WARNING,
+                          .at_us = restart->until_us};
+    if (restart->skips_leader) {
+        events_add(events, event, "Controller %s took over from a leader whose journal was not read",
+                   restart->next);
+        return;
+    }
+    event_set_duration(&event, restart->until_us - restart->since_us, restart->bound);
+    events_add(events, event, "Controller %s %s, and %s took over after %s without a leader",
+               restart->previous, restart->how, restart->next,
+               phrase_duration(event.duration_us, event.bound).text);
+}

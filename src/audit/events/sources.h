@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Turns each kind of record into its events. None of these reads a journal or filters. */
+#pragma once
+
+#include "audit/model/hooks.h"
+#include "audit/model/restarts.h"
+#include "audit/model/wording.h"
+#include "control/step.h"
+
+/* Its start and end, or the edit that it stands for. */
+void events_add_operation(struct events *events, const struct model_operation *operation);
+void events_add_wait(struct events *events, const struct model_operation *operation,
+                     const struct activity *wait);
+void events_add_hook(struct events *events, const struct hook_attempt *attempt);
+void events_add_outage(struct events *events, const struct model_outage *outage);
+/* A change of primary, or an overlap. */
+void events_add_primary(struct events *events, const struct model_outage *change,
+                        const struct hook_attempts *hooks);
+void events_add_restart(struct events *events, const struct restart *restart);
+
+/* The operation's later activities follow `step`, up to `end`. */
+void events_add_step(struct events *events, const struct model_operation *operation,
+                     const struct activity *step, const struct activity *end);
+/* Whether every step of this kind is either an event or listed as bookkeeping. */
+bool events_cover_step(enum step_kind kind);

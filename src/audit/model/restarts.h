@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Processes that ended: the changes of leader, and the operations that a crash interrupted. */
+#pragma once
+
+#include "audit/model/event.h"
+
+/* A change of leader. A restart is one too. */
+struct restart {
+    int64_t since_us; /* the last entry of the previous leader */
+    int64_t until_us; /* the next leader took over */
+    const char *previous, *next;
+    const char *how;        /* the previous term ended, such as "stopped" or "died" */
+    enum model_bound bound; /* an idle controller writes nothing, so only a clean stop is exact */
+    bool skips_leader;      /* a controller whose journal was not read led in between */
+};
+
+struct restarts {
+    struct restart *items; /* oldest first */
+    size_t count;
+    struct crash *crashes;
+    size_t crash_count;
+    struct arena arena;
+};
+
+/* The changes of leader in the filter's time range, and the crashes from its start on. Call restarts_done()
+ * in any case. */
+int restarts_read(const struct audit *audit, const struct audit_filter *range, struct restarts *ret,
+                  struct error **err);
+/* Adds an event to the operation for each process that died while it worked on it. That alone is no trouble,
+ * because the operation resumes. */
+void restarts_add_interruptions(const struct restarts *restarts, struct model_operation *operation);
+void restarts_done(struct restarts *restarts);

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "audit/model/wording.h"
+
+#include "audit/model/resize.h"
+#include "journal/history.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+struct phrase phrase_duration(int64_t duration_us, enum model_bound bound)
+{
+    struct phrase phrase;
+    model_outage_text(duration_us, bound, phrase.text);
+    return phrase;
+}
+
+struct phrase phrase_count(size_t count, const char *noun)
+{
+    struct phrase phrase;
+    snprintf(phrase.text, sizeof phrase.text, "%zu %s%s", count, noun, count == 1 ? "" : "s");
+    return phrase;
+}
+
+char *phrase_change(const char *from, const char *to)
+{
+    if (!from || !*from || str_equal(from, to))
+        return xstrdup(text_or(to, ""));
+    return xasprintf("%s → %s", from, text_or(to, "(none)"));
+}
+
+char *phrase_field(const cJSON *field, const char *known)
+{
+    static const char pod_spec[] = "spec.template.spec.";
+    const char *path = text_or(json_str(field, HISTORY_PATH), "unknown");
+    if (str_starts_with(path, pod_spec))
+        path += strlen(pod_spec);
+    CLEANUP_FREE char *values = phrase_change(json_str(field, HISTORY_FROM), json_str(field, HISTORY_TO));
+    return *values && !str_equal(values, known) ? xasprintf("%s: %s", path, values) : xstrdup(path);
+}
+
+const char *phrase_kind(const struct model_operation *operation)
+{
+    const char *identity = json_str(operation->detail, HISTORY_IDENTITY);
+    bool is_creation = str_equal(operation->record.kind, "scale") && identity &&
+                       str_ends_with(identity, "/1") && str_equal(operation->record.come_from, "0");
+    return is_creation ? "create" : operation->record.kind;
+}
+
+/* A rollout that keeps its first image is stored with the names of its revisions. */
+static bool names_revisions(const struct journal_operation_record *record)
+{
+    CLEANUP_FREE char *prefix = xasprintf("%s-", record->name);
+    return str_equal(record->object, "NeoSet") && str_starts_with(record->go_to, prefix) &&
+           !strpbrk(record->go_to, ":/") && str_starts_with(record->come_from, prefix);
+}
+
+char *phrase_goal(const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
+    if (str_equal(phrase_kind(operation), "create"))
+        return xasprintf("%s replica%s", record->go_to, str_equal(record->go_to, "1") ? "" : "s");
+    if (str_equal(record->kind, HISTORY_KIND_DELETE))
+        return xasprintf("it had %s replica%s", record->come_from,
+                         str_equal(record->come_from, "1") ? "" : "s");
+    if (resize_is_of_statefulset(record))
+        return xstrdup(record->go_to);
+    if (operation->is_unplanned || !names_revisions(record))
+        return phrase_change(record->come_from, record->go_to);
+    if (!fields || !fields->child)
+        return xstrdup("a change to the pod template");
+    CLEANUP_FREE char *first = phrase_field(fields->child, NULL);
+    return xasprintf("%s%s", first, fields->child->next ? " and more" : "");
+}
+
+char *phrase_event(const struct model_operation *event)
+{
+    const struct model_outage *failover = model_failover_of(event);
+    if (failover) {
+        CLEANUP_FREE char *change = model_failover_text(failover, "→");
+        return xasprintf(
+            "%s: %s", str_equal(event->record.kind, MODEL_KIND_FAILOVER) ? "change of primary" : "no primary",
+            change);
+    }
+    if (model_overlap_of(event))
+        return xasprintf("too many primaries: %s", event->record.go_to);
+    if (event->is_unplanned && event->notes.outage_count > 1)
+        return xasprintf("%s went down %zu times", event->record.go_to, event->notes.outage_count);
+    if (event->is_unplanned)
+        return xasprintf(event->notes.outage_count ? "%s went down" : "%s had trouble", event->record.go_to);
+    CLEANUP_FREE char *goal = phrase_goal(event);
+    return xasprintf("%s%s%s%s", phrase_kind(event), event->is_undo && !event->is_edit ? " (undo)" : "",
+                     *goal ? ": " : "", goal);
+}
+
+const char *phrase_step(const char *action)
+{
+    static const char *const phrases[][2] = {{"gate", "set readiness gate"},
+                                             {"advance", "update status"},
+                                             {"create-pod", "create pod"},
+                                             {"create-claim", "create PVC"},
+                                             {"grow-claim", "expand PVC"},
+                                             {"create-revision", "create ControllerRevision"},
+                                             {"update-in-place", "update in place"},
+                                             {"resize-pod", "resize CPU or memory"},
+                                             {"reserve", "reserve a disruption"},
+                                             {"unreserve", "release a disruption"},
+                                             {"orphan-delete", "delete with cascade=orphan"},
+                                             {"create-statefulset", "create StatefulSet"},
+                                             {"block", "invalidate an earlier write"}};
+    for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
+        if (str_equal(action, phrases[i][0]))
+            return phrases[i][1];
+    return action;
+}
+
+char *phrase_changes(const struct model_operation *operation)
+{
+    const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
+    if (!fields || !fields->child)
+        return phrase_goal(operation);
+    CLEANUP_BUF struct buf all = BUF_INIT((size_t)1 << 20);
+    for (const cJSON *field = fields->child; field; field = field->next) {
+        CLEANUP_FREE char *text = phrase_field(field, NULL);
+        buf_addf(&all, "%s%s", text, field->next ? "; " : "");
+    }
+    int64_t more = json_int64_or(operation->detail, HISTORY_MORE_CHANGES, 0);
+    if (more > 0)
+        buf_addf(&all, "; and %" PRId64 " more", more);
+    return buf_take(&all);
+}
+
+const char *phrase_noun(const struct model_operation *operation)
+{
+    static const char *const nouns[][2] = {{"create", "creation"},    {"scale", "scaling"},
+                                           {"adopt", "adoption"},     {"replace", "replacement"},
+                                           {"hooks", "run of hooks"}, {"secrets", "generation of Secrets"}};
+    const char *kind = operation->is_undo ? "rollback" : phrase_kind(operation);
+    for (size_t i = 0; i < ARRAY_SIZE(nouns); i++)
+        if (str_equal(kind, nouns[i][0]))
+            return nouns[i][1];
+    return kind;
+}
+
+char *phrase_reason(const struct journal_entry *intent)
+{
+    const char *name = text_or(intent->name, ""), *reason = text_or(intent->reason, name);
+    const char *found = strstr(reason, name), *rest = found ? found + strlen(name) : NULL;
+    bool continues = rest && (!*rest || str_starts_with(rest, ": ") || str_starts_with(rest, " with "));
+    return continues ? xstrdup(rest) : xasprintf(": %s", reason);
+}

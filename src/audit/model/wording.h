@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Short texts for events and reports. A phrase is returned by value: `phrase_count(...).text` is valid until
+ * the end of the statement. */
+#pragma once
+
+#include "audit/model/model.h"
+
+struct phrase {
+    char text[64];
+};
+
+struct phrase phrase_duration(int64_t duration_us, enum model_bound bound);
+/* "1 outage", "2 outages" */
+struct phrase phrase_count(size_t count, const char *noun);
+/* "mysql:8.0 → mysql:8.1", or "" without either. The caller's. */
+char *phrase_change(const char *from, const char *to);
+/* One of an operation's changed fields, without its values if they equal `known`. The caller's. */
+char *phrase_field(const cJSON *field, const char *known);
+
+/* What an operation or unplanned event was: "rollout: db:1 → db:2", "create: 3 replicas". The caller frees
+ * it. */
+char *phrase_event(const struct model_operation *event);
+/* "rollout", or "create" for the first scale of a NeoSet. */
+const char *phrase_kind(const struct model_operation *operation);
+/* The short change, without revision names or UIDs; it can be "". The caller frees it. */
+char *phrase_goal(const struct model_operation *operation);
+/* A kind of step, such as "set readiness gate" for gate. */
+const char *phrase_step(const char *action);
+/* "rollout", "rollback" or "adoption": what follows "The". */
+const char *phrase_noun(const struct model_operation *operation);
+/* All changed fields, or else the short change. The caller frees it. */
+char *phrase_changes(const struct model_operation *operation);
+/* A step's reason, to end a sentence that names the target: ": image a -> b". The caller frees it. */
+char *phrase_reason(const struct journal_entry *intent);
+
+static inline const char *text_or(const char *text, const char *fallback)
+{
+    return text && *text ? text : fallback;
+}
