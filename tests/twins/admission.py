@@ -13,9 +13,11 @@ def install_policies(api):
     def install(kind, policy, binding):
         pods = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
         metadata = {"name": "twins"}
-        api.call("POST", f"{POLICIES}/{kind}admissionpolicies",
+        is_beta = api.call("GET", f"{POLICIES}/{kind}admissionpolicies", allow=(404,)).get("code") == 404
+        group = POLICIES + "beta1" * is_beta
+        api.call("POST", f"{group}/{kind}admissionpolicies",
                  {"metadata": metadata, "spec": {"matchConstraints": {"resourceRules": [pods]}, **policy}})
-        api.call("POST", f"{POLICIES}/{kind}admissionpolicybindings",
+        api.call("POST", f"{group}/{kind}admissionpolicybindings",
                  {"metadata": metadata, "spec": {"policyName": "twins", **binding}})
 
     refusal = {"expression": f'{MARK} != "refuse"', "reason": "Forbidden", "message": "no room"}

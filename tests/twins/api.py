@@ -30,7 +30,9 @@ class Api:
         if not hasattr(self.per_thread, "connection"):
             self.per_thread.connection = http.client.HTTPSConnection(self.host, context=self.tls, timeout=70)
         connection = self.per_thread.connection
-        content_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        # A patch of a pod's status must keep the other conditions.
+        patch_type = "strategic-merge-patch" if path.endswith("/status") else "merge-patch"
+        content_type = f"application/{patch_type}+json" if method == "PATCH" else "application/json"
         try:
             connection.request(method, path, body and json.dumps(body), {"Content-Type": content_type})
             response = connection.getresponse()

@@ -14,6 +14,8 @@ class Harm(Enum):
     DOWNGRADE = "started an earlier template on a PVC that a later one has used"
     NOT_UPDATED = "has not updated a pod that the StatefulSet has updated"
     FEWER_READY = "has fewer Ready pods than the StatefulSet"
+    SECOND_DOWN = "took a serving pod down beside one that was down, and the StatefulSet did not"
+    NO_WAY_BACK = "is not healthy on a working template, although the test did what it advised"
 
 
 class Finding(NamedTuple):
@@ -35,6 +37,10 @@ class Change(NamedTuple):
     def new_runs(self, ordinal):
         return [run for container, run in self.after.runs.items()
                 if run.ordinal == ordinal and container not in self.before.runs]
+
+    def worsens_outage(self) -> bool:
+        before, after = (sum(run.left_in_outage for run in view.runs.values()) for view in self)
+        return after > before
 
     def keeps_claim(self, ordinal):
         return ordinal in self.after.claims and self.after.claims[ordinal].uid == self.before.claims[ordinal].uid
@@ -79,4 +85,6 @@ class Comparison:
         found = [Finding(harm, ordinal) for ordinal in sorted(ordinals) for harm in self.harms(ordinal)]
         if len(self.neoset.after.ready) < len(self.statefulset.after.ready):
             found.append(Finding(Harm.FEWER_READY))
+        if self.neoset.worsens_outage() and not self.statefulset.worsens_outage():
+            found.append(Finding(Harm.SECOND_DOWN))
         return found

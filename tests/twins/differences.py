@@ -2,7 +2,8 @@
 """The intended differences: the rows of "Differences from a StatefulSet" in deploy/docs/migrating.md, in their order.
 
 A row's function says whether it explains a finding. A row that twins cannot show has None, and explains nothing."""
-from compare import Harm
+from compare import Comparison, Harm
+from situation import Settings
 
 
 def scale_down_does_not_wait(comparison, finding):
@@ -31,6 +32,15 @@ def new_pod_starts_on_current_revision(comparison, finding):
     return is_spared and len(stopped) == 1 and stopped[0].template != comparison.settings.template
 
 
+def interrupts_upgrade(comparison: Comparison, ordinal: int) -> bool:
+    """Under OrderedReady, only the deadline or a return to an earlier template may end the first start after an update."""
+    new, settings = comparison.neoset, comparison.settings
+    earlier = {run.template.program for run in new.before.runs.values() if not run.is_upgrading}
+    return (settings.policy == "OrderedReady" and settings.deadline == Settings.deadline
+            and not any(each.template.program in earlier for each in comparison.history)
+            and any(run.is_upgrading for run in new.stopped_runs(ordinal)))
+
+
 def fix_reaches_failing_pods(comparison, finding):
     """Where the StatefulSet is stuck, each template that is due may stop a pod of another template once."""
     old, new, ordinal = comparison.statefulset, comparison.neoset, finding.ordinal
@@ -38,6 +48,8 @@ def fix_reaches_failing_pods(comparison, finding):
         return False
     if not old.before.broken and len(comparison.history) == 1:
         return False  # nothing had failed when the template came
+    if interrupts_upgrade(comparison, ordinal):
+        return False
     due = {settings.template for settings in comparison.history if ordinal in settings.due}
     first = new.before.pods[ordinal].template if ordinal in new.before.pods else None
     templates = [first, *(run.template for run in new.new_runs(ordinal)), new.after.pods[ordinal].template]

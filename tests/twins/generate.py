@@ -80,6 +80,41 @@ class Generator:
         return " ".join(self.edit(key) for key in keys)
 
 
+class CoupledGenerator(Generator):
+    """Members that depend on each other."""
+
+    def __init__(self, seed: int) -> None:
+        super().__init__(f"coupled {seed}")
+        gate = self.pick(0, 0, 3, 12)
+        self.settings = replace(
+            self.settings, replicas=self.pick(2, 3, 3), gate=gate, startup=self.pick(2, 2, 8), exporter=self.pick("", "1"),
+            # Under OrderedReady the first member would wait for a majority for ever.
+            quorum=self.pick("majority", "majority", "none") if self.settings.policy == "Parallel" else "none",
+            # Under InPlace a gate keeps its verdict, which is an intended difference.
+            strategy="RollingUpdate" if gate else self.settings.strategy)
+
+    def mishap(self) -> str:
+        ordinal = self.settings.start + self.random.randrange(max(self.settings.replicas, 1))
+        # `unready` hangs every container until the database restarts, which an exporter's update does not do.
+        outage = "desync" if self.settings.gate else "end" if self.settings.exporter else "unready"
+        return f"{self.pick('delete', outage)}={ordinal}"
+
+    def step(self) -> str:
+        self.serial += 1
+        if self.settings.exporter and self.chance(0.25):
+            return f"exporter={self.pick('', 'crash')}{self.serial}"
+        if self.settings.gate and self.chance(0.15):
+            return f"image=broken{self.serial}"
+        return super().step()
+
+
+def generate_coupled(seed: int) -> Situation:
+    generator = CoupledGenerator(seed)
+    steps = [generator.creation()]
+    steps += [generator.step() for _ in range(generator.random.randint(2, 3))]
+    return Situation(f"seed c{seed}", "; ".join([*steps, "recover"]))
+
+
 def generate(seed):
     generator = Generator(seed)
     steps = [generator.creation()]

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from api import NotJudged
 from cluster import Cluster
 from compare import Harm
-from generate import generate
+from generate import generate, generate_coupled
 from pinned import PINNED
 from play import play
 from situation import Situation
@@ -30,9 +30,10 @@ def select(word):
     """Returns the situations that one argument names."""
     if pinned := [each for each in PINNED if word in ("pinned", each.name) or (word == "ci" and each.in_ci)]:
         return pinned
-    first, _, last = word.partition("-")
+    first, _, last = word.removeprefix("c").partition("-")
     if first.isdecimal() and (last or first).isdecimal() and int(first) <= int(last or first):
-        return [generate(seed) for seed in range(int(first), int(last or first) + 1)]
+        draw = generate_coupled if word.startswith("c") else generate
+        return [draw(seed) for seed in range(int(first), int(last or first) + 1)]
     try:
         return [Situation("given", word)]
     except ValueError as error:
@@ -42,8 +43,9 @@ def select(word):
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tests/twins/run", description=__doc__)
     parser.add_argument("selections", metavar="SITUATION", nargs="*", type=select,
-                        help="a seed (7), a range (1-300), 'pinned', 'ci', a pinned name, or 'replicas=2; image=crash2'")
-    parser.add_argument("--fresh", metavar="N", type=positive, help="also play N random seeds")
+                        help="a seed (7), a range (1-300), the same with coupled members (c7, c1-100), "
+                             "'pinned', 'ci', a pinned name, or 'replicas=2; image=crash2'")
+    parser.add_argument("--fresh", metavar="N", type=positive, help="also play N random seeds, half of them coupled")
     parser.add_argument("--control", action="store_true", help="make both twins StatefulSets, and allow no difference")
     parser.add_argument("--pairs", metavar="N", type=positive, default=60, help="how many to play at once (60)")
     parser.add_argument("--verbose", action="store_true", help="print each step, as for a single situation or a failure")
@@ -52,7 +54,8 @@ def parse_arguments():
     arguments.situations = [situation for selection in arguments.selections for situation in selection]
     if arguments.fresh:
         first = random.randrange(10**6, 10**9)
-        arguments.situations += [generate(first + offset) for offset in range(arguments.fresh)]
+        arguments.situations += [(generate_coupled if seed % 2 else generate)(seed)
+                                 for seed in range(first, first + arguments.fresh)]
     if not arguments.situations:
         parser.error("name a situation, or use --fresh")
     return arguments

@@ -7,6 +7,10 @@ from typing import NamedTuple, Optional
 from situation import Settings, Template
 
 BEHAVIOUR = "kubesim.neo.io/behaviour"
+SYNC_GATE = "example.com/in-sync"
+NEOSET_GATE = "apps.neo.io/in-place-ready"
+# A controller has seen a change of a pod after this long.
+SEEN_SECONDS = 4
 
 
 class Pod(NamedTuple):
@@ -16,6 +20,8 @@ class Pod(NamedTuple):
     is_ready: bool = False
     is_terminating: bool = False
     has_ended: bool = False
+    behaviour: Optional[str] = None
+    synced_container: Optional[str] = None  # the one for which the other controller has set its gate True
 
 
 class Claim(NamedTuple):
@@ -32,6 +38,8 @@ class Run(NamedTuple):
     began_outdated: bool = False  # on an earlier template, although no partition held the pod back
     is_downgrade: bool = False  # on an earlier template than the previous run with this PVC
     was_stopped: bool = False  # by the controller, and not by the test
+    is_upgrading: bool = False  # an update began it, and it has not been ready yet
+    left_in_outage: bool = False  # the controller took it out of service while another desired pod was down
 
 
 @dataclass
@@ -82,12 +90,16 @@ class View:
                 return "terminating" if pod.is_terminating else "ended"
             return "Ready" if pod.is_ready else "unready" if pod.container else "down"
 
-        pods = [f"{ordinal}: {'/'.join(pod.template)} {state(pod)}" for ordinal, pod in sorted(self.pods.items())]
+        pods = [f"{ordinal}: {pod.template} {state(pod)}" for ordinal, pod in sorted(self.pods.items())]
         return f"{', '.join(pods) or 'no pods'}; PVCs {sorted(self.claims)}" + (self.message and f"; \"{self.message}\"")
 
 
+def find_condition(thing: dict, name: str) -> dict:
+    return next((each for each in thing.get("status", {}).get("conditions", []) if each["type"] == name), {})
+
+
 def is_true(thing, condition):
-    return any(c["type"] == condition and c["status"] == "True" for c in thing.get("status", {}).get("conditions", []))
+    return find_condition(thing, condition).get("status") == "True"
 
 
 class Observed:
@@ -99,6 +111,7 @@ class Observed:
         self.workload = {}
         self.pods, self.claims, self.runs = {}, {}, {}
         self.stopped_by_test = set()
+        self.down_since = {}  # by ordinal, of the pods that do not serve
         self.changed_at = clock()
         self.events = []
 
@@ -135,7 +148,8 @@ class Observed:
         is_running = "running" in status["state"] and not (crashes or is_terminating or has_ended)
         container = status["containerID"] if is_running else None
         image = (status if is_running else spec)["image"].rpartition(":")[2]
-        template = Template(image, spec["env"][0]["value"], metadata["annotations"]["note"])
+        exporter = "".join(each["image"].rpartition(":")[2] for each in pod["spec"]["containers"][2:])
+        template = Template(image, spec["env"][0]["value"], metadata["annotations"]["note"], exporter)
 
         previous = self.pods[ordinal].container if ordinal in self.pods else None
         if previous not in (None, container) and previous not in self.stopped_by_test:
@@ -144,22 +158,42 @@ class Observed:
         if container:
             if container not in self.runs:
                 self.begin_run(ordinal, container, template)
-            template = self.runs[container].template
+            if status.get("ready"):
+                self.runs[container] = self.runs[container]._replace(is_upgrading=False)
+            template = self.runs[container].template._replace(exporter=exporter)
         self.pods[ordinal] = Pod(metadata["uid"], template, container, is_running and is_true(pod, "Ready"),
-                                 is_terminating, has_ended)
+                                 is_terminating, has_ended, metadata["annotations"].get(BEHAVIOUR),
+                                 find_condition(pod, SYNC_GATE).get("message"))
+        self.see_service(ordinal, previous, is_terminating or find_condition(pod, NEOSET_GATE).get("status") == "False")
         if is_gone:
             del self.pods[ordinal]
+
+    def see_service(self, ordinal: int, previous: Optional[str], is_taken_down: bool) -> None:
+        """Except under InPlace, a gate's verdict on an earlier container does not count."""
+        pod, settings = self.pods[ordinal], self.history[-1]
+        is_stale = pod.synced_container not in (None, pod.container) and settings.strategy != "unset"
+        if pod.is_ready and not is_taken_down and not is_stale:
+            self.down_since.pop(ordinal, None)
+        elif ordinal not in self.down_since:
+            is_deliberate = is_taken_down and previous and previous not in self.stopped_by_test
+            seen = self.clock() - SEEN_SECONDS
+            desired = set.intersection(*(each.desired for each in self.history[-2:]))
+            down = {other for other, since in self.down_since.items() if since <= seen}
+            if is_deliberate and ordinal in desired and down & desired:
+                self.runs[previous] = self.runs[previous]._replace(left_in_outage=True)
+            self.down_since[ordinal] = seen if is_deliberate else self.clock()
 
     def begin_run(self, ordinal, container, template):
         settings = self.history[-1]
         claim_uid = self.claims[ordinal].uid if ordinal in self.claims else None
         # A template that was reverted to counts as the newer one.
         rank = {old.template.program: index for index, old in enumerate(self.history)}
-        earlier = [run.template for run in self.runs.values() if claim_uid and run.claim_uid == claim_uid]
+        earlier = [run for run in self.runs.values() if claim_uid and run.claim_uid == claim_uid]
         self.runs[container] = Run(
             ordinal, template, claim_uid, began_outdated=ordinal in settings.due and template != settings.template,
-            is_downgrade=bool(earlier) and rank.get(template.program, -1) < rank.get(earlier[-1].program, -1))
-        self.events.append(f"{ordinal} runs {'/'.join(template)}")
+            is_downgrade=bool(earlier) and rank.get(template.program, -1) < rank.get(earlier[-1].template.program, -1),
+            is_upgrading=bool(earlier) and earlier[-1].was_stopped and earlier[-1].template != template)
+        self.events.append(f"{ordinal} runs {template}")
 
     def view(self):
         with self.lock:

@@ -41,8 +41,16 @@ PINNED = [
     Situation("revert-in-rollout", "replicas=3; image=2 meanwhile revert", in_ci=True),
     Situation("scale-down-in-rollout", "replicas=3 whenScaled=Delete; image=2 meanwhile replicas=1"),
 
+    # Members that depend on each other.
+    Situation("scale-down-beside-closed-gate", "replicas=2 gate=3 whenScaled=Delete; desync=0; replicas=1", in_ci=True),
+    Situation("update-between-two-verdicts", "replicas=3 policy=Parallel gate=20; image=2"),
+    Situation("second-template-in-slow-start", "replicas=2; image=unready2; env=3; recover"),
+    Situation("crashing-exporter", "replicas=1 exporter=1 deadline=10; exporter=crash2; note=0; note=0"),
+    Situation("fix-needs-a-majority",
+              "replicas=3 policy=Parallel quorum=majority strategy=OnDelete; image=crash2; delete=0 delete=1 delete=2; recover"),
+
     Situation("new-pod-in-rollout", "replicas=1; image=2 replicas=2", shows=NEW_POD),
-    Situation("fix-where-statefulset-is-stuck", "replicas=2; image=unready2; image=3", shows=FIX),
+    Situation("fix-where-statefulset-is-stuck", "replicas=2 deadline=10; image=unready2; image=3", shows=FIX),
     Situation("revert-where-statefulset-is-stuck", "replicas=1; image=unready2 meanwhile revert; revert", shows=FIX),
     Situation("broken-pod-under-parallel", "replicas=3 policy=Parallel; crash=0; image=2", shows=BROKEN_POD),
     Situation("scale-down-past-unready-pods", "replicas=3 whenScaled=Delete; unready=1 unready=2; replicas=1",

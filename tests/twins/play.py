@@ -5,10 +5,10 @@ from dataclasses import dataclass, field, replace
 from typing import Optional
 
 from api import NotJudged
-from compare import Change, Comparison, Harm
+from compare import Change, Comparison, Finding, Harm
 from differences import SCALE_DOWN, explain
 from observed import View
-from situation import Action, Settings, Situation
+from situation import Action, Settings, Situation, parse_step
 
 # Seconds without a change that count as rest, for a twin that is done and for any other.
 # The second outlasts the canary's 10 s, and a deadline of 10 s with its first retry.
@@ -16,6 +16,9 @@ DONE_SECONDS = 3
 QUIET_SECONDS = 25
 # A pod that has crashed must stay Ready for longer, so a rollout that is only slow gets more time.
 SLOW_ROLLOUT_SECONDS = 90
+# The deadline is short, so that a wait for it ends.
+RECOVERY = "heal image=good partition=0 strategy=RollingUpdate deadline=10"
+ADVICE_ROUNDS = 4
 
 
 @dataclass
@@ -39,6 +42,8 @@ class Pair:
         twin.cure_restarted_pods()
         twin.keep_pods_ended()
         view = twin.view()
+        if twin.coupling.apply(view):
+            twin.observed.changed_at = self.cluster.now
         if not view.is_observed or view.awaits_garbage_collector:
             return False
         if not view.is_done and time.monotonic() < twin.backs_off_until:
@@ -60,6 +65,8 @@ class Pair:
         waiting = dict(zip(self.twins, before))
 
         def interrupt_those_that_moved():
+            for twin in set(self.twins) - set(waiting):
+                twin.coupling.apply(twin.view())
             for twin, earlier in list(waiting.items()):
                 if self.is_at_rest(twin) or has_begun(twin, earlier):
                     twin.apply(step)
@@ -110,6 +117,27 @@ class Pair:
             findings = self.compare(before, history[first_settings:])
         self.record(findings)
 
+    def recover(self) -> None:
+        """A StatefulSet gives no advice and may stay stuck, so only a NeoSet is checked."""
+        twin = self.twins[1]
+        if twin.kind != "NeoSet":
+            return
+        self.twins[0].clean_up()
+        self.twins = [twin]
+        step = parse_step(RECOVERY + " exporter=good" * bool(twin.view().settings.exporter))
+        self.outcome.account.append(f"recover: {step.text}")
+        self.namespace.wait_for("deadlines to apply", self.namespace.controller.applies_deadlines)
+        twin.apply(step)
+        for _ in range(ADVICE_ROUNDS):
+            self.rest()
+            self.describe_twins()
+            if not twin.view().is_done and not twin.follow_advice():
+                self.rest(quiet_seconds=SLOW_ROLLOUT_SECONDS)
+            view = twin.view()
+            if view.settings.desired == view.ready == view.updated == set(view.pods):
+                return
+        self.record({Finding(Harm.NO_WAY_BACK): None})
+
     def record(self, findings):
         account, kept_pods = self.outcome.account, self.twins[0].view().pods
         self.describe_twins()
@@ -132,7 +160,10 @@ class Pair:
 
     def play(self):
         for step in self.outcome.situation.steps:
-            self.play_step(step)
+            if step.has("recover"):
+                self.recover()
+            else:
+                self.play_step(step)
             if self.outcome.faults:
                 break
             if self.twins[0].view().settings.deadline < Settings.deadline:

@@ -3,13 +3,14 @@
 from dataclasses import dataclass, field, fields, replace
 from typing import NamedTuple, Optional
 
-POD_ACTIONS = ("delete", "stick", "unready", "end", "end-often", "crash", "refuse", "lift")
-SET_ACTIONS = ("heal", "restart", "drop")
+POD_ACTIONS = ("delete", "stick", "unready", "end", "end-often", "crash", "refuse", "lift", "desync")
+SET_ACTIONS = ("heal", "restart", "drop", "recover")
 CHOICES = {
     "policy": ("OrderedReady", "Parallel"),
     "whenScaled": ("Retain", "Delete"),
     "whenDeleted": ("Retain", "Delete"),
     "strategy": ("RollingUpdate", "OnDelete", "unset"),
+    "quorum": ("none", "majority"),
 }
 
 
@@ -17,6 +18,10 @@ class Template(NamedTuple):
     image: str
     env: str
     note: str
+    exporter: str = ""
+
+    def __str__(self) -> str:
+        return "/".join(filter(None, self))
 
     @property
     def program(self):
@@ -39,10 +44,14 @@ class Settings:
     image: str = "1"
     env: str = "0"
     note: str = "0"
+    exporter: str = ""
+    quorum: str = "none"
+    gate: int = 0
+    startup: int = 2
 
     @property
     def template(self):
-        return Template(self.image, self.env, self.note)
+        return Template(self.image, self.env, self.note, self.exporter)
 
     @property
     def desired(self):
@@ -122,6 +131,10 @@ class Situation:
         self.steps = [parse_step(text) for text in self.text.split(";")]
         if not self.steps[0].edits or self.steps[0].actions:
             raise ValueError("the first step creates the twins, so it takes settings and no action")
+        if any(step.edits.keys() & {"gate", "startup"} for step in self.steps[1:]):
+            raise ValueError("only the first step can set gate and startup")
+        if any(step.has("recover") and (step is not self.steps[-1] or step.text != "recover") for step in self.steps):
+            raise ValueError("recover must be the last step, and stand alone")
 
     def has(self, verb):
         return any(step.has(verb) for step in self.steps)

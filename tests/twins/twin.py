@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """One StatefulSet or NeoSet: its manifest, and the edits and mishaps that a step applies to it."""
+import re
 import time
 
 from admission import mark_pod
-from observed import BEHAVIOUR, Observed
+from coupling import Coupling
+from observed import BEHAVIOUR, SYNC_GATE, Observed
 
 API_VERSIONS = {"StatefulSet": "apps/v1", "NeoSet": "apps.neo.io/v1alpha1"}
 ENDS_IN_A_ROW = 4
@@ -21,11 +23,17 @@ def editable_spec(kind, name, settings):
         "image": f"example/db:{settings.image}",
         "env": [{"name": "SERIAL", "value": settings.env}],
         # Without the delay a crashing image is Ready for a moment, and a StatefulSet may roll on.
-        "readinessProbe": {"tcpSocket": {"port": 1}, "initialDelaySeconds": 2},
+        "readinessProbe": {"tcpSocket": {"port": 1}, "initialDelaySeconds": settings.startup},
         "volumeMounts": [{"name": "data", "mountPath": "/data"}],
     }
     # In kubesim, only a container without a probe can turn a running pod unready.
     side = {"name": "side", "image": "example/side:1"}
+    pod = {"terminationGracePeriodSeconds": 1, "containers": [database, side]}
+    if settings.exporter:
+        pod["containers"].append({"name": "exporter", "image": f"example/exporter:{settings.exporter}",
+                                  "readinessProbe": {"tcpSocket": {"port": 2}, "initialDelaySeconds": 2}})
+    if settings.gate:
+        pod["readinessGates"] = [{"conditionType": SYNC_GATE}]
     return {
         "replicas": settings.replicas,
         "minReadySeconds": settings.minReady,
@@ -34,7 +42,7 @@ def editable_spec(kind, name, settings):
         "persistentVolumeClaimRetentionPolicy": {"whenScaled": settings.whenScaled, "whenDeleted": settings.whenDeleted},
         "template": {
             "metadata": {"labels": {"app": name}, "annotations": {"note": settings.note}},
-            "spec": {"terminationGracePeriodSeconds": 1, "containers": [database, side]},
+            "spec": pod,
         },
     }
 
@@ -55,6 +63,7 @@ class Twin:
         self.path = f"{self.collection}/{name}"
         self.observed = Observed(kind, name, lambda: namespace.cluster.now)
         self.view = self.observed.view
+        self.coupling = Coupling(self)
         self.hung = {}  # ordinal: the container that `unready` has hit
         self.ended = {}  # ordinal: the UID of the pod that `end` has hit
         self.stuck = set()
@@ -110,6 +119,18 @@ class Twin:
             elif not pod.has_ended:
                 failed = {"metadata": {"uid": uid}, "status": {"phase": "Failed", "reason": "NodeShutdown"}}
                 self.api.call("PATCH", f"{path}/status", failed, outdated)
+
+    def follow_advice(self) -> bool:
+        """Does what a NeoSet's message says. Returns False if it names no remedy."""
+        message = self.view().message
+        if command := re.search(r"kubectl delete pod((?: \S+-\d+)+) -n", message):
+            for name in command[1].split():
+                self.delete(int(name.rpartition("-")[2]))
+        elif "raise maxunavailable" in message.lower():
+            self.api.call("PATCH", self.path, {"spec": {"updateStrategy": {"maxUnavailable": "100%"}}})
+        else:
+            return False
+        return True
 
     def clean_up(self):
         """Crash loops would slow down the other pairs."""
@@ -180,7 +201,11 @@ class Twin:
         else:
             self.backs_off_until = now + (now - self.refused_since.pop(ordinal, now))
 
+    def desync(self, ordinal: int) -> None:
+        self.coupling.out_of_sync.add(ordinal)
+
     def heal(self):
+        self.coupling.out_of_sync.clear()
         while self.stuck:
             self.patch_pod(self.stuck.pop(), {"metadata": {"finalizers": None}})
         while self.hung:

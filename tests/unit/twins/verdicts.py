@@ -7,7 +7,7 @@ from pathlib import Path
 
 from compare import Change, Comparison, Harm
 from differences import ANNOTATION, BROKEN_POD, DIFFERENCES, FIX, NEW_POD, RETENTION, SCALE_DOWN, explain
-from generate import generate
+from generate import generate, generate_coupled
 from observed import Observed
 from pinned import PINNED
 from situation import POD_ACTIONS, SET_ACTIONS, Settings, Situation, parse_step
@@ -31,7 +31,7 @@ class Scripted:
     def start(self, ordinal, image, ready=True, note="0", is_new=True, is_gone=False):
         self.containers += is_new
         container = f"container-{self.containers}" if is_new else self.observed.pods[ordinal].container
-        status = {"name": "db", "image": f"db:{image}", "containerID": container, "state": {"running": {}}}
+        status = {"name": "db", "image": f"db:{image}", "containerID": container, "ready": ready, "state": {"running": {}}}
         self.observed.see({
             "kind": "Pod",
             "metadata": {"name": f"db-{ordinal}", "uid": f"pod-{ordinal}", "annotations": {"note": note}},
@@ -136,6 +136,27 @@ class Verdicts(unittest.TestCase):
         self.neoset.start(0, "1")
         self.expect({Harm.EXTRA_STOP: None})
 
+    def test_a_further_template_is_no_fix_for_a_pod_that_starts_within_its_deadline(self) -> None:
+        for deadline, row in ((10, FIX), (Settings.deadline, None)):
+            self.create(deadline=deadline)
+            self.edit(image="2")
+            for twin in self.twins:
+                twin.start(0, "2", ready=False)
+            self.edit(image="3")
+            self.neoset.start(0, "3", ready=False)
+            self.expect({Harm.EXTRA_STOP: row})
+
+    def test_two_pods_down_at_once_is_a_fault_although_both_return(self) -> None:
+        self.create(replicas=2)
+        self.edit(image="2")
+        for ordinal in (1, 0):
+            self.statefulset.remove(ordinal)
+            self.statefulset.start(ordinal, "2")
+            self.neoset.remove(ordinal)
+        for ordinal in (1, 0):
+            self.neoset.start(ordinal, "2")
+        self.expect({Harm.SECOND_DOWN: None})
+
     def test_only_in_place_may_ignore_an_annotation(self):
         for strategy, row in (("unset", ANNOTATION), ("RollingUpdate", None)):
             self.create(strategy=strategy)
@@ -166,9 +187,10 @@ class Lists(unittest.TestCase):
         self.assertEqual({each.shows for each in PINNED if each.shows}, {row for row in DIFFERENCES if DIFFERENCES[row]})
 
     def test_the_fixed_seeds_use_the_whole_language(self):
-        situations = [generate(seed) for seed in range(1, 301)]
+        situations = [generate(seed) for seed in range(1, 301)] + [generate_coupled(seed) for seed in range(1, 101)]
         self.assertEqual([verb for verb in POD_ACTIONS + SET_ACTIONS if not any(s.has(verb) for s in situations)], [])
-        for words in ("meanwhile restart", "meanwhile image", "meanwhile replicas", "revert"):
+        for words in ("meanwhile restart", "meanwhile image", "meanwhile replicas", "revert", "quorum=majority", "startup=",
+                      "exporter=crash", "image=broken"):
             self.assertTrue(any(words in situation.text for situation in situations), words)
 
     def test_revert_returns_to_the_previous_template(self):
