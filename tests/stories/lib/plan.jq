@@ -27,11 +27,11 @@ def merged:
     | map(select(.action != "retry"));
 
 # No plan knows which pods a hook will postpone. Once one is, a row may deviate only as it has announced: the postponed pod loses
-# its batch, and a pod that the partition held may be updated instead.
+# its batch, and a pod that the partition held may be updated instead. Together, these rows get as many writes as were planned.
 def after_postponing($pods):
     def may_step_in: .why | contains("may take a postponed pod");
     any(may_step_in) as $may_be_held
-    | map(if $pods != [] and may_step_in then . + {action: (.why | capture("then (?<a>[a-z]+)").a), is_optional: true}
+    | map(if $pods != [] and may_step_in then . + {action: (.why | capture("then (?<a>[a-z]+)").a), is_optional: true, steps_in: true}
           elif (.target | IN($pods[])) and (.why | contains("may change the order")) then . + {batch: null, is_optional: $may_be_held}
           else . end);
 
@@ -43,9 +43,12 @@ def after_postponing($pods):
     | ($all | map(select(.seq > $plan.after and .seq <= $plan.until and (.target | test("(^|-)\($plan.set)-[0-9]+$")))) | merged
         | map(. as $write | .row = ($rows | map(select(.target == $write.target and (.action == $write.action or [.action, $write.action] == ["resize", "recreate"]))) | first))) as $writes
     | ($writes | map(.row.batch // empty)) as $batches
+    | ($rows | map(select(.is_optional and (.steps_in | not))) | length) as $places
+    | ($writes | map(select(.row.is_optional)) | length) as $taken
     | {writes: ($writes | map(select(.row)) | length), wrong: [
         ($writes[] | select(.row | not) | "\(.action) of \(.target) is not in the plan"),
         (select($batches != ($batches | sort)) | "the batches came in the order \($batches)"),
+        (select($taken > $places or ($plan.finished and $taken < $places)) | "\($taken) updates took the place of \($places) postponed"),
         (select($plan.finished) | $rows - ($writes | map(.row)) | .[] | select(.is_optional or (.action | IN("held", "refused")) | not) | "\(.action) of \(.target) did not happen")
         | "\($plan.step): \(.)"]})
 | {plans: length, writes: (map(.writes) | add), wrong: map(.wrong[])}

@@ -18,12 +18,13 @@ begin_plan() { # name json-patch
     gojq -c --arg set "$1" --arg step "$step" --argjson after "$(journal_head)" '{$set, $step, $after, rows: .}' <<<"$rows" >"$folder/plan.begun"
 }
 open_plan() { [ ! -e "$folder/plan.begun" ] || mv "$folder/plan.begun" "$folder/plan.open"; }
+is_at_partition() { object_is neoset "$1" '.status.observedGeneration == .metadata.generation' true && reports "$1" Ready PartitionReached; }
 end_plan() {
     [ -e "$folder/plan.open" ] || return 0
     local name finished=false
     name=$(gojq -r .set "$folder/plan.open")
-    if settled "$name" && status_is "$name" 'hooks | length' 0 && ! condition_is "$name" VolumesConverged False &&
-        ! condition_is "$name" Stalled True; then
+    if { settled "$name" || is_at_partition "$name"; } && status_is "$name" 'hooks | length' 0 &&
+        ! condition_is "$name" VolumesConverged False && ! condition_is "$name" Stalled True; then
         finished=true
     fi 2>/dev/null
     gojq -c --argjson until "$(journal_head)" --argjson finished "$finished" '. + {$until, $finished}' "$folder/plan.open" >>"$folder/plans.jsonl"

@@ -7,6 +7,7 @@ SERVER_HAS="faults behaviours claims storage-by-hand audit"
 
 # With CRASH_AT the controller dies at that edge of each of its writes: a build with crash points.
 story_sim=$build${CRASH_AT:+-crash}/story-sim
+[ -z "${PLANT:-}" ] || story_sim=$build-crash/story-sim
 
 # Go's threads and garbage collector only add to the cost of starting gojq.
 export GOMAXPROCS=1 GOGC=400
