@@ -86,8 +86,9 @@ static const struct option_command commands[] = {
          .more =
              "Without --to-revision, a rollout that is in progress or has failed rolls back to the current "
              "revision (the last one that was fully rolled out). Otherwise undo picks the newest other "
-             "revision that the status records as fully rolled out; see `neosetctl history`. If a rollback "
-             "is already in progress, nothing is written. After a completed rollback, undo needs "
+             "revision that the status records as fully rolled out; see `neosetctl history`. If an undo "
+             "is already in progress, nothing is written. After a completed rollback, or while another tool "
+             "rolls out an earlier revision, undo needs "
              "--to-revision and exits with 2 without it.\nOnly the pod template is restored. Replicas, "
              "partition, pause and volumes are unchanged, and so are pods that still run that revision. "
              "Update the manifest in your repository too, or the next `kubectl apply` rolls forward again.",
@@ -140,7 +141,8 @@ static const struct option_command commands[] = {
              "HOOK is beforeUpdate, afterUpdate or beforeScaleDown. The hook acts on the real database, so "
              "the command asks first. POD itself is neither updated nor removed. With --patch-file, it runs "
              "a "
-             "hook that is not deployed yet; the NeoSet stays as it is.\nIt refuses during a rollout, and "
+             "hook that is not deployed yet; the NeoSet stays as it is.\nIt refuses during a rollout that is "
+             "not resting at a partition or under OnDelete, and "
              "while another hook is running or owed. Exits with 1 if the hook fails. Ctrl-C stops the hook.",
          .arguments_min = 3,
          .arguments_max = 3},
@@ -155,10 +157,9 @@ static const struct option_command commands[] = {
              "before anything is written. If interrupted, rerun the command to resume.\nA patch takes effect "
              "once the NeoSet has the pods. The plan says if it starts a rollout.\n--undo NAME turns any "
              "NeoSet into a StatefulSet with the same template, also without a restart. It needs neither "
-             "neoset-controller nor healthy pods, but refuses an unfinished rollout or hook.\nIn the "
-             "plan, `proven` lists the "
-             "dry runs that passed, `quiet` says whether the pods are settled enough to orphan, and `kept` "
-             "names the manifest backup.",
+             "neoset-controller nor healthy pods, but no rollout or hook may be unfinished. It waits while "
+             "the controller works on one, and refuses otherwise.\nIn JSON and CSV, the plan's rows checked, "
+             "can start and backup are named `proven`, `quiet` and `kept`.",
          .arguments_min = 1,
          .arguments_max = 1},
     [INDEX_CONVERT] =

@@ -160,11 +160,24 @@ static void after_a_rollout_it_goes_back_with_the_new_template(void **state)
 #define AT_ONCE "{'kind':'DeleteOptions','gracePeriodSeconds':0}"
 #define BACK_PLAN "adopt --undo db --dry-run"
 
+static void leave_a_released_lease(const struct stage *stage)
+{
+    CLEANUP_FREE char *journal = xasprintf("%s/controller.db", stage->folder);
+    int fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    pid_t pid = stage_spawn((const char *const[]){"neoset-controller", "--kubeconfig", stage->kubeconfig,
+                                                  "--journal", journal, "--once", "--listen", "none", NULL},
+                            fd, fd);
+    close(fd);
+    assert_int_equal(waitpid(pid, NULL, 0), pid);
+}
+
 static void adopt_and_stop_the_controller(struct stage *stage)
 {
     wait_for_old_pods();
     expect_run(stage, ADOPT, 0, NULL, NULL);
     stage_end(&stage->controller);
+    /* Without a Lease that shows this, each undo would first give the controller five seconds. */
+    leave_a_released_lease(stage);
 }
 
 static void an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller(void **state)
@@ -176,7 +189,9 @@ static void an_unfinished_rollout_is_refused_and_the_remedy_needs_no_controller(
                 "'updateStrategy':{'partition':2}}}");
     expect_run(stage, BACK, 2, "", "a rollout is unfinished: db-0 does not run the template");
     assert_non_null(strstr(stage->run.errors, "`neosetctl undo`"));
-    expect_run(stage, BACK_PLAN " -o yaml", 0, "mysql:8.1", NULL);
+    expect_run(stage, BACK_PLAN, 0, "the command would refuse", "Warning: a rollout is unfinished");
+    expect_run(stage, BACK_PLAN " -o csv", 0, "\"quiet\",", "Warning: a rollout is unfinished");
+    expect_run(stage, BACK_PLAN " -o yaml", 0, "mysql:8.1", "Warning: a rollout is unfinished");
     stage_write(stage, "DELETE", PODS "/db-0", AT_ONCE);
     stage_write(stage, "DELETE", PODS "/db-1", AT_ONCE);
     stage_write(stage, "DELETE", PODS "/db-2", AT_ONCE);

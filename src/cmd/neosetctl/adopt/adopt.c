@@ -546,6 +546,8 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
     if (r == 0 && !is_begun)
         r = adoption_try_delete(adoption, KUBE_STATEFULSET, sight.set, &proof, err);
     if (r == 0 && !is_begun)
+        r = adoption_try_pod(adoption, &sight, err);
+    if (r == 0 && !is_begun)
         warn_of_other_tools(adoption, &sight);
     if (r == 0 && adoption->wanted->is_yaml) {
         r = show_yaml(adoption, &sight, err);

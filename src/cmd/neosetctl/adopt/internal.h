@@ -2,8 +2,8 @@
  *
  * Shared by the files of `neosetctl adopt`. adopt.c adopts, undo.c replaces the NeoSet with a StatefulSet,
  * pods.c checks that this is safe, handover.c gives that StatefulSet its pods, and cleanup.c does what
- * neoset-controller left undone. claims.c handles the PVCs, patch.c handles --patch, and read.c reads the
- * cluster and builds the steps. */
+ * neoset-controller left undone. claims.c handles the PVCs, patch.c handles --patch, admission.c dry-runs a
+ * pod, and read.c reads the cluster and builds the steps. */
 #pragma once
 
 #include "cmd/neosetctl/adopt/adopt.h"
@@ -20,7 +20,7 @@ struct adoption {
     const struct ctl_adopt *wanted;
     struct ctl_session session;
     int64_t began_boot_us;   /* when the plan began, and then when the user had confirmed it */
-    bool is_proven;          /* this run's dry runs passed, and the user confirmed */
+    bool awaits_rollout;     /* an undo has begun to wait for the controller */
     int64_t server_ahead_us; /* the API server's clock minus our boot clock, which never jumps; 0: unknown */
     int conflicts;           /* orphan deletes that failed with a conflict */
     int outdated;            /* pod lists that were stale by the time of the delete */
@@ -78,6 +78,8 @@ int adoption_drop_backup(struct adoption *adoption, const cJSON *backup, char *r
 /* Dry-runs a create, and reads the API server's clock from the response. The caller frees *ret. */
 int adoption_try_create(struct adoption *adoption, enum kube_resource resource, const cJSON *object,
                         cJSON **ret, struct error **err);
+/* Refuses the adoption if admission would reject the NeoSet's pods. Warns if that cannot be checked. */
+int adoption_try_pod(struct adoption *adoption, const struct sight *sight, struct error **err);
 /* Dry-runs the orphan delete of object. *ret is the object with the `orphan` finalizer; the caller frees it.
  * Returns -ERROR_CONFLICT if the object has changed. */
 int adoption_try_delete(struct adoption *adoption, enum kube_resource resource, const cJSON *object,

@@ -129,6 +129,17 @@ void adoption_remember(struct adoption *adoption, const cJSON *pods)
     adoption->seen = verify_snapshot(pods);
 }
 
+/* Scripts select rows by these keys, so only tables have the plain titles. */
+static const char *title_of(const char *key, enum sheet_format format)
+{
+    static const char *const titles[][2] = {
+        {"proven", "checked"}, {"quiet", "can start"}, {"kept", "backup"}};
+    for (size_t i = 0; i < ARRAY_SIZE(titles); i++)
+        if ((format == SHEET_TABLE || format == SHEET_WIDE) && str_equal(key, titles[i][0]))
+            return titles[i][1];
+    return key;
+}
+
 void adoption_show(const struct adoption *adoption, struct plan_row *rows, size_t count)
 {
     static const struct sheet_column columns[] = {
@@ -138,7 +149,8 @@ void adoption_show(const struct adoption *adoption, struct plan_row *rows, size_
     struct sheet *sheet =
         sheet_begin(adoption->wanted->out, adoption->wanted->look, columns, ARRAY_SIZE(columns));
     for (size_t i = 0; i < count; i++) {
-        struct sheet_cell cells[] = {cell_text(rows[i].what), cell_text(rows[i].how)};
+        struct sheet_cell cells[] = {cell_text(title_of(rows[i].what, adoption->wanted->look->format)),
+                                     cell_text(rows[i].how)};
         if (rows[i].how)
             sheet_row(sheet, cells);
         free(rows[i].how);

@@ -6,7 +6,9 @@
 
 #include "base/time_text.h"
 #include "cmd/neosetctl/managers.h"
+#include "cmd/neosetctl/status/leader.h"
 #include "cmd/neosetctl/yaml.h"
+#include "neoset/model/observed/waits.h"
 
 #include <inttypes.h>
 
@@ -30,18 +32,74 @@ static cJSON *statefulset_of(const struct sight *sight)
 
 /* --- checks --------------------------------------------------------------------------------------------- */
 
-static int check(const struct adoption *adoption, const struct sight *sight, struct error **err)
+static bool is_observed(const cJSON *neoset)
+{
+    return json_int64_or(json_get(neoset, "status"), "observedGeneration", 0) >=
+           kube_object_generation(neoset);
+}
+
+static bool has_just_begun(const struct adoption *adoption)
+{
+    return env_boot_us(adoption->wanted->server->env) - adoption->began_boot_us < CONTROLLER_WAIT_US;
+}
+
+static bool has_reason(const cJSON *neoset, const char *reason)
+{
+    return str_equal(json_str(kube_object_condition(neoset, "Reconciling"), "reason"), reason);
+}
+
+/* A controller works on the NeoSet, and needs nothing from the user. Many users may not read its Lease, and
+ * then the status decides alone. */
+static bool is_progressing(const struct adoption *adoption, const cJSON *neoset)
+{
+    struct ctl_leader leader;
+    ctl_leader_read(adoption->wanted->server, &leader);
+    bool is_away = leader.away != NULL;
+    bool will_observe = !is_observed(neoset) && (leader.is_here || has_just_begun(adoption));
+    ctl_leader_done(&leader);
+    bool is_reconciling = kube_object_condition_is_true(neoset, "Reconciling") &&
+                          !has_reason(neoset, NEOSET_AWAITING_SWITCHOVER) &&
+                          !has_reason(neoset, NEOSET_NODE_LOST);
+    return !is_away && (will_observe || is_reconciling);
+}
+
+static int refuse(const struct adoption *adoption, const char *cause, struct error **err)
+{
+    return error_set(err, ERROR_REFUSED, "NeoSet %s cannot become a StatefulSet: %s", adoption->wanted->name,
+                     cause);
+}
+
+/* Sets *ret_wait if the NeoSet has work to finish first; the caller frees it. Refuses if waiting would not
+ * help, except in a dry run, which only warns. */
+static int check_unfinished(struct adoption *adoption, const struct sight *sight, char **ret_wait,
+                            struct error **err)
+{
+    CLEANUP_ERROR struct error *unfinished = NULL;
+    /* The last pod has the template from its patch on, before it has restarted. */
+    bool awaits_last_pod = adoption->awaits_rollout && has_reason(sight->neo, "RollingOut");
+    if (pods_check_return(sight, &unfinished) == 0 && !awaits_last_pod)
+        return 0;
+    if (unfinished && adoption->wanted->is_dry)
+        warnings_print(&adoption->wanted->server->warnings, error_text(unfinished));
+    adoption->awaits_rollout = is_progressing(adoption, sight->neo);
+    if (adoption->awaits_rollout)
+        *ret_wait = xasprintf(
+            "neoset-controller has a rollout, scale-down or hook to finish; see `neosetctl why %s -n %s`",
+            adoption->wanted->name, adoption->wanted->server->namespace);
+    else if (unfinished && adoption->wanted->is_dry)
+        *ret_wait = xasprintf("the command would refuse, because %s", error_text(unfinished));
+    else if (unfinished)
+        return refuse(adoption, error_text(unfinished), err);
+    return 0;
+}
+
+static int check(struct adoption *adoption, const struct sight *sight, char **ret_wait, struct error **err)
 {
     struct migration_list refusals;
     migration_refuse_return(sight->neo, &refusals);
     CLEANUP_FREE char *text = migration_list_text(&refusals);
-    size_t count = refusals.count;
     migration_list_done(&refusals);
-    int r = count > 0 ? error_set(err, ERROR_REFUSED, "%s", text) : 0;
-    /* The manifest does not depend on the pods. */
-    if (r == 0 && !adoption->wanted->is_yaml)
-        r = pods_check_return(sight, err);
-    return r < 0 ? error_wrap(err, r, "NeoSet %s cannot become a StatefulSet", adoption->wanted->name) : 0;
+    return *text ? refuse(adoption, text, err) : check_unfinished(adoption, sight, ret_wait, err);
 }
 
 /* The revision label of the pods, which all run the NeoSet's template, or "" without pods. */
@@ -59,9 +117,7 @@ static char *not_quiet(const struct adoption *adoption, const struct sight *sigh
 {
     /* A running controller may be adding owner references for the new spec. The garbage collector would
      * delete a PVC that gets one too late. */
-    int64_t observed = json_int64_or(json_get(sight->neo, "status"), "observedGeneration", 0);
-    if (observed < kube_object_generation(sight->neo) &&
-        env_boot_us(adoption->wanted->server->env) - adoption->began_boot_us < CONTROLLER_WAIT_US)
+    if (!is_observed(sight->neo) && has_just_begun(adoption))
         return xstrdup("neoset-controller has not observed the latest generation; it gets five seconds");
     char *phrase = NULL;
     const cJSON *pod = NULL;
@@ -156,7 +212,8 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
     struct kube_ref ref = {KUBE_NEOSET, adoption->wanted->server->namespace, adoption->wanted->name};
     if (gateway_is_open(adoption->session.gateway, ref.resource, ref.namespace, ref.name))
         return ctl_session_settle(&adoption->session, &ref, err);
-    int r = check(adoption, sight, err);
+    CLEANUP_FREE char *unfinished = NULL;
+    int r = check(adoption, sight, &unfinished, err);
     if (r < 0)
         return r;
     const char *saved = kube_object_annotation(sight->kept, BACKUP_NEOSET_VERSION);
@@ -165,13 +222,15 @@ static int let_go(struct adoption *adoption, const struct sight *sight, enum tur
         return adoption_drop_backup(
             adoption, sight->kept,
             xasprintf("outdated manifest backup %s deleted", kube_object_name(sight->kept)), err);
-    char *phrase = not_quiet(adoption, sight);
+    char *phrase = unfinished ? STEAL(unfinished) : not_quiet(adoption, sight);
     if (phrase) {
         *ret = adoption_wait(adoption, phrase);
         return 0;
     }
     CLEANUP_JSON cJSON *created = NULL;
     r = dry_run(adoption, sight, &created, err);
+    if (r == 0)
+        r = cleanup_try_gate(adoption, sight, err);
     if (r == -ERROR_CONFLICT) {
         if (err)
             error_free(STEAL(*err));
@@ -252,10 +311,10 @@ int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct err
 
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-static void show_back(const struct adoption *adoption, const struct sight *sight)
+static void show_back(const struct adoption *adoption, const struct sight *sight, const char *unfinished)
 {
     const char *name = adoption->wanted->name;
-    CLEANUP_FREE char *phrase = not_quiet(adoption, sight);
+    CLEANUP_FREE char *phrase = unfinished ? xstrdup(unfinished) : not_quiet(adoption, sight);
     CLEANUP_JSON cJSON *statefulset = statefulset_of(sight);
     struct migration_list lost;
     migration_lost_on_return(sight->neo, statefulset, &lost);
@@ -300,11 +359,12 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
     if (r == 0 && sight.neo && sight.set && !kube_object_is_deleting(sight.neo) &&
         !kube_object_is_deleting(sight.set))
         r = check_unused(adoption, &sight, err);
+    CLEANUP_FREE char *unfinished = NULL;
     if (whole)
-        r = check(adoption, &sight, err);
+        r = check(adoption, &sight, &unfinished, err);
     if (r == 0 && whole)
         r = dry_run(adoption, &sight, &created, err);
-    if (r == 0 && whole && !adoption->wanted->is_yaml)
+    if (r == 0 && whole && !unfinished && !adoption->wanted->is_yaml)
         r = cleanup_try_gate(adoption, &sight, err);
     if (r == 0 && adoption->wanted->is_yaml && (sight.neo || sight.kept)) {
         CLEANUP_JSON cJSON *statefulset = statefulset_of(&sight);
@@ -315,7 +375,7 @@ int adoption_plan_back(struct adoption *adoption, struct error **err)
         if (adoption->wanted->is_dry)
             say_back(adoption);
     } else if (r == 0 && whole) {
-        show_back(adoption, &sight);
+        show_back(adoption, &sight, unfinished);
     } else if (r == 0) {
         adoption_say(adoption, "an adoption or undo of %s is unfinished; the StatefulSet will own the pods",
                      adoption->wanted->name);
