@@ -16,7 +16,6 @@
 #include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/edit.h"
 #include "cmd/neosetctl/options.h"
-#include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "cmd/neosetctl/release.h"
 #include "cmd/neosetctl/replace/replace.h"
@@ -28,8 +27,8 @@
 #include "cmd/neosetctl/status/report.h"
 #include "cmd/neosetctl/status/snapshot.h"
 #include "cmd/neosetctl/status/watch.h"
+#include "cmd/neosetctl/undo.h"
 #include "cmd/neosetctl/write.h"
-#include "neoset/client/undo.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -325,84 +324,6 @@ static int run_pause(struct program *program, bool is_paused, struct error **err
     return 0;
 }
 
-static int choose_revision(struct program *program, struct ctl_undo *ret, struct error **err)
-{
-    struct ctl_server *server = &program->server;
-    CLEANUP_JSON cJSON *set = NULL;
-    CLEANUP_JSON cJSON *revisions = NULL;
-    int64_t number = 0;
-    int r = option_number(program->options, "to-revision", INT64_MAX, &number, err);
-    if (r < 0)
-        return r;
-    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
-    r = ctl_get_set(server, set_name(program), &set, err);
-    if (r == 0)
-        r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
-    if (r == 0)
-        r = ctl_undo_choose(set, revisions, number, ret, err);
-    if (r == 0 && !ret->is_there)
-        other_tools_warn_of_gitops(server, set);
-    return r;
-}
-
-static void tell_undo(struct program *program, const struct ctl_undo *undo, bool is_dry)
-{
-    struct buf *text = &program->out.text;
-    const char *name = set_name(program);
-    const char *namespace = program->server.namespace;
-    CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
-                                                    : xstrdup(" from a template that has no revision");
-    CLEANUP_FREE char *done =
-        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s%s", name,
-                  is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
-                  undo->choice, from, undo->change, undo->recreates ? "; its pods will be recreated" : "");
-    escape_plain(text, done);
-    buf_add_char(text, '\n');
-    if (undo->is_unproven)
-        buf_addf(text,
-                 "revision %" PRId64
-                 " is not recorded as fully rolled out, with all pods updated and available\n",
-                 undo->number);
-    if (is_dry) {
-        buf_add_text(text, "nothing was written (--dry-run)\n");
-        return;
-    }
-    CLEANUP_FREE char *next =
-        undo->is_paused
-            ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
-            : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
-    escape_plain(text, next);
-    buf_add_char(text, '\n');
-    if (undo->from_number > 0)
-        buf_addf(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name,
-                 namespace, undo->from_number);
-}
-
-static int run_undo(struct program *program, struct error **err)
-{
-    struct ctl_undo undo = {0};
-    enum ctl_written written = CTL_ALREADY;
-    const char *name = set_name(program);
-    bool is_dry = option_flag(program->options, "dry-run");
-    int r = choose_revision(program, &undo, err);
-    if (r == 0 && !is_dry)
-        r = ctl_write_undo(&program->server, name, &undo, &written, err);
-    if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
-        tell_undo(program, &undo, is_dry);
-    } else if (r == 0) {
-        CLEANUP_FREE char *there = xasprintf("neoset/%s already has the template of revision %" PRId64
-                                             " (%s): nothing was written\n",
-                                             name, undo.number, undo.name);
-        buf_add_text(&program->out.text, there);
-        if (!option_text(program->options, "to-revision"))
-            buf_addf(&program->out.text,
-                     "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER\n", name,
-                     program->server.namespace);
-    }
-    ctl_undo_done(&undo);
-    return r;
-}
-
 static int run_replace(struct program *program, struct error **err)
 {
     int64_t limit_us = 0;
@@ -586,7 +507,7 @@ static int run_command(struct program *program, struct error **err)
     if (str_equal(command, "history"))
         return run_history(program, err);
     if (str_equal(command, "undo"))
-        return run_undo(program, err);
+        return ctl_roll_back(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "restart"))
         return ctl_restart(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "set image"))

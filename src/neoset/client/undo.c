@@ -6,6 +6,10 @@
 
 #include <inttypes.h>
 
+/* "REVISION/NUMBER": the revision that the last undo restored, and the number that the controller gives it.
+ * Any later template gets a higher number, which outdates the annotation. */
+#define UNDO_ANNOTATION "apps.neo.io/undo"
+
 enum { NUMBERS_SHOWN_MAX = 20 };
 
 /* The NeoSet and its revisions, oldest first. */
@@ -14,6 +18,7 @@ struct choice {
     struct cached_set *set;
     struct cached_revision **revisions;
     size_t count;
+    const char *last_undo;  /* UNDO_ANNOTATION, or NULL */
     const cJSON *completed; /* status.provenRevisionNames; NULL if the field is absent */
 };
 
@@ -28,7 +33,7 @@ static int compare_numbers(const void *a, const void *b)
 
 static void choice_make(const cJSON *set, const cJSON *revisions, struct choice *ret)
 {
-    *ret = (struct choice){.pool = intern_make()};
+    *ret = (struct choice){.pool = intern_make(), .last_undo = kube_object_annotation(set, UNDO_ANNOTATION)};
     ret->set = cached_set_make(ret->pool, set);
     const cJSON *completed = json_path(set, "status", "provenRevisionNames", NULL);
     ret->completed = cJSON_IsArray(completed) ? completed : NULL;
@@ -100,9 +105,9 @@ static bool was_available(const struct choice *choice, const struct cached_revis
            json_has_str(choice->completed, revision->name);
 }
 
-/* The template's revision, if the NeoSet is already rolling back to it; otherwise NULL. A repeated undo must
- * not return to the revision that failed. */
-static const struct cached_revision *find_rollback_in_progress(const struct choice *choice)
+/* The template's revision, if it has completed a rollout before and is not the current one; otherwise NULL.
+ */
+static const struct cached_revision *find_repeated_rollout(const struct choice *choice)
 {
     const char *current = choice->set->rollout.current_revision;
     const struct cached_revision *found = NULL;
@@ -137,6 +142,34 @@ static const struct cached_revision *find_current(const struct choice *choice, c
             return revision;
     }
     return NULL;
+}
+
+static int64_t highest_number(const struct choice *choice)
+{
+    return choice->revisions[choice->count - 1]->number;
+}
+
+static bool is_own_rollout(const struct choice *choice, const struct cached_revision *to)
+{
+    CLEANUP_FREE char *prefix = xasprintf("%s/", to->name);
+    return choice->last_undo && str_starts_with(choice->last_undo, prefix) &&
+           highest_number(choice) <= strtoll(choice->last_undo + strlen(prefix), NULL, 10);
+}
+
+/* A second try of a release looks like a `helm rollback`, whose undo would restore the bad release. */
+static int refuse_other_rollout(const struct choice *choice, const struct cached_revision *to,
+                                const char *phase, struct error **err)
+{
+    const struct cached_set *set = choice->set;
+    const struct cached_revision *current = find_current(choice, phase);
+    CLEANUP_FREE char *number = current ? xasprintf("%" PRId64, current->number) : xstrdup("NUMBER");
+    return error_set(
+        err, ERROR_REFUSED,
+        "NeoSet %s is rolling out revision %" PRId64 " (%s), which has run before, so this may already be a "
+        "rollback; nothing was written. To return to the revision before this rollout: neosetctl undo %s -n "
+        "%s "
+        "--to-revision %s (`neosetctl history %s -n %s` shows all)",
+        set->name, to->number, to->name, set->name, set->namespace, number, set->name, set->namespace);
 }
 
 /* No other revision is known to have completed. The list in status may be incomplete: it starts when a
@@ -192,7 +225,9 @@ static int find_earlier(const struct choice *choice, const char *phase, const st
                         const char **ret_why, struct error **err)
 {
     const struct cached_revision *newest = NULL;
-    *ret = find_rollback_in_progress(choice);
+    *ret = find_repeated_rollout(choice);
+    if (*ret && !is_own_rollout(choice, *ret))
+        return refuse_other_rollout(choice, *ret, phase, err);
     *ret_why = *ret ? "a previously completed revision" : "the last completed revision";
     if (!*ret)
         *ret = find_current(choice, phase);
@@ -221,6 +256,7 @@ static void describe(const struct choice *choice, const struct cached_revision *
 {
     const struct cached_set *set = choice->set;
     ret->number = to->number;
+    ret->next_number = MIN(highest_number(choice), INT64_MAX - 1) + 1;
     ret->name = xstrdup(to->name);
     ret->template_text = xstrdup(to->template_text);
     ret->digest = xstrdup(to->template_digest);
@@ -322,6 +358,8 @@ cJSON *ctl_undo_patch(const struct ctl_undo *undo, const cJSON *set)
     CLEANUP_JSON cJSON *template = NULL;
     ENSURE(json_parse(undo->template_text, strlen(undo->template_text), &template, NULL) == 0);
     cJSON *patch = json_new_object();
+    CLEANUP_FREE char *mark = xasprintf("%s/%" PRId64, undo->name, undo->next_number);
+    json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), UNDO_ANNOTATION, mark);
     cJSON *spec = json_add_object(patch, "spec");
     json_add_item(spec, "template", merge_patch(json_path(set, "spec", "template", NULL), template));
     return patch;

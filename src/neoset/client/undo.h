@@ -9,6 +9,7 @@
 struct ctl_undo {
     int64_t from_number; /* of the present template; 0 if it has no revision yet */
     int64_t number;
+    int64_t next_number; /* once the controller has renumbered the revision */
     char *name;
     char *template_text; /* compact JSON */
     char *digest;        /* of that template */
@@ -22,10 +23,10 @@ struct ctl_undo {
 };
 
 /* revisions is an array of ControllerRevisions; those of other owners are ignored. Number 0 chooses the first
- * that applies: the revision of a rollback in progress, the current revision during a rollout, the newest
+ * that applies: the revision of an undo in progress, the current revision during a rollout, the newest
  * other revision that completed a rollout. Errors: -ERROR_REFUSED if there is no such revision, the NeoSet
- * was rolled back already or is terminating; -ERROR_INVALID if it has no valid template. Call ctl_undo_done()
- * in any case. */
+ * was or may be rolled back already, or is terminating; -ERROR_INVALID if it has no valid template. Call
+ * ctl_undo_done() in any case. */
 int ctl_undo_choose(const cJSON *set, const cJSON *revisions, int64_t number, struct ctl_undo *ret,
                     struct error **err);
 void ctl_undo_done(struct ctl_undo *undo);
@@ -33,5 +34,5 @@ void ctl_undo_done(struct ctl_undo *undo);
 /* Whether the NeoSet has the chosen template; whether it still has the one that the choice was based on. */
 bool ctl_undo_is_done(const struct ctl_undo *undo, const cJSON *set);
 bool ctl_undo_is_as_seen(const struct ctl_undo *undo, const cJSON *set);
-/* A merge patch (RFC 7386) of spec.template. The caller frees it. */
+/* A merge patch (RFC 7386) of spec.template, which also marks the edit as an undo. The caller frees it. */
 cJSON *ctl_undo_patch(const struct ctl_undo *undo, const cJSON *set);

@@ -47,6 +47,7 @@ static cJSON *three_revisions(void)
     "'metadata':{'labels':{'app':'mysql'}}}"
 #define STATUS(stable, target)                                                                               \
     "'currentRevisionName':'" stable "','currentRevisionProven':true,'updateRevisionName':'" target "'"
+#define UNDONE(mark) ",'annotations':{'apps.neo.io/undo':'" mark "'}"
 #define PROVEN(names) ",'provenRevisionNames':[" names "]"
 
 static void chooses_the_revision_that_people_mean(void **state)
@@ -103,7 +104,7 @@ static void chooses_the_revision_that_people_mean(void **state)
         {SET_C, STATUS("mysql-c", "mysql-c"), 4, "mysql-c", "as requested", NULL, true, false},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-        CLEANUP_JSON cJSON *set = set_with(table[i].template, table[i].status, "");
+        CLEANUP_JSON cJSON *set = set_with(table[i].template, table[i].status, UNDONE("mysql-a/5"));
         CLEANUP_JSON cJSON *revisions = three_revisions();
         struct ctl_undo undo;
         CLEANUP_ERROR struct error *err = NULL;
@@ -115,6 +116,22 @@ static void chooses_the_revision_that_people_mean(void **state)
         assert_int_equal(undo.recreates, table[i].recreates);
         if (table[i].change && !strstr(undo.change, table[i].change))
             fail_msg("%zu: %s", i, undo.change);
+        ctl_undo_done(&undo);
+    }
+}
+
+static void another_tools_rollout_of_an_earlier_revision_is_refused(void **state)
+{
+    (void)state;
+    static const char *const marks[] = {"", UNDONE("mysql-b/5"), UNDONE("mysql-a/3"), UNDONE("mysql-a/x")};
+    for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
+        CLEANUP_JSON cJSON *set = set_with(
+            TEMPLATE("mysql:8.0"), STATUS("mysql-b", "mysql-a") PROVEN("'mysql-a','mysql-b'"), marks[i]);
+        CLEANUP_JSON cJSON *revisions = three_revisions();
+        struct ctl_undo undo;
+        CLEANUP_ERROR struct error *err = NULL;
+        assert_int_equal(ctl_undo_choose(set, revisions, 0, &undo, &err), -ERROR_REFUSED);
+        assert_non_null(strstr(error_text(err), "neosetctl undo mysql -n prod --to-revision 2"));
         ctl_undo_done(&undo);
     }
 }
@@ -297,7 +314,8 @@ static void only_what_differs_is_sent(void **state)
     assert_int_equal(ctl_undo_choose(set, revisions, 1, &undo, NULL), 0);
     CLEANUP_JSON cJSON *patch = ctl_undo_patch(&undo, set);
     CLEANUP_FREE char *text = json_print_sorted(patch);
-    assert_string_equal(text, "{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"image\":\"mysql:8.0\","
+    assert_string_equal(text, "{\"metadata\":{\"annotations\":{\"apps.neo.io/undo\":\"mysql-a/5\"}},"
+                              "\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"image\":\"mysql:8.0\","
                               "\"name\":\"mysql\"}],\"priorityClassName\":null}}}}");
     ctl_undo_done(&undo);
 }
@@ -338,6 +356,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chooses_the_revision_that_people_mean),
+        cmocka_unit_test(another_tools_rollout_of_an_earlier_revision_is_refused),
         cmocka_unit_test(refuses_with_a_sentence),
         cmocka_unit_test(what_was_not_seen_stable_is_gone_to_only_when_asked),
         cmocka_unit_test(a_set_that_went_back_goes_elsewhere_only_when_told),

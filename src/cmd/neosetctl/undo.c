@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cmd/neosetctl/undo.h"
+
+#include "cli/escape.h"
+#include "cmd/neosetctl/other_tools/other_tools.h"
+#include "cmd/neosetctl/status/leader.h"
+#include "cmd/neosetctl/write.h"
+#include "neoset/client/forecast.h"
+#include "neoset/client/standing.h"
+#include "neoset/client/undo.h"
+#include "neoset/client/view.h"
+#include "neoset/model/bodies/body.h"
+
+#include <inttypes.h>
+
+/* --- what will hold the rollback ------------------------------------------------------------------------ */
+
+/* NULL if the NeoSet names none, or the user may not read it. */
+static struct budget *read_budget(struct ctl_server *server, const char *name)
+{
+    if (!name || !*name)
+        return NULL;
+    CLEANUP_FREE char *path = kube_path(KUBE_BUDGET, server->namespace, name, NULL);
+    CLEANUP_JSON cJSON *object = NULL;
+    if (ctl_get(server, path, "the PodDisruptionBudget", &object, NULL) == -ERROR_NOT_FOUND)
+        return budget_make(name, NULL, 404, "not found", 0);
+    return object ? budget_make(name, object, 0, NULL, 0) : NULL;
+}
+
+static bool changes_pod(const struct forecast *forecast, const char *pod)
+{
+    for (size_t i = 0; i < forecast->count; i++)
+        if (str_equal(forecast->rows[i].target, pod))
+            return true;
+    return false;
+}
+
+/* The forecast assumes that every pod becomes available, but the rollback repairs only those that it changes.
+ */
+static char *find_unavailable_pod(const struct set_view *set, const struct forecast_input *input,
+                                  const struct forecast *forecast)
+{
+    CLEANUP_STANDINGS struct standings standings;
+    standings_make(set->object, input->pods, input->wall_us, &standings);
+    CLEANUP_FREE char *example = NULL;
+    int unavailable = 0;
+    bool needs_room = false;
+    for (size_t i = 0; i < standings.count; i++) {
+        const struct standing *standing = &standings.items[i];
+        CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, standing->ordinal);
+        if (changes_pod(forecast, pod))
+            needs_room |= standing->is_healthy;
+        else if (standing->unavailable && unavailable++ == 0)
+            example = xasprintf("%s %s, and counts against maxUnavailable", pod, standing->unavailable);
+    }
+    return needs_room && unavailable >= set->max_unavailable ? STEAL(example) : NULL;
+}
+
+/* The first obstacle that the planner expects. NULL if there is none, or the pods cannot be listed. */
+static char *find_obstacle(struct ctl_server *server, const struct set_view *set, const cJSON *revisions,
+                           const struct ctl_undo *undo)
+{
+    CLEANUP_FREE char *selector = set_view_selector(set->object);
+    CLEANUP_JSON cJSON *pods = NULL, *undone = json_copy(set->object);
+    if (!selector || ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, NULL) < 0)
+        return NULL;
+    json_set_item(json_get(undone, "spec"), "template", body_parse(undo->template_text));
+    struct budget *budget = read_budget(server, set->budget);
+    const struct forecast_input input = {.object = undone,
+                                         .live = set->object,
+                                         .pods = pods,
+                                         .revisions = revisions,
+                                         .budget = budget,
+                                         .has_defaults = true,
+                                         .wall_us = kube_client_server_us(server->client)};
+    CLEANUP_FORECAST struct forecast forecast = {0};
+    forecast_neoset_pods(&input, &forecast);
+    budget_free(budget);
+    for (size_t i = 0; i < forecast.count; i++) {
+        const struct forecast_row *row = &forecast.rows[i];
+        if (row->action == FORECAST_HELD || row->action == FORECAST_REFUSED || row->waits)
+            return xasprintf("%s: %s", row->target ? row->target : set->name, row->why);
+    }
+    return find_unavailable_pod(set, &input, &forecast);
+}
+
+static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, const cJSON *revisions,
+                             const struct ctl_undo *undo)
+{
+    struct set_view set;
+    set_view_make(object, &set);
+    struct ctl_leader leader;
+    ctl_leader_read(server, &leader);
+    CLEANUP_FREE char *obstacle = leader.away ? xasprintf("no neoset-controller is active: %s", leader.away)
+                                              : find_obstacle(server, &set, revisions, undo);
+    ctl_leader_done(&leader);
+    if (!obstacle)
+        return;
+    CLEANUP_FREE char *line = xasprintf("the rollback will wait: %s. See `neosetctl why %s -n %s`", obstacle,
+                                        set.name, set.namespace);
+    warnings_print(&server->warnings, line);
+}
+
+/* --- the command ---------------------------------------------------------------------------------------- */
+
+static int choose_revision(struct ctl_server *server, const char *name, const struct options *options,
+                           struct ctl_undo *ret, struct error **err)
+{
+    CLEANUP_JSON cJSON *set = NULL, *revisions = NULL;
+    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
+    int64_t number = 0;
+    int r = option_number(options, "to-revision", INT64_MAX, &number, err);
+    if (r == 0)
+        r = ctl_get_set(server, name, &set, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
+    if (r == 0)
+        r = ctl_undo_choose(set, revisions, number, ret, err);
+    if (r == 0 && !ret->is_there)
+        other_tools_warn_of_gitops(server, set);
+    if (r == 0)
+        warn_of_obstacle(server, set, revisions, ret);
+    return r;
+}
+
+static void tell_undo(struct buf *text, const char *name, const char *namespace, const struct ctl_undo *undo,
+                      bool is_dry)
+{
+    CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
+                                                    : xstrdup(" from a template that has no revision");
+    CLEANUP_FREE char *done =
+        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s%s", name,
+                  is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
+                  undo->choice, from, undo->change, undo->recreates ? "; its pods will be recreated" : "");
+    escape_plain(text, done);
+    buf_add_char(text, '\n');
+    if (undo->is_unproven)
+        buf_addf(text,
+                 "revision %" PRId64
+                 " is not recorded as fully rolled out, with all pods updated and available\n",
+                 undo->number);
+    if (is_dry) {
+        buf_add_text(text, "nothing was written (--dry-run)\n");
+        return;
+    }
+    CLEANUP_FREE char *next =
+        undo->is_paused
+            ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
+            : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
+    escape_plain(text, next);
+    buf_add_char(text, '\n');
+    if (undo->from_number > 0)
+        buf_addf(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name,
+                 namespace, undo->from_number);
+}
+
+int ctl_roll_back(struct ctl_server *server, const char *name, const struct options *options, struct out *out,
+                  struct error **err)
+{
+    struct ctl_undo undo = {0};
+    enum ctl_written written = CTL_ALREADY;
+    bool is_dry = option_flag(options, "dry-run");
+    int r = choose_revision(server, name, options, &undo, err);
+    if (r == 0 && !is_dry)
+        r = ctl_write_undo(server, name, &undo, &written, err);
+    if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
+        tell_undo(&out->text, name, server->namespace, &undo, is_dry);
+    } else if (r == 0) {
+        CLEANUP_FREE char *there = xasprintf("neoset/%s already has the template of revision %" PRId64
+                                             " (%s): nothing was written\n",
+                                             name, undo.number, undo.name);
+        buf_add_text(&out->text, there);
+        if (!option_text(options, "to-revision"))
+            buf_addf(&out->text, "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER\n",
+                     name, server->namespace);
+    }
+    ctl_undo_done(&undo);
+    return r;
+}

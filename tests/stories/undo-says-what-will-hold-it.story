@@ -1,0 +1,30 @@
+# Whoever runs undo in an incident must learn at once that the rollback will not start.
+needs behaviours
+
+undo_says() { matches "$1" "$(neosetctl undo db --dry-run 2>&1)"; }
+
+Given a canary that is Ready
+neoset db partition=2
+wait_until settled db
+set_image db app:v2
+wait_until reports db Ready PartitionReached
+Then nothing holds its rollback
+check not undo_says Warning
+
+When the NeoSet is paused
+edit db pause=true
+Then undo says so
+check undo_says 'will wait: db-2: paused'
+
+When its PodDisruptionBudget allows no disruption
+pdb all 3 db
+edit db pause=false updateStrategy.podDisruptionBudget=all
+Then undo names it
+wait_until undo_says 'will wait: db-2: .*PodDisruptionBudget all allows no disruption'
+
+When a pod that was not updated is down
+edit db updateStrategy.podDisruptionBudget=null
+behave db-0 node-lost
+wait_until 120 status_is db readyReplicas 2
+Then undo names that pod
+check undo_says 'will wait: .*db-0 is '
