@@ -193,6 +193,10 @@ static int judge(const struct run *run, struct error **err)
     if (reason || !end)
         return error_set(err, ERROR_FAILED, "%s was stopped: %s", run->title,
                          reason ? kubelet_reason_known(reason) : "its pod failed");
+    if (code != 0 && str_equal(json_str(end, "reason"), "OOMKilled"))
+        return error_set(err, ERROR_FAILED,
+                         "%s failed with exit code %d, OOMKilled: raise the hook's resources.limits.memory",
+                         run->title, code);
     if (code != 0)
         return error_set(err, ERROR_FAILED, "%s failed with exit code %d", run->title, code);
     say(run, "%s succeeded with exit code 0", run->title);

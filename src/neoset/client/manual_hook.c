@@ -20,6 +20,8 @@ int manual_hook_check(const struct set_view *set, const cJSON *hook_pods, struct
     /* A rollback that is paused or has failed shows only in its pods. */
     bool is_rolling =
         set->is_rolling || set->template_waits || set->updated < MIN(set->replicas, set->desired);
+    /* A Ready NeoSet has no pod left to update: a partition or OnDelete holds the rest. */
+    is_rolling &= !kube_object_condition_is_true(set->object, "Ready");
     const char *obstacle = set->is_deleting             ? "is being deleted"
                            : !set_view_is_observed(set) ? "has a change that the controller has not seen yet"
                            : is_rolling                 ? "is in a rollout"
