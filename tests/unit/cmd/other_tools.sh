@@ -10,7 +10,7 @@ build=${NEOSET_BUILD:-build/gcc}
 # shellcheck source=../../lib/kubesim.sh
 . tests/lib/kubesim.sh
 need gojq
-start_kubesim --crd deploy/crd.yaml --kubelet ok
+start_kubesim --crd deploy/crd.yaml --kubelet ok --statefulsets
 export XDG_STATE_HOME=$scratch
 
 manifests() { # jq filter
@@ -18,6 +18,10 @@ manifests() { # jq filter
         def object($apiVersion; $kind; $spec): {$apiVersion, $kind, metadata: {name: "other"}, $spec};
         def service($selector): object("v1"; "Service"; {$selector});
         def pdb($selector): object("policy/v1"; "PodDisruptionBudget"; {$selector});
+        def role($rule): {apiVersion: "rbac.authorization.k8s.io/v1", kind: "Role", metadata: {name: "other"},
+            rules: [{apiGroups: ["apps"], resources: ["statefulsets"], verbs: ["get"]} + $rule]};
+        def pods($app): {podSelector: {matchLabels: {$app}}};
+        def policy($spec): object("networking.k8s.io/v1"; "NetworkPolicy"; pods("db") + $spec);
         def vpa: object("autoscaling.k8s.io/v1"; "VerticalPodAutoscaler"; {targetRef: {kind: "StatefulSet", name: "db"}});
         {apiVersion: "apps/v1", kind: "StatefulSet", metadata: {name: "db", namespace: "default"},
         spec: {replicas: 2, selector: {matchLabels: {app: "db"}},
@@ -77,16 +81,66 @@ for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.prim
 done
 warns "OnDelete and a hook that still runs" "" "$on_delete | .spec.hooks.beforeScaleDown = hook"
 
-drains="NeoSet db switches over in rollouts but not in drains"
+drains="NeoSet set switches over in rollouts but not in drains"
 postpones='.spec.hooks.beforeUpdate = hook + {postponeExitCode: 75}'
 pre_stop='pod.containers[0].lifecycle.preStop = {exec: {command: ["switch-over"]}}'
-warns "a hook that postpones" "$drains" "$postpones"
-warns "a hook and a primary" "$drains" '.spec.hooks.beforeUpdate = hook | .spec.updateStrategy.primary.selector = {}'
-warns "a switchover by a person" "$drains" '.spec.updateStrategy.primary = {selector: {}, update: "AfterSwitchover"}'
-warns "a preStop" "" "$postpones | $pre_stop"
-warns "a preStop that sleeps" "$drains" "$postpones | pod.containers[0].lifecycle.preStop.sleep.seconds = 5"
-warns "a preStop whose Sentinel is gone" "$drains" "$postpones | $pre_stop"' | pod.containers += [{name: "sentinel", image: "db:1"}]'
-warns "no pod to switch to" "" "$postpones | .spec.replicas = 1"
+# Each call adopts a StatefulSet of its own, and passes the NeoSet's fields as a patch.
+adopt_warns() { # what words filter
+    local name=set$((passed + failed))
+    manifests "$3 | del(.spec.hooks, .spec.updateStrategy) | (.metadata.name, .spec.selector.matchLabels.app, template.metadata.labels.app) = \"$name\"" |
+        "$build/neosetctl" apply -f - >/dev/null
+    is "$1" "0${2:+ $2}" "$(warnings adopt "statefulset/$name" --dry-run -p "$(manifests "$3 | {spec: {hooks: .spec.hooks,
+        updateStrategy: (.spec.updateStrategy // {})}}")" | sed "s/ no Service.*//; s/$name/set/" | tr -d '\n')"
+}
+warns "convert is silent about drains" "" "$postpones"
+adopt_warns "a hook that postpones" "$drains" "$postpones"
+adopt_warns "a hook and a primary" "$drains" '.spec.hooks.beforeUpdate = hook | .spec.updateStrategy.primary.selector.matchLabels.a = "b"'
+adopt_warns "a switchover by a person" "$drains" '.spec.updateStrategy.primary = {selector: {matchLabels: {a: "b"}}, update: "AfterSwitchover"}'
+adopt_warns "a preStop" "" "$postpones | $pre_stop"
+adopt_warns "a preStop that sleeps" "$drains" "$postpones | pod.containers[0].lifecycle.preStop.sleep.seconds = 5"
+adopt_warns "a preStop whose Sentinel is gone" "$drains" "$postpones | $pre_stop"' | pod.containers += [{name: "sentinel", image: "db:1"}]'
+adopt_warns "no pod to switch to" "" "$postpones | .spec.replicas = 1"
+
+zone='.metadata.labels["rollout-group"] = "db"'
+warns "a zone" "Grafana's rollout-operator ignores the label rollout-group on NeoSet db" "$zone | $on_delete"
+warns "a zone that updates itself" "" "$zone"
+
+for rule in '{}' '{resourceNames: ["web", "db"]}' '{resources: ["statefulsets/scale"]}'; do
+    warns "a Role with $rule" "Role other gives access to StatefulSet db" "., role($rule)"
+done
+for rule in '{resourceNames: ["web"]}' '{resources: ["pods", 7]}' '{resources: ["statefulsets", "neosets"]}'; do
+    warns "a Role with $rule" "" "., role($rule)"
+done
+
+recreate='.spec.updateStrategy.type = "Recreate"' limit=.spec.updateStrategy.rollingUpdate.maxUnavailable
+warns "Recreate" "NeoSet db runs old and new pods together under the type Recreate" "$recreate"
+warns "Recreate for one pod" "" "$recreate | .spec.replicas = 1"
+for value in 2 '"100%"'; do warns "maxUnavailable $value" "NeoSet db obeys rollingUpdate.maxUnavailable" "$limit = $value"; done
+warns "maxUnavailable 1" "" "$limit = 1"
+for setting in "$recreate" "$limit = 2"; do
+    is "a patch with $setting" 0 "$(manifests "$setting" | warnings convert -p "$(gojq -n "$setting")")"
+done
+
+names_pdb='(.spec.updateStrategy.podDisruptionBudget = "db")'
+warns "a chart without a PDB" "PodDisruptionBudget db is not in the input" "$names_pdb"', service({app: "db"})'
+warns "a PDB of another name" "PodDisruptionBudget db is not in the input" "$names_pdb, pdb({})"
+is "the right name" 1 "$(grep -c 'selects its pods is other' "$scratch/said")"
+warns "the named PDB" "" "$names_pdb"', pdb({}), (pdb({}) | .metadata.name = "db")'
+warns "a set alone" "" "$names_pdb"
+
+hooked='(.spec.hooks.afterUpdate = {fromContainer: "db", command: ["a"], labels: {app: "hook"}} |
+    pod.containers[0].ports = [{name: "db", containerPort: 5}])'
+for spec in '{}' '{podSelector: {}}' '{ingress: [{from: [pods("db")]}, {ports: [{port: 9}, {port: "metrics"}]}]}' \
+    '{ingress: [{from: [{namespaceSelector: {matchLabels: {"kubernetes.io/metadata.name": "shop"}}}]}]}' \
+    '{podSelector: {}, policyTypes: ["Egress"], egress: [{ports: [{port: 53}]}]}'; do
+    warns "the policy $spec" "NetworkPolicy other keeps the afterUpdate hook from the pods of NeoSet db" "$hooked, policy($spec)"
+done
+for spec in 'pods("web")' '{policyTypes: ["Egress"]}' '{}, {ingress: [{from: [pods("hook")]}]}' '{ingress: [{from: [{ipBlock: {}}]}]}' \
+    '{ingress: [{from: [{podSelector: {matchLabels: {"apps.neo.io/hook-for": "db"}}}], ports: [{port: "db"}]}]}' \
+    '{ingress: [{ports: [{port: 1, endPort: 5}]}]}' 'pods("hook") + {egress: [{to: [pods("db")]}]}'; do
+    warns "the policy $spec" "" "$hooked, policy($spec)"
+done
+warns "a policy and no hook" "" '., policy({})'
 
 chart() { # first-line style indentation
     printf -- '---\n%s\napiVersion: v1\nkind: ConfigMap\ndata:\n  start: %s\n    exec db \\\n    %s--port 1\n---\n' "$@"

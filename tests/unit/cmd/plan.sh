@@ -90,7 +90,7 @@ is "a hook only for the primary" "db-3 false|db-2 false|db-1 false|db-0 false|db
 short='{fromContainer: "db", command: ["hunter2"]}'
 is "a hook that may postpone" "restart: *; canary; hook beforeUpdate; the hook may change the order" \
     "$(first "v2 | .spec.hooks.beforeUpdate = $short + {postponeExitCode: 75}")"
-is "and the warning about drains" "*db switches over in rollouts but not in drains*" "$(cat "$scratch/said")"
+is "and no warning about drains" 0 "$(grep -c drains "$scratch/said")"
 is "a held pod may take the place" "db-4 restart false|db-3 held true|db-2 held true|db-1 held true|db-0 held true|" \
     "$(rows "v2 | strategy.partition = 4 | .spec.hooks.beforeUpdate = $short + {postponeExitCode: 75}" \
         '\(.target) \(.action) \(.why | test("postponed pod.s place"))')"

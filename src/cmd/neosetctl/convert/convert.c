@@ -18,6 +18,7 @@
 struct conversion {
     const struct options *options;
     struct manifests manifests;
+    struct other_tools tools;
     cJSON *patches;
     bool *is_changed;       /* for each manifest */
     struct json_index sets; /* the converted ones, as "NAME" and as "NAME/NAMESPACE" */
@@ -25,6 +26,7 @@ struct conversion {
 
 static void conversion_done(struct conversion *conversion)
 {
+    other_tools_done(&conversion->tools);
     manifests_done(&conversion->manifests);
     json_delete(conversion->patches);
     free(conversion->is_changed);
@@ -145,7 +147,31 @@ static void default_strategy(cJSON *statefulset)
         json_set_str(json_ensure_object(spec, "updateStrategy"), "type", "RollingUpdate");
 }
 
-static int convert_set(const struct conversion *conversion, cJSON *set, struct error **err)
+/* Two settings of a StatefulSet take more risk in a NeoSet. A patch that sets one shows that it is meant. */
+static void warn_of_strategy(struct conversion *conversion, const cJSON *set)
+{
+    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL), *patch = NULL;
+    const cJSON *limit = json_path(strategy, "rollingUpdate", "maxUnavailable", NULL);
+    int64_t pods = 0;
+    bool recreates = str_equal(json_str(strategy, "type"), "Recreate");
+    bool allows_several = cJSON_IsString(limit) || (json_node_int64(limit, &pods) && pods > 1);
+    cJSON_ArrayForEach (patch, conversion->patches) {
+        recreates &= !json_path(patch, "spec", "updateStrategy", "type", NULL);
+        allows_several &=
+            !json_path(patch, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable", NULL);
+    }
+    if ((!recreates && !allows_several) || json_int64_or(json_get(set, "spec"), "replicas", 2) == 1)
+        return;
+    CLEANUP_FREE char *line = xasprintf(
+        "NeoSet %s %s", kube_object_name(set),
+        recreates ? "runs old and new pods together under the type Recreate, whereas a StatefulSet stops all "
+                    "old pods first. If versions must not mix, leave it a StatefulSet"
+                  : "obeys rollingUpdate.maxUnavailable, which a StatefulSet ignores without the feature "
+                    "gate MaxUnavailableStatefulSet. To update one pod at a time, set it to 1");
+    warnings_print(&conversion->tools.warnings, line);
+}
+
+static int convert_set(struct conversion *conversion, cJSON *set, struct error **err)
 {
     if (!kube_object_name(set))
         return error_set(err, ERROR_INVALID, "metadata.name is missing or not a string");
@@ -162,6 +188,8 @@ static int convert_set(const struct conversion *conversion, cJSON *set, struct e
     }
     if (!option_flag(conversion->options, "allow-delete"))
         protect_from_deletion(set);
+    if (has_type(set, "apps/v1", "StatefulSet"))
+        warn_of_strategy(conversion, set);
     set_neoset_type(set);
     return check_fields(set, err);
 }
@@ -289,10 +317,10 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
     if (!conversion.sets.entries)
         warn(context, "warning: the input has no StatefulSet to convert");
     repoint_autoscalers(&conversion);
-    CLEANUP_OTHER_TOOLS struct other_tools tools = {.manifests = &conversion.manifests};
+    conversion.tools.manifests = &conversion.manifests;
     for (size_t i = 0; i < conversion.manifests.count; i++)
         if (conversion.is_changed[i] && !autoscaler_target(conversion.manifests.items[i].object))
-            other_tools_warn(&tools, conversion.manifests.items[i].object);
+            other_tools_warn(&conversion.tools, conversion.manifests.items[i].object);
     for (size_t i = 0; r == 0 && i < conversion.manifests.count; i++) {
         print(&out->text, &conversion.manifests.items[i], conversion.is_changed[i]);
         r = out_flush(out, err);

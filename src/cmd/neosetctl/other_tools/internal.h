@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * table.c has the warnings, objects.c finds the objects that they depend on, helm.c reads a chart's
- * output and release, and argocd.c reads Argo CD's Applications. */
+ * output and release, network.c evaluates NetworkPolicies, and argocd.c reads Argo CD's Applications. */
 #pragma once
 
 #include "cmd/neosetctl/other_tools/other_tools.h"
@@ -16,12 +16,22 @@ cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_
  * A NULL namespace, also in a manifest, matches any. */
 const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
                                  const char *namespace);
-/* One of those in the set's namespace for which `refers` is true, or NULL. Only the objects whose selector or
- * targetRef may fit the set are tried. */
+/* Those in the set's namespace whose selector may match the labels, or whose targetRef or rules may name the
+ * set. The array ends with NULL, and the caller frees it. */
+const cJSON **other_tools_candidates(struct other_tools *tools, const struct kube_resource_info *kind,
+                                     const cJSON *set, const cJSON *labels);
+/* A candidate for the set and its pods for which `refers` is true, or NULL. */
 const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
                               const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set));
+/* An empty or absent selector selects every pod. */
+bool other_tools_selects(const cJSON *selector, const cJSON *labels);
+/* Whether a Role's rule lists this resource or one of its subresources. Wildcards do not count. */
+bool other_tools_rule_lists(const cJSON *rule, const char *resource);
 /* A live ConfigMap, which tools owns, or NULL. */
 const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name);
+
+/* The name of a NetworkPolicy that keeps this member of spec.hooks from the set's pods, or NULL. */
+const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSON *set, const cJSON *hook);
 
 /* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
  */

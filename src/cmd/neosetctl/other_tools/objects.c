@@ -8,6 +8,8 @@
  */
 #include "cmd/neosetctl/other_tools/internal.h"
 
+#include "neoset/model/rules/selector.h"
+
 void other_tools_done(struct other_tools *tools)
 {
     warnings_done(&tools->warnings);
@@ -77,11 +79,43 @@ static char *place_of(const struct kube_resource_info *kind, const char *namespa
     return xasprintf("%s/%s", kind->kind, namespace ? namespace : "");
 }
 
+bool other_tools_selects(const cJSON *selector, const cJSON *labels)
+{
+    CLEANUP_FREE char *text = cJSON_IsObject(selector) ? selector_print(selector) : xstrdup("");
+    return str_equal(text, "") || selector_matches(selector, labels);
+}
+
+bool other_tools_rule_lists(const cJSON *rule, const char *resource)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, json_get(rule, "resources"))
+        if (cJSON_IsString(item) && str_starts_with(item->valuestring, resource))
+            return true;
+    return false;
+}
+
+/* The terms are the names of the StatefulSets that it gives access to, or "" for all. */
+static void index_role(struct json_index *index, const char *place, const cJSON *role)
+{
+    const cJSON *rule = NULL, *name = NULL;
+    cJSON_ArrayForEach (rule, json_get(role, "rules")) {
+        const cJSON *names = json_get(rule, "resourceNames");
+        if (!other_tools_rule_lists(rule, "statefulsets"))
+            continue;
+        if (cJSON_GetArraySize(names) == 0)
+            json_index_add(index, role, "term/%s/", place);
+        cJSON_ArrayForEach (name, names)
+            if (cJSON_IsString(name))
+                json_index_add(index, role, "term/%s/%s", place, name->valuestring);
+    }
+}
+
 /* The term is the name of its target, or the label "KEY=VALUE" of its selector that the fewest objects have
  * so far, or "" if it has neither. */
 static void index_by_term(struct json_index *index, const char *place, const cJSON *object)
 {
     const cJSON *selector = json_path(object, "spec", "selector", NULL), *label = NULL;
+    selector = selector ? selector : json_path(object, "spec", "podSelector", NULL);
     const cJSON *labels = json_get(selector, "matchLabels") ? json_get(selector, "matchLabels") : selector;
     const char *target = json_path_str(object, "spec", "targetRef", "name", NULL);
     CLEANUP_FREE char *term = xstrdup(target ? target : "");
@@ -112,36 +146,49 @@ const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_re
         json_append_item(json_get(tools->cache, "lists"), items);
         json_index_add(&tools->index, items, "list/%s", place);
         cJSON_ArrayForEach (object, items)
-            index_by_term(&tools->index, place, object);
+            (str_equal(kind->kind, "Role") ? index_role : index_by_term)(&tools->index, place, object);
     }
     return cJSON_IsArray(items) ? items : NULL;
 }
 
-static const cJSON *first_referring(struct json_nodes objects, const cJSON *set,
-                                    bool (*refers)(const cJSON *object, const cJSON *set))
+struct candidates {
+    const cJSON **items;
+    size_t count;
+};
+
+static void add_candidates(struct candidates *all, struct json_nodes found)
 {
-    for (size_t i = 0; i < objects.count; i++)
-        if (refers(objects.items[i], set))
-            return objects.items[i];
-    return NULL;
+    for (size_t i = 0; i < found.count; i++)
+        APPEND(all->items, all->count, found.items[i]);
+}
+
+const cJSON **other_tools_candidates(struct other_tools *tools, const struct kube_resource_info *kind,
+                                     const cJSON *set, const cJSON *labels)
+{
+    (void)other_tools_objects(tools, kind, kube_object_namespace(set)); /* indexes them */
+    const struct json_index *index = &tools->index;
+    CLEANUP_FREE char *place = place_of(kind, kube_object_namespace(set));
+    struct candidates all = {0};
+    add_candidates(&all, json_index_find(index, "term/%s/%s", place, kube_object_name(set)));
+    const cJSON *label = NULL;
+    cJSON_ArrayForEach (label, labels)
+        if (label->string && cJSON_IsString(label))
+            add_candidates(&all,
+                           json_index_find(index, "term/%s/%s=%s", place, label->string, label->valuestring));
+    add_candidates(&all, json_index_find(index, "term/%s/", place));
+    APPEND(all.items, all.count, NULL);
+    return all.items;
 }
 
 const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
                               const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set))
 {
-    if (!other_tools_objects(tools, kind, kube_object_namespace(set)))
-        return NULL;
-    const struct json_index *index = &tools->index;
-    CLEANUP_FREE char *place = place_of(kind, kube_object_namespace(set));
-    const cJSON *label = NULL;
-    const cJSON *found =
-        first_referring(json_index_find(index, "term/%s/%s", place, kube_object_name(set)), set, refers);
-    cJSON_ArrayForEach (label, json_path(set, "spec", "template", "metadata", "labels", NULL))
-        if (!found && label->string && cJSON_IsString(label))
-            found = first_referring(
-                json_index_find(index, "term/%s/%s=%s", place, label->string, label->valuestring), set,
-                refers);
-    return found ? found : first_referring(json_index_find(index, "term/%s/", place), set, refers);
+    const cJSON *labels = json_path(set, "spec", "template", "metadata", "labels", NULL);
+    CLEANUP_FREE const cJSON **candidates = other_tools_candidates(tools, kind, set, labels);
+    for (size_t i = 0; candidates[i]; i++)
+        if (refers(candidates[i], set))
+            return candidates[i];
+    return NULL;
 }
 
 const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name)

@@ -3,10 +3,12 @@
  * A new warning is a function and a row of the table at the end, and a row in deploy/docs/other-tools.md. */
 #include "cmd/neosetctl/other_tools/internal.h"
 
+#include "neoset/model/cache/object.h"
 #include "neoset/model/rules/selector.h"
 
 #define SAFE_TO_EVICT "cluster-autoscaler.kubernetes.io/safe-to-evict"
 
+static const struct kube_resource_info roles = {"Role", "rbac.authorization.k8s.io", "v1", "roles", true};
 static const struct kube_resource_info services = {"Service", "", "v1", "services", true};
 static const struct kube_resource_info vertical_autoscalers = {"VerticalPodAutoscaler", "autoscaling.k8s.io",
                                                                "v1", "verticalpodautoscalers", true};
@@ -133,9 +135,7 @@ static bool evicts_pods_of(const cJSON *autoscaler, const cJSON *set)
 static bool budget_selects(const cJSON *budget, const cJSON *set)
 {
     const cJSON *selector = json_path(budget, "spec", "selector", NULL);
-    CLEANUP_FREE char *text = cJSON_IsObject(selector) ? selector_print(selector) : NULL;
-    /* An empty selector selects every pod. */
-    return str_equal(text, "") || selector_matches(selector, pod_labels(set));
+    return cJSON_IsObject(selector) && other_tools_selects(selector, pod_labels(set));
 }
 
 static char *check_vertical_autoscaler(struct other_tools *tools, const cJSON *set)
@@ -149,6 +149,75 @@ static char *check_vertical_autoscaler(struct other_tools *tools, const cJSON *s
         return NULL;
     return xasprintf("VerticalPodAutoscaler %s may evict all pods of NeoSet %s at once",
                      kube_object_name(autoscaler), kube_object_name(set));
+}
+
+static char *check_budget(struct other_tools *tools, const cJSON *set)
+{
+    const struct kube_resource_info *budgets = kube_resource_info(KUBE_BUDGET);
+    const char *name = json_path_str(set, "spec", "updateStrategy", "podDisruptionBudget", NULL);
+    const char *namespace = kube_object_namespace(set);
+    const cJSON *all = name && *name ? other_tools_objects(tools, budgets, namespace) : NULL;
+    /* Manifests without any PodDisruptionBudget or Service may be only a part of the application. */
+    if (!all ||
+        (!tools->server && !all->child && !has_members(other_tools_objects(tools, &services, namespace))))
+        return NULL;
+    const char *selecting = kube_object_name(other_tools_find(tools, budgets, set, budget_selects));
+    if (str_equal(selecting, name) || kube_object_find(all, name))
+        return NULL;
+    return xasprintf("PodDisruptionBudget %s %s, and rollouts of NeoSet %s wait until it exists%s%s", name,
+                     tools->server ? "is missing" : "is not in the input", kube_object_name(set),
+                     selecting ? "; the one that selects its pods is " : "", selecting ? selecting : "");
+}
+
+static char *check_network_policy(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *hook = NULL;
+    cJSON_ArrayForEach (hook, json_path(set, "spec", "hooks", NULL)) {
+        const char *policy =
+            hook->string && has_members(hook) ? other_tools_policy_that_blocks(tools, set, hook) : NULL;
+        if (policy)
+            return xasprintf("NetworkPolicy %s keeps the %s hook from the pods of NeoSet %s. The hook's pod "
+                             "has the label " NEOSET_HOOK_LABEL "=%s",
+                             policy, hook->string, kube_object_name(set), kube_object_name(set));
+    }
+    return NULL;
+}
+
+static char *check_rollout_operator(struct other_tools *tools, const cJSON *set)
+{
+    (void)tools;
+    if (!kube_object_label(set, "rollout-group") ||
+        !str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete"))
+        return NULL;
+    return xasprintf("Grafana's rollout-operator ignores the label rollout-group on NeoSet %s, so under "
+                     "OnDelete no upgrade reaches its pods, although the set is Ready",
+                     kube_object_name(set));
+}
+
+/* A Role for all StatefulSets may be meant for people, so it counts only if it is deployed with the set. */
+static bool expects_statefulset(const cJSON *role, const cJSON *set)
+{
+    const char *release = kube_object_annotation(role, "meta.helm.sh/release-name");
+    bool is_manifest = !kube_object_uid(role);
+    bool is_related =
+        is_manifest ||
+        (release && str_equal(release, kube_object_annotation(set, "meta.helm.sh/release-name")));
+    const cJSON *rule = NULL;
+    cJSON_ArrayForEach (rule, json_get(role, "rules")) {
+        if (other_tools_rule_lists(rule, "neosets"))
+            return false;
+        is_related |= json_has_str(json_get(rule, "resourceNames"), kube_object_name(set));
+    }
+    return is_related;
+}
+
+static char *check_role(struct other_tools *tools, const cJSON *set)
+{
+    const char *role = kube_object_name(other_tools_find(tools, &roles, set, expects_statefulset));
+    return role ? xasprintf("Role %s gives access to StatefulSet %s, which a program will not find once it "
+                            "is a NeoSet",
+                            role, kube_object_name(set))
+                : NULL;
 }
 
 static char *check_folded_values(struct other_tools *tools, const cJSON *set)
@@ -252,7 +321,7 @@ static char *check_on_delete(struct other_tools *tools, const cJSON *set)
 }
 
 /* An eviction runs no hook, only preStop. What that does is unknown, so any that is more than a sleep counts.
- */
+ * Most databases hand over on SIGTERM, so only `adopt` warns, and not every deployment. */
 static char *check_drain(struct other_tools *tools, const cJSON *set)
 {
     (void)tools;
@@ -263,7 +332,8 @@ static char *check_drain(struct other_tools *tools, const cJSON *set)
     bool switches_over = str_equal(json_str(primary, "update"), "AfterSwitchover") ||
                          json_int64_or(before, "postponeExitCode", 0) > 0 ||
                          (has_members(before) && has_members(primary));
-    if (!switches_over || !may_have_several_pods(set) || str_equal(json_str(strategy, "type"), "OnDelete"))
+    if (!str_equal(json_str(set, "kind"), "StatefulSet") || !switches_over || !may_have_several_pods(set) ||
+        str_equal(json_str(strategy, "type"), "OnDelete"))
         return NULL;
     bool has_pre_stop = false, loses_sentinel = false;
     for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
@@ -304,6 +374,12 @@ static const struct {
     char *(*check)(struct other_tools *tools, const cJSON *set);
     const char *remedy;
 } table[] = {
+    {check_rollout_operator, "Leave it a StatefulSet, or set spec.updateStrategy.type to RollingUpdate and "
+                             "update one zone at a time"},
+    {check_role, "Check what uses the Role. If it restarts or scales the pods, as for a new certificate, do "
+                 "that another way or keep the StatefulSet"},
+    {check_budget, "Create it, or correct spec.updateStrategy.podDisruptionBudget"},
+    {check_network_policy, "Allow that traffic in a NetworkPolicy, or give the hook labels that one allows"},
     {check_reloader,
      "Use a checksum/* annotation on the pod template or hashed names, or run `neosetctl restart`"},
     {check_downscaler, "Scale on a schedule with a tool that takes any kind, such as `kubectl scale` in a "
