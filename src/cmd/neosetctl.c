@@ -397,14 +397,16 @@ static int end_resizes(struct program *program, bool *ret_ended, struct error **
     r = half_resizes_find(&program->server, &resizes, err);
     *ret_ended = resizes.count > 0;
     if (r == 0)
-        r = half_resizes_end(&resizes,
-                             &(struct half_resizes_end){.server = &program->server,
-                                                        .out = &program->out,
-                                                        .look = &program->look,
-                                                        .limit_us = limit_us,
-                                                        .say = notice,
-                                                        .context = program},
-                             err);
+        r = half_resizes_end(
+            &resizes,
+            &(struct half_resizes_end){.server = &program->server,
+                                       .out = &program->out,
+                                       .look = &program->look,
+                                       .recreates = option_text(program->options, "recreate"),
+                                       .limit_us = limit_us,
+                                       .say = notice,
+                                       .context = program},
+            err);
     half_resizes_done(&resizes);
     return r;
 }
@@ -415,6 +417,8 @@ static int run_continue(struct program *program, struct error **err)
     bool ended = false;
     /* With --dry-run or machine-readable output, resizes are listed instead of finished. */
     bool only_shows = option_flag(program->options, "dry-run") || !ctl_is_text(&program->look);
+    if (option_text(program->options, "recreate") && (only_shows || program->server.all_namespaces))
+        return error_set(err, ERROR_USAGE, "--recreate cannot be combined with -A, --dry-run or -o");
     int r = only_shows ? 0 : end_resizes(program, &ended, err);
     if (r == 0)
         r = ctl_continue(&program->server, &program->out, &program->look, only_shows, &count, err);

@@ -2,6 +2,7 @@
 #include "volume/abandoned.h"
 
 #include "base/time_text.h"
+#include "control/manager/event.h"
 #include "kube/object.h"
 #include "volume/backup.h"
 #include "volume/converge/drive.h"
@@ -12,13 +13,15 @@
 #define READ_US (10 * US_PER_S)
 
 /* The state of the StatefulSet that a backup holds. PRESENT: the original exists, or one is terminating.
- * AWAY: there is none. MADE_AGAIN: it exists with a new uid. */
-enum presence { PRESENT, AWAY, MADE_AGAIN };
+ * AWAY: there is none. MADE_AGAIN: it exists with a new uid. CHANGED: the original has a newer spec. */
+enum presence { PRESENT, CHANGED, AWAY, MADE_AGAIN };
 
 struct kept_manifest {
     struct abandoned *abandoned;
     char *namespace, *revision; /* the ControllerRevision */
     char *name, *uid;           /* the StatefulSet in the backup */
+    int64_t generation;         /* and its generation */
+    char *failure;              /* the last one that was logged */
     enum presence presence;
     int64_t since_boot_us; /* when `presence` last changed */
     struct env_timer *timer;
@@ -46,7 +49,7 @@ static void kept_free(struct kept_manifest *backup)
     if (backup->call)
         kube_call_cancel(abandoned->services->client, &backup->call);
     drive_free(backup->drive);
-    char *const texts[] = {backup->namespace, backup->revision, backup->name, backup->uid};
+    char *const texts[] = {backup->namespace, backup->revision, backup->name, backup->uid, backup->failure};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     free(backup);
@@ -87,6 +90,7 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
     if (backup && is_ours) {
         backup->mark = mark;
         backup->is_gone = false;
+        backup->generation = kube_object_generation(manifest);
     } else if (backup) {
         forget(backup);
     }
@@ -95,6 +99,7 @@ void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t
     backup = xcalloc(1, sizeof(*backup));
     backup->mark = mark;
     backup->abandoned = abandoned;
+    backup->generation = kube_object_generation(manifest);
     backup->namespace = xstrdup(kube_object_namespace(revision));
     backup->revision = xstrdup(kube_object_name(revision));
     backup->name = xstrdup(kube_object_name(manifest));
@@ -125,8 +130,11 @@ static enum presence presence_of(const struct kept_manifest *backup, const cJSON
 {
     if (!set)
         return AWAY;
-    return kube_object_is_deleting(set) || str_equal(kube_object_uid(set), backup->uid) ? PRESENT
-                                                                                        : MADE_AGAIN;
+    if (kube_object_is_deleting(set))
+        return PRESENT;
+    if (!str_equal(kube_object_uid(set), backup->uid))
+        return MADE_AGAIN;
+    return kube_object_generation(set) > backup->generation ? CHANGED : PRESENT;
 }
 
 static void note_presence(struct kept_manifest *backup, const cJSON *set)
@@ -170,13 +178,18 @@ static void ended(void *context, enum error_code code, const char *sentence)
         is_let_go ? "this controller lost leadership or is stopping; the next leader resumes the resize"
                   : sentence;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, backup->namespace, backup->name);
-    manager_report(abandoned->manager, is_done || is_let_go ? REPORT_INFO : REPORT_ERROR, object, "%s", said);
+    if (!str_equal(said, backup->failure))
+        manager_report(abandoned->manager, is_done || is_let_go ? REPORT_INFO : REPORT_ERROR, object, "%s",
+                       said);
+    str_replace(&backup->failure, is_let_go ? NULL : said);
+    if (!is_done && !is_in_the_way(code))
+        event_record(abandoned->services->recorder,
+                     &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid},
+                     true, "ResizeNotResumed", said);
+    const char *outcome = is_done ? drive_outcome(backup->drive) : is_let_go ? "cancelled" : "failed";
     gateway_end_operation(abandoned->services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET,
-                          backup->namespace, backup->name,
-                          is_done     ? "completed"
-                          : is_let_go ? "cancelled"
-                                      : "failed",
-                          is_done ? NULL : said);
+                          backup->namespace, backup->name, outcome,
+                          str_equal(outcome, "completed") ? NULL : said);
     gateway_settle_unwanted(abandoned->services->gateway, KUBE_STATEFULSET, backup->namespace, backup->name);
     journal_commit(abandoned->services->journal);
     drive_free(STEAL(backup->drive));
@@ -193,12 +206,15 @@ static void begin(struct kept_manifest *backup)
 {
     struct abandoned *abandoned = backup->abandoned;
     CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, backup->namespace, backup->name);
-    manager_report(abandoned->manager, REPORT_WARNING, object,
-                   backup->presence == AWAY
-                       ? "resize was abandoned; recreating the StatefulSet from ControllerRevision %s"
-                       : "resize was abandoned after the StatefulSet was recreated; finishing it from "
-                         "ControllerRevision %s",
-                   backup->revision);
+    static const char *const findings[] = {
+        [CHANGED] = "and the StatefulSet has changed since; deleting",
+        [AWAY] = "and the StatefulSet is absent; checking whether to recreate it from",
+        [MADE_AGAIN] = "after the StatefulSet was recreated; finishing it from",
+    };
+    if (!backup->failure)
+        manager_report(abandoned->manager, REPORT_WARNING, object,
+                       "resize was abandoned %s ControllerRevision %s", findings[backup->presence],
+                       backup->revision);
     backup->drive = drive_start(&(struct drive_options){
         .env = abandoned->services->env,
         .client = abandoned->services->client,

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The reconciler for abandoned resizes. A resize backs a StatefulSet up in a ControllerRevision, deletes it
- * with cascade=orphan and recreates it. If the StatefulSet stays missing, this recreates it from the backup.
+ * with cascade=orphan and recreates it. If the StatefulSet stays missing, this recreates it from the backup,
+ * unless that is outdated (outdated.h). It deletes the backup of a StatefulSet that has changed since.
  * It needs no earlier journal, never deletes a StatefulSet, and ignores one that a NeoSet adopted. */
 #pragma once
 

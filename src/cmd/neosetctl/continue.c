@@ -8,11 +8,13 @@
 #include "neoset/client/migration.h"
 #include "volume/backup.h"
 #include "volume/converge/recreate.h"
+#include "volume/outdated.h"
 
 #include <inttypes.h>
 
 /* The objects of one namespace, or of all. `kept` holds the manifest backups. */
 struct half_done {
+    struct ctl_server *server;
     cJSON *neosets;
     cJSON *sets;
     cJSON *kept;
@@ -41,7 +43,7 @@ static const cJSON *find_handed_over(const struct half_done *all, const char *na
 static int read_all(struct ctl_server *server, struct half_done *ret, struct error **err)
 {
     const char *namespace = server->all_namespaces ? NULL : server->namespace;
-    *ret = (struct half_done){0};
+    *ret = (struct half_done){.server = server};
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_list(server, KUBE_NEOSET, namespace, NULL, "NeoSets", &ret->neosets, &own);
     if (r == -ERROR_UNSUPPORTED)
@@ -250,23 +252,28 @@ struct phase {
     char *stands, *next;
 };
 
-/* Whether the recreated StatefulSet has the new sizes. If not, another client created it from an older
- * manifest. */
-static bool has_sizes_of(const cJSON *set, const cJSON *kept)
+/* The objects in the backup's namespace, or NULL if they cannot be listed. The caller frees them. */
+static cJSON *list_beside(struct ctl_server *server, enum kube_resource resource, const cJSON *kept)
 {
-    CLEANUP_JSON cJSON *begun = backup_recreation(kept);
-    CLEANUP_JSON cJSON *raised = json_copy(set);
-    recreate_raise_sizes(raised, begun);
-    CLEANUP_FREE char *has = recreate_sizes_text(set);
-    CLEANUP_FREE char *wanted = recreate_sizes_text(raised);
-    return str_equal(has, wanted);
+    cJSON *items = NULL;
+    (void)ctl_list(server, resource, kube_object_namespace(kept), NULL, kube_resource_info(resource)->plural,
+                   &items, NULL);
+    return items;
 }
 
-static struct phase phase_of_gone(const cJSON *kept, bool recovers)
+static struct phase phase_of_gone(struct ctl_server *server, const cJSON *kept, bool recovers)
 {
     if (!kept)
         return (struct phase){xstrdup("the StatefulSet does not exist and has no manifest backup"),
                               xstrdup("closes the operation in your journal; there is nothing to resume")};
+    CLEANUP_JSON cJSON *pods = list_beside(server, KUBE_POD, kept);
+    CLEANUP_JSON cJSON *revisions = list_beside(server, KUBE_REVISION, kept);
+    CLEANUP_FREE char *why = pods && revisions ? backup_why_outdated(kept, pods, revisions) : NULL;
+    if (why)
+        return (struct phase){
+            xasprintf("the StatefulSet is absent, and %s", why),
+            xasprintf("writes nothing; to restore the manifest backup anyway, add --recreate %s",
+                      kube_object_name(backup_manifest(kept)))};
     return (struct phase){
         xasprintf("the PVC requests were %s; the StatefulSet is deleted and its pods are orphaned",
                   recovers ? "lowered" : "raised"),
@@ -286,15 +293,20 @@ static struct phase phase_of_leaving(const cJSON *set, const cJSON *kept, bool r
              : xstrdup("closes the operation once the StatefulSet is gone; there is nothing to resume")};
 }
 
-static struct phase phase_of_made_again(const cJSON *set, const cJSON *kept, const char *begins)
+static struct phase phase_of_made_again(struct ctl_server *server, const cJSON *set, const cJSON *kept,
+                                        const char *begins)
 {
-    if (has_sizes_of(set, kept))
+    if (recreate_has_sizes(set, backup_manifest(kept)))
         return (struct phase){
             xstrdup("the StatefulSet was recreated with the new sizes; its manifest backup still exists"),
             xstrdup("verifies that the StatefulSet has adopted its pods, then deletes the manifest backup")};
-    return (struct phase){xstrdup("another client recreated the StatefulSet without the new sizes; its "
-                                  "manifest backup still exists"),
-                          xasprintf("deletes the manifest backup and starts over: %s", begins)};
+    CLEANUP_JSON cJSON *pods = list_beside(server, KUBE_POD, kept);
+    return (struct phase){
+        xstrdup("another client recreated the StatefulSet without the new sizes; its "
+                "manifest backup still exists"),
+        pods && backup_has_lost_pods(kept, pods)
+            ? xstrdup("deletes the manifest backup, and leaves the new StatefulSet unchanged")
+            : xasprintf("deletes the manifest backup and starts over: %s", begins)};
 }
 
 static struct phase phase_of(const struct half_done *all, const struct half_resized *one)
@@ -307,11 +319,11 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
                                   : "expands the PVCs that are too small, then, if needed, deletes the "
                                     "StatefulSet (cascade=orphan) and recreates it with the larger sizes";
     if (!set)
-        return phase_of_gone(kept, recovers);
+        return phase_of_gone(all->server, kept, recovers);
     if (kube_object_is_deleting(set))
         return phase_of_leaving(set, kept, recovers);
     if (kept && !backup_is_of(kept, set))
-        return phase_of_made_again(set, kept, begins);
+        return phase_of_made_again(all->server, set, kept, begins);
     return (struct phase){xstrdup("the StatefulSet exists and owns its pods"), xstrdup(begins)};
 }
 

@@ -134,7 +134,9 @@ static const char *verdict_reason(const struct flight *flight, enum step_verdict
 {
     if (verdict == STEP_APPLIED)
         return NULL;
-    if (verdict == STEP_UNCONFIRMED)
+    /* An attempt without a response may have made the change itself, before its traces were removed. */
+    if (verdict == STEP_UNCONFIRMED ||
+        (verdict == STEP_OVERTAKEN && flight->unanswered && !flight->was_blocked))
         return "unconfirmed: the write may have been applied, but the object does not prove it";
     if (flight->last_summary && *flight->last_summary)
         return flight->last_summary;

@@ -284,6 +284,8 @@ struct object_set *resize_other_changes(const struct pass *pass, const struct re
                                         const cJSON *live);
 /* DONE when the StatefulSet can be applied. */
 enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live);
+/* Starts to expand the PVCs that are smaller than the templates of the live StatefulSet. */
+void resize_expand_claims(struct pass *pass, const struct release_object *statefulset);
 /* Before StatefulSets are deleted: one caught between its deletion and recreation would come back. */
 enum progress resize_finish_all(struct pass *pass, const char *namespace);
 bool resize_changes_sizes(const struct release_object *statefulset, const cJSON *live);

@@ -7,11 +7,18 @@
 #include "release/plan/volumes.h"
 #include "volume/backup.h"
 #include "volume/converge/drive.h"
+#include "volume/converge/goal.h"
 #include "volume/converge/recreate.h"
 
 #include <utlist.h>
 
 #define RETRY_US (60 * US_PER_S)
+
+enum resize_kind {
+    RESIZE_TEMPLATES,
+    RESIZE_RECOVERY, /* lowers the requests of a failed expansion */
+    RESIZE_CLAIMS,   /* expands PVCs that are smaller than unchanged templates; blocks and fails no apply */
+};
 
 struct resize {
     struct release *release;
@@ -22,7 +29,7 @@ struct resize {
     char *digest;
     struct drive *drive; /* NULL: it has ended */
     bool is_obsolete;
-    bool recovers;       /* it lowers the requests of a failed expansion */
+    enum resize_kind kind;
     bool awaits_volumes; /* it has ended, and the PVCs were not seen with their new size yet */
     bool needs_apply;    /* it has ended for the other changes: see converge_needs_apply() */
     char *activity;
@@ -69,13 +76,20 @@ static bool is_rendered(const struct resize *resize)
     return false;
 }
 
+static bool has_begun(const struct resize *resize)
+{
+    const struct converge *converge = drive_converge(resize->drive);
+    return converge && converge_has_written(converge);
+}
+
 const char *resize_state(const struct release *release)
 {
     const char *state = "Idle";
     for (const struct resize *resize = release->resizes; resize; resize = resize->next) {
         if (resize->failure && is_rendered(resize))
             return "Failed";
-        if (resize->drive || (resize->needs_apply && is_rendered(resize)))
+        if ((resize->drive && (resize->kind != RESIZE_CLAIMS || has_begun(resize))) ||
+            (resize->needs_apply && is_rendered(resize)))
             state = "Resizing";
     }
     return state;
@@ -113,12 +127,6 @@ static void end_operation(const struct manager_services *services, const char *n
     gateway_settle_unwanted(services->gateway, KUBE_STATEFULSET, namespace, name);
 }
 
-static bool has_begun(const struct resize *resize)
-{
-    const struct converge *converge = drive_converge(resize->drive);
-    return converge && converge_has_written(converge);
-}
-
 static void ended(void *context, enum error_code code, const char *sentence)
 {
     struct resize *resize = context;
@@ -131,21 +139,29 @@ static void ended(void *context, enum error_code code, const char *sentence)
     const struct converge *converge = drive_converge(resize->drive);
     resize->needs_apply = converge && converge_needs_apply(converge);
     free(STEAL(resize->failure));
+    bool has_failed = code != ERROR_NONE && code != ERROR_CANCELLED;
+    const char *outcome = code == ERROR_NONE ? drive_outcome(resize->drive)
+                          : has_failed       ? "failed"
+                                             : "cancelled";
+    bool is_completed = str_equal(outcome, "completed");
     if (code == ERROR_NONE && has_written)
-        release_event(release, false, "VolumeSizesApplied", "%s", sentence);
-    resize->awaits_volumes = code == ERROR_NONE && has_written && !resize->recovers;
-    if (code != ERROR_NONE && code != ERROR_CANCELLED)
+        release_event(release, false, is_completed ? "VolumeSizesApplied" : "ResizeCancelled", "%s",
+                      sentence);
+    resize->awaits_volumes = is_completed && has_written && resize->kind != RESIZE_RECOVERY;
+    if (has_failed && resize->kind == RESIZE_CLAIMS)
+        release_event(release, true, "VolumeGrowthFailed", "%s", sentence);
+    else if (has_failed)
         resize->failure =
             xasprintf("%s. Fix the cause, or restore the previous size in spec.chart.values.", sentence);
     /* The next pass may begin a hop before its apply reports this. */
     release->is_apply_failing = release->is_apply_failing || resize->failure;
-    const char *outcome = code == ERROR_NONE ? "completed" : "cancelled";
+    const char *reason = resize->failure ? resize->failure : sentence;
     if (!is_interrupted)
-        end_operation(release->services, resize->namespace, resize->name,
-                      resize->failure ? "failed" : outcome, resize->needs_apply ? sentence : resize->failure);
+        end_operation(release->services, resize->namespace, resize->name, outcome,
+                      is_completed ? NULL : reason);
     journal_commit(release->services->journal);
     /* A run that found nothing to do would find the same again. */
-    if (resize->failure || (code == ERROR_NONE && !has_written))
+    if (has_failed || (code == ERROR_NONE && !has_written))
         resize->retry_us = env_boot_us(release->services->env) + RETRY_US;
     drive_free(STEAL(resize->drive));
     release_enqueue(release);
@@ -161,14 +177,17 @@ static enum progress report_running(struct pass *pass, const struct resize *resi
 
 /* object NULL: only finish what was begun. DONE: the last run found nothing to do. */
 static enum progress start(struct pass *pass, const struct kube_ref *ref, const struct release_object *object,
-                           bool recovers)
+                           enum resize_kind kind)
 {
     struct release *release = pass->release;
     const char *digest = object ? object->digest : NULL;
     struct resize *resize = find(release, ref);
-    if (resize && resize->drive)
+    if (resize && resize->drive) {
+        resize->is_obsolete |= resize->kind == RESIZE_CLAIMS && kind != RESIZE_CLAIMS;
         return report_running(pass, resize);
-    if (resize && str_equal(resize->digest, digest) && pass->started_us < resize->retry_us)
+    }
+    if (resize && (resize->kind == RESIZE_CLAIMS) == (kind == RESIZE_CLAIMS) &&
+        str_equal(resize->digest, digest) && pass->started_us < resize->retry_us)
         return resize->failure ? pass_because(pass, FAILED, "%s", resize->failure) : DONE;
     char *failure = resize && object && str_equal(resize->digest, digest) ? STEAL(resize->failure) : NULL;
     bool is_applied = resize && resize->needs_apply && str_equal(resize->digest, digest);
@@ -179,7 +198,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize = xcalloc(1, sizeof(*resize));
     resize->release = release;
     resize->failure = failure;
-    resize->recovers = recovers;
+    resize->kind = kind;
     resize->namespace = xstrdup(ref->namespace);
     resize->name = xstrdup(ref->name);
     resize->digest = xstrdup_or_null(digest);
@@ -198,7 +217,8 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
                      .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
                      .is_forced = true,
                      .allows_unready = true,
-                     .recovers = recovers,
+                     .recovers = kind == RESIZE_RECOVERY,
+                     .only_claims = kind == RESIZE_CLAIMS,
                      .is_unattended = true,
                      .never_deletes = !object,
                      .other_changes = is_applied ? OTHER_CHANGES_APPLIED : OTHER_CHANGES_PENDING},
@@ -213,7 +233,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
 enum progress resize_await(struct pass *pass, const struct release_object *statefulset)
 {
     struct resize *resize = find(pass->release, &statefulset->ref);
-    if (!resize || !resize->drive)
+    if (!resize || !resize->drive || resize->kind == RESIZE_CLAIMS)
         return DONE;
     const struct converge *converge = drive_converge(resize->drive);
     bool may_be_fix =
@@ -250,7 +270,25 @@ static enum progress start_for(struct pass *pass, const struct release_object *s
     const struct response *claims = NULL;
     AWAIT(pass_list(pass, KUBE_CLAIM, statefulset->namespace, NULL, &claims));
     CLEANUP_JSON cJSON *desired = release_object_tree(statefulset);
-    return start(pass, &statefulset->ref, statefulset, volumes_need_lowering(desired, live, claims->body));
+    return start(pass, &statefulset->ref, statefulset,
+                 volumes_need_lowering(desired, live, claims->body) ? RESIZE_RECOVERY : RESIZE_TEMPLATES);
+}
+
+void resize_expand_claims(struct pass *pass, const struct release_object *statefulset)
+{
+    (void)start(pass, &statefulset->ref, NULL, RESIZE_CLAIMS);
+}
+
+/* The controller may have died during a resize that is finished, or that the chart no longer asks for. */
+static void end_interrupted(const struct pass *pass, const struct kube_ref *ref, const cJSON *live)
+{
+    const struct resize *resize = find(pass->release, ref);
+    const struct journal_open_operation *open =
+        journal_open_operation_find(pass->services->journal, CONVERGE_OPERATION,
+                                    kube_resource_id(KUBE_STATEFULSET), ref->namespace, ref->name);
+    if (open && !(resize && resize->drive))
+        end_operation(pass->services, ref->namespace, ref->name,
+                      converge_goal_is_met(open->go_to, live) ? "completed" : "cancelled", NULL);
 }
 
 enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live)
@@ -261,13 +299,13 @@ enum progress resize_make_way(struct pass *pass, const struct release_object *st
     /* An interrupted resize recreates the StatefulSet from its backup. An apply would lose live fields. */
     if (backup_find_for_resize(backups->body, NULL, ref->name, live))
         AWAIT(pass->scope == SCOPE_CONVERGE ? start_for(pass, statefulset, live)
-                                            : start(pass, ref, NULL, false));
+                                            : start(pass, ref, NULL, RESIZE_TEMPLATES));
     if (!live || kube_object_is_deleting(live))
         return DONE;
     bool is_immutable = false;
     enum progress progress = pass_dry_run(pass, statefulset, NULL, &is_immutable);
-    if (progress == DONE) /* the controller may have died just before a resize ended */
-        end_operation(pass->services, ref->namespace, ref->name, "completed", NULL);
+    if (progress == DONE)
+        end_interrupted(pass, ref, live);
     if (!is_immutable || pass->scope != SCOPE_CONVERGE)
         return progress;
     if (resize_changes_sizes(statefulset, live))
@@ -282,7 +320,7 @@ enum progress resize_finish_all(struct pass *pass, const char *namespace)
 {
     for (struct resize *resize = pass->release->resizes; resize; resize = resize->next) {
         if (resize->drive) {
-            resize->is_obsolete = resize->desired != NULL;
+            resize->is_obsolete = resize->desired || resize->kind == RESIZE_CLAIMS;
             return report_running(pass, resize);
         }
     }
@@ -293,7 +331,7 @@ enum progress resize_finish_all(struct pass *pass, const char *namespace)
         const cJSON *manifest = backup_resize_manifest(backup);
         if (policy_has_release_label(pass->core, manifest))
             AWAIT(start(pass, &(struct kube_ref){KUBE_STATEFULSET, namespace, kube_object_name(manifest)},
-                        NULL, false));
+                        NULL, RESIZE_TEMPLATES));
     }
     return DONE;
 }

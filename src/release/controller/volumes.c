@@ -82,6 +82,21 @@ static int64_t unconverged_us(const struct pass *pass)
     return env_wall_us(pass->services->env) - since_us;
 }
 
+/* A StatefulSet that was recreated with larger templates keeps its old PVCs. */
+static void expand_small_claims(struct pass *pass, const struct object_set *plan)
+{
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct release_object *object = plan->items[i];
+        const struct response *claims = NULL;
+        CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
+        if (object->ref.resource == KUBE_STATEFULSET &&
+            pass_list(pass, KUBE_CLAIM, object->namespace, NULL, &claims) == DONE)
+            volume_survey_add(&survey, plan, object, claims->body);
+        if (survey.too_small)
+            resize_expand_claims(pass, object);
+    }
+}
+
 bool task_check_volumes(struct pass *pass)
 {
     if (!pass->release->plan)
@@ -96,6 +111,8 @@ bool task_check_volumes(struct pass *pass)
                                                                   : NULL;
     if (progress != DONE || (survey.count == 0 && !kube_object_condition(pass->core, VOLUMES_CONVERGED)))
         return progress != PENDING;
+    if (survey.too_small && pass->scope == SCOPE_CONVERGE && pass->is_applied)
+        expand_small_claims(pass, pass->release->plan);
     const char *detail = NULL, *reason = reason_of(pass, &survey, &detail);
     CLEANUP_FREE char *count = growth_describe_progress(survey.done, survey.count);
     CLEANUP_FREE char *message = survey.infeasible

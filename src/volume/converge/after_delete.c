@@ -6,6 +6,7 @@
 
 #include "base/json_make.h"
 #include "base/time_text.h"
+#include "volume/outdated.h"
 #include "volume/verify.h"
 
 #define LEAVING_POLL_US (100 * US_PER_MS)
@@ -132,9 +133,49 @@ static void take_kept(struct converge *converge)
         converge->pod_snapshot = backup_pods(converge->backup);
 }
 
+/* Ends the run once the backup is deleted. Takes ownership of why. */
+static void discard_backup(struct converge *converge, enum error_code code, char *why)
+{
+    free(converge->why);
+    converge->why = why;
+    converge->code = code;
+    converge->is_complete = false;
+    converge->object = converge->backup;
+    converge_go(converge, CONVERGE_DELETE_BACKUP);
+}
+
+/* Returns true if the StatefulSet must not be recreated. A caller that applies a whole manifest next needs no
+ * backup. */
+static bool choose_outdated(struct converge *converge)
+{
+    const struct converge_options *options = &converge->options;
+    if (options->trusts_backup || (converge->went && !converge->was_made))
+        return false;
+    CLEANUP_FREE char *why =
+        backup_why_outdated(converge->backup, converge->snapshot->pods, converge->snapshot->revisions);
+    const char *name = converge->name, *namespace = converge->namespace;
+    if (!why)
+        return false;
+    if (options->other_changes != OTHER_CHANGES_LEFT && !options->plans_only)
+        discard_backup(
+            converge, ERROR_NONE,
+            xasprintf("StatefulSet %s: the manifest backup of an interrupted resize was discarded: %s", name,
+                      why));
+    else
+        converge_end(converge, ERROR_FAILED,
+                     xasprintf("StatefulSet %s is absent, and is not recreated from the manifest backup of "
+                               "an interrupted resize: %s. To get it back, apply your current manifest, or "
+                               "restore the backup with `neosetctl continue -n %s --recreate %s`. To leave "
+                               "it deleted, run `kubectl delete controllerrevision %s -n %s`",
+                               name, why, namespace, name, kube_object_name(converge->backup), namespace));
+    return true;
+}
+
 void choose_deleted(struct converge *converge)
 {
     if (!converge->backup) {
+        if (converge->has_manifest)
+            converge_decide(converge, converge->desired);
         converge_end(converge, converge->went ? ERROR_FAILED : ERROR_NONE,
                      converge->went
                          ? xasprintf("ALARM: StatefulSet %s is gone, and another client deleted its manifest "
@@ -146,6 +187,8 @@ void choose_deleted(struct converge *converge)
         return;
     }
     take_kept(converge);
+    if (choose_outdated(converge))
+        return;
     if (converge->options.plans_only)
         converge_end(converge, ERROR_FAILED,
                      xasprintf("StatefulSet %s was deleted by an unfinished resize: run `neosetctl continue "
@@ -403,20 +446,27 @@ static void choose_completing(struct converge *converge)
 /* Another client recreated the StatefulSet with the old sizes, so start over with the requested ones. */
 static void start_over(struct converge *converge)
 {
-    if (converge->options.never_deletes) {
-        converge->object = converge->backup;
-        converge->code = ERROR_NONE;
-        converge->why =
+    /* With none of the pods, it is a new installation, for which nobody has requested the sizes. */
+    bool is_another =
+        !converge->has_manifest && backup_has_lost_pods(converge->backup, converge->snapshot->pods);
+    if (converge->options.never_deletes || is_another) {
+        discard_backup(
+            converge, ERROR_NONE,
             xasprintf("another client recreated StatefulSet %s with the old sizes; leaving it unchanged",
-                      converge->name);
-        converge_go(converge, CONVERGE_DELETE_BACKUP);
+                      converge->name));
         return;
     }
-    if (++converge->restarts > RESTARTS_MAX) {
-        converge_end(converge, ERROR_FAILED,
-                     xasprintf("another client recreated StatefulSet %s with the old sizes %d times (its uid "
-                               "is now %s); check for a tool that applies an old manifest",
-                               converge->name, RESTARTS_MAX, kube_object_uid(converge->snapshot->set)));
+    CLEANUP_FREE char *owner = converge_owner_text(converge);
+    converge->has_given_up = owner || ++converge->restarts > RESTARTS_MAX;
+    if (converge->has_given_up) {
+        discard_backup(
+            converge, ERROR_FAILED,
+            owner ? xasprintf("StatefulSet %s was recreated with the old sizes, and %s owns it: set the size "
+                              "there; the PVCs keep their new requests",
+                              converge->name, owner)
+                  : xasprintf("another client recreated StatefulSet %s with the old sizes %d times (its uid "
+                              "is now %s); check for a tool that applies an old manifest",
+                              converge->name, RESTARTS_MAX, kube_object_uid(converge->snapshot->set)));
         return;
     }
     if (!converge->has_manifest && !converge->wanted_sizes)
@@ -449,11 +499,7 @@ void choose_after(struct converge *converge)
     } else if (decision->outcome == VOLUME_GROW || decision->outcome == VOLUME_NOT_BOUND) {
         start_over(converge);
     } else {
-        converge->object = converge->backup;
-        converge->code = ERROR_FAILED;
-        free(converge->why);
-        converge->why = volume_decision_text(decision);
-        converge_go(converge, CONVERGE_DELETE_BACKUP);
+        discard_backup(converge, ERROR_FAILED, volume_decision_text(decision));
     }
 }
 

@@ -21,10 +21,12 @@ static char *done_text(const struct converge *converge)
     const char *colon = *told ? ": " : "";
     if (!converge->has_written)
         return xasprintf("StatefulSet %s: nothing to converge%s%s", converge->name, colon, told);
+    if (!converge->sizes)
+        return xasprintf("StatefulSet %s keeps its sizes, and its interrupted resize is cleaned up%s%s",
+                         converge->name, colon, told);
     const char *claims =
         converge->options.waits_for_file_system ? ", PVCs resized" : ", PVC expansion requested";
-    return xasprintf("StatefulSet %s converged to %s%s%s%s%s", converge->name,
-                     converge->sizes ? converge->sizes : "the requested sizes",
+    return xasprintf("StatefulSet %s converged to %s%s%s%s%s", converge->name, converge->sizes,
                      converge->grown > 0 ? claims : "", converge->was_made ? ", recreated" : "", colon, told);
 }
 
@@ -58,6 +60,13 @@ void choose_done(struct converge *converge)
         converge_go(converge, CONVERGE_CLEAN);
         return;
     }
+    CLEANUP_FREE char *lagging = volume_decision_lagging_text(&converge->decision);
+    if (lagging && converge->options.waits_for_file_system) {
+        converge_end(converge, ERROR_FAILED, xasprintf("StatefulSet %s: %s", converge->name, lagging));
+        return;
+    }
+    if (lagging)
+        converge_note(converge, "%s", lagging);
     int count = 0;
     enum growth growth = GROWTH_DONE;
     int64_t now_us = converge->snapshot->boot_us;
@@ -142,6 +151,11 @@ static bool take_desired(struct converge *converge)
     if (converge->has_manifest)
         return true;
     json_delete(STEAL(converge->desired));
+    if (converge->options.only_claims) {
+        free(converge->sizes);
+        converge->sizes = recreate_sizes_text(converge->snapshot->set);
+        str_replace(&converge->wanted_sizes, converge->sizes);
+    }
     if (!converge->wanted_sizes)
         return false;
     converge->desired = backup_as_new(converge->snapshot->set);
@@ -187,6 +201,7 @@ void choose_before(struct converge *converge)
     enum growth growth = GROWTH_DONE;
     const cJSON *set = converge->snapshot->set;
     if (!take_desired(converge)) {
+        converge_decide(converge, set); /* finds the PVCs that are too small */
         choose_done(converge);
         return;
     }
@@ -201,6 +216,11 @@ void choose_before(struct converge *converge)
         refuse(converge);
         return;
     }
+    CLEANUP_FREE char *owner = converge_owner_text(converge);
+    if (owner && decision->recreate && !converge->warning)
+        converge->warning = xasprintf(
+            "%s owns StatefulSet %s, and may recreate it with the old sizes: set the new size there first",
+            owner, converge->name);
     free(converge->account);
     converge->account = account_of(converge);
     CLEANUP_FREE char *sizes = recreate_sizes_text(set);

@@ -84,7 +84,7 @@ void converge_free(struct converge *converge)
         converge->check_uid,    converge->check_version, converge->check_message, converge->first_claim,
         converge->first_class,  converge->made_of,       converge->sizes,         converge->account,
         converge->why,          converge->phrase,        converge->ask_name,      converge->told,
-        converge->wanted_sizes, converge->blocked_uid,   converge->asks_about};
+        converge->wanted_sizes, converge->blocked_uid,   converge->asks_about,    converge->warning};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     cJSON *const trees[] = {converge->desired,   converge->manifest,       converge->checked,
@@ -101,6 +101,26 @@ void converge_free(struct converge *converge)
 bool converge_has_written(const struct converge *converge)
 {
     return converge->has_written;
+}
+
+bool converge_lacks_set(const struct converge *converge)
+{
+    return converge->lacks_set || converge->stage == CONVERGE_DELETE;
+}
+
+const char *converge_warning(const struct converge *converge)
+{
+    return converge->warning;
+}
+
+const char *converge_operation_outcome(const struct converge *converge, const char *goal)
+{
+    if (converge->stage != CONVERGE_END)
+        return NULL;
+    if (converge->code != ERROR_NONE)
+        return converge->has_given_up && !converge->backup ? "failed" : NULL;
+    bool is_left_small = !converge->has_written && converge->decision.lagging.count > 0;
+    return converge_goal_is_met(goal, converge->snapshot->set) && !is_left_small ? "completed" : "cancelled";
 }
 
 bool converge_lacks_pods(const struct converge *converge)
@@ -180,7 +200,15 @@ static void decide(struct converge *converge, const cJSON *declared)
                                  .classes = snapshot->classes};
     if (converge->is_decided)
         volume_decision_done(&converge->decision);
-    volume_decide(&input, &converge->decision);
+    if (converge->options.only_claims && !converge->backup) {
+        input.claims = converge->own_claims;
+        volume_decide_claims(&input, &converge->decision);
+        /* As for a NeoSet, a PVC that cannot be expanded does not stop the others. */
+        if (converge->decision.claims.count > 0)
+            converge->decision.outcome = VOLUME_GROW;
+    } else {
+        volume_decide(&input, &converge->decision);
+    }
     converge->is_decided = true;
 }
 
@@ -210,9 +238,10 @@ void converge_choose(struct converge *converge)
     if (backup && backup_is_of(backup, snapshot->set) && converge->options.plans_only)
         backup = NULL; /* a plan deletes nothing */
     converge->backup = backup;
+    converge->lacks_set = backup && (!snapshot->set || kube_object_is_deleting(snapshot->set));
     if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
         choose_terminating(converge);
-    } else if (!snapshot->set) {
+    } else if (!snapshot->set && (backup || !converge->why)) {
         choose_deleted(converge);
     } else if (backup && backup_is_of(backup, snapshot->set)) {
         choose_never_went(converge);
@@ -273,6 +302,17 @@ static cJSON *operation_detail(const struct converge *converge)
     if (uid)
         json_add_str(detail, HISTORY_IDENTITY, uid);
     return detail;
+}
+
+char *converge_owner_text(const struct converge *converge)
+{
+    const cJSON *set = converge->snapshot->set, *owner = kube_object_controller(set);
+    /* Some operators do not mark themselves as the controller. */
+    if (!owner)
+        owner = cJSON_GetArrayItem(json_path(set, "metadata", "ownerReferences", NULL), 0);
+    if (converge->options.is_unattended || !json_str(owner, "kind") || !json_str(owner, "name"))
+        return NULL;
+    return xasprintf("%s %s", json_str(owner, "kind"), json_str(owner, "name"));
 }
 
 const char *converge_rerun_text(const struct converge *converge)
@@ -376,9 +416,11 @@ static void take_applied(struct converge *converge, int64_t boot_us)
         break;
     case CONVERGE_DELETE:
         converge->went = true;
+        converge->lacks_set = true;
         break;
     case CONVERGE_RECREATE:
         converge->was_made = true;
+        converge->lacks_set = false;
         break;
     case CONVERGE_CATCH_UP:
         caught_up(converge);
@@ -397,6 +439,7 @@ static void take_applied(struct converge *converge, int64_t boot_us)
 
 static void take_unclear(struct converge *converge)
 {
+    converge->lacks_set = converge_lacks_set(converge);
     bool counts = converge->stage == CONVERGE_DELETE || converge->stage == CONVERGE_BLOCK_DELETE;
     if (!counts || ++converge->conflicts < CONFLICTS_MAX) {
         converge_wait(converge, 0, NULL);

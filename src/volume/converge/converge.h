@@ -9,7 +9,7 @@
  *        -> not begun: CHECK_* -> EXPAND -> READ -> PROTECT -> READ ...
  *           pods settled -> CHECK_* -> BACK_UP -> DELETE -> READ
  *        -> terminating: (UPDATE_BACKUP) -> READ
- *        -> deleted: RELEASE, RECREATE -> READ
+ *        -> deleted: RELEASE, RECREATE -> READ; with an outdated backup: END or DELETE_BACKUP
  *        -> recreated: RESTORE_TEMPLATE, RESTORE_MANAGERS, RELEASE, CATCH_UP, DELETE_BACKUP -> READ -> END */
 #pragma once
 
@@ -76,9 +76,11 @@ struct converge_options {
     bool waits_for_file_system; /* finish only when every PVC has its capacity */
     bool recovers;              /* undo a failed expansion: requests may be lowered */
     bool never_deletes;         /* never delete a StatefulSet, even one recreated with its old sizes */
-    bool is_unattended;         /* a controller runs it: recovery skips PVCs that it cannot lower */
-    bool quotes_server;         /* errors go to a terminal only, so they may quote values of the manifest */
-    bool plans_only;            /* stop after the dry runs and describe the plan */
+    bool trusts_backup; /* the user asks for the recreation, so it needs no proof (volume/outdated.h) */
+    bool only_claims;   /* without a manifest: expand the PVCs that are smaller than the live templates */
+    bool is_unattended; /* a controller runs it: recovery skips PVCs that it cannot lower */
+    bool quotes_server; /* errors go to a terminal only, so they may quote values of the manifest */
+    bool plans_only;    /* stop after the dry runs and describe the plan */
     enum converge_other_changes other_changes;
 };
 struct converge *converge_make(const struct converge_options *options);
@@ -136,6 +138,13 @@ void converge_read_again(struct converge *converge);
 
 /* Whether this run has written anything. */
 bool converge_has_written(const struct converge *converge);
+/* Whether the StatefulSet is deleted, or may be, and is not recreated yet. */
+bool converge_lacks_set(const struct converge *converge);
+/* What the user should know before the first write, or NULL. Borrowed. */
+const char *converge_warning(const struct converge *converge);
+/* For a run that has ended: the outcome of the operation with this goal (goal.h), which may be an earlier
+ * run's. NULL if it failed and can be resumed. */
+const char *converge_operation_outcome(const struct converge *converge, const char *goal);
 /* Whether the run waits for the pods, and not all are Ready. */
 bool converge_lacks_pods(const struct converge *converge);
 /* Whether the run has ended with ERROR_CANCELLED instead of that wait. Its checks have passed and the PVCs

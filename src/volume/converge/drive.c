@@ -77,6 +77,8 @@ void drive_saw(struct drive *drive)
     if (!drive->converge)
         make_converge(drive);
     converge_take_snapshot(drive->converge, &drive->snapshot);
+    if (drive->options.warns && converge_warning(drive->converge))
+        drive->options.warns(drive->options.context, converge_warning(drive->converge));
     take_turn(drive);
 }
 
@@ -220,6 +222,17 @@ struct drive *drive_start(const struct drive_options *options)
 const struct converge *drive_converge(const struct drive *drive)
 {
     return drive->converge;
+}
+
+const char *drive_outcome(const struct drive *drive)
+{
+    const struct drive_options *options = &drive->options;
+    if (!drive->converge || !options->journal)
+        return NULL;
+    const struct journal_open_operation *open =
+        journal_open_operation_find(options->journal, CONVERGE_OPERATION, kube_resource_id(KUBE_STATEFULSET),
+                                    options->converge.namespace, options->converge.name);
+    return converge_operation_outcome(drive->converge, open && open->go_to ? open->go_to : "");
 }
 
 void drive_free(struct drive *drive)

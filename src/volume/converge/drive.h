@@ -26,6 +26,8 @@ struct drive_options {
     /* Called before each read. phrase is the reason for waiting, or NULL. Returning false ends the run with
      * ERROR_CANCELLED. May be NULL. */
     bool (*looks)(void *context, const char *phrase);
+    /* Called with converge_warning() after each read. May be NULL. */
+    void (*warns)(void *context, const char *warning);
     /* A step was applied. May be NULL. */
     void (*applied)(void *context, const char *reason);
     /* The resize has ended, or the cluster is unreadable. The callback may free the drive. */
@@ -43,3 +45,5 @@ void drive_free(struct drive *drive);
 
 /* Borrowed; NULL before the first read. */
 const struct converge *drive_converge(const struct drive *drive);
+/* converge_operation_outcome() for the StatefulSet's open resize. */
+const char *drive_outcome(const struct drive *drive);

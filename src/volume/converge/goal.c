@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/goal.h"
 
+#include "volume/converge/recreate.h"
+
 #include <stddef.h>
 
 enum { GOAL_MAX = 1 << 16 };
@@ -57,4 +59,13 @@ void converge_goal_done(struct converge_goal *goal)
 {
     free(goal->sizes);
     *goal = (struct converge_goal){0};
+}
+
+bool converge_goal_is_met(const char *text, const cJSON *set)
+{
+    if (!set)
+        return false;
+    CLEANUP_FREE char *sizes = xstrndup(text, strcspn(text, " "));
+    CLEANUP_JSON cJSON *wanted = json_copy(set);
+    return recreate_take_sizes(wanted, sizes) && recreate_has_sizes(set, wanted);
 }

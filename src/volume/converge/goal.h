@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/json.h"
 
 struct converge_goal {
     char *sizes; /* as recreate_sizes_text() prints them */
@@ -18,3 +19,5 @@ char *converge_goal_text(const struct converge_goal *goal);
 /* Ignores unknown words, which a newer release may have written. */
 void converge_goal_read(const char *text, struct converge_goal *ret);
 void converge_goal_done(struct converge_goal *goal);
+/* Whether the StatefulSet's templates have at least the sizes in the text. set may be NULL. */
+bool converge_goal_is_met(const char *text, const cJSON *set);

@@ -84,6 +84,9 @@ struct converge {
     bool lacks_pods;  /* it waits for the pods, and not all are Ready */
     bool needs_apply; /* see OTHER_CHANGES_PENDING */
     bool has_written;
+    bool lacks_set;    /* see converge_lacks_set() */
+    bool has_given_up; /* another client restores the old sizes, so nothing is left to resume */
+    char *warning;
     char *account; /* the plan in one line */
     char *told;    /* notes for the final message */
     char *why;     /* the final message, with `code`, once the backup is deleted */
@@ -103,6 +106,8 @@ void converge_end(struct converge *converge, enum error_code code, char *phrase)
 void converge_end_after_drop(struct converge *converge, enum error_code code, char *why);
 /* Adds a note to the final message. */
 void converge_note(struct converge *converge, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* "Kind name" of the live StatefulSet's owner, or NULL. NULL for a controller, which is that owner. */
+char *converge_owner_text(const struct converge *converge);
 /* The end of a remedy. Empty for a controller, which retries by itself. */
 const char *converge_rerun_text(const struct converge *converge);
 void converge_ask_later(struct converge *converge, const struct kube_answer *answer);

@@ -94,6 +94,13 @@ void recreate_raise_sizes(cJSON *set, const cJSON *declared)
     take_sizes(set, declared, true);
 }
 
+bool recreate_has_sizes(const cJSON *set, const cJSON *declared)
+{
+    CLEANUP_JSON cJSON *raised = json_copy(set);
+    recreate_raise_sizes(raised, declared);
+    return json_equal(raised, set);
+}
+
 char *recreate_sizes_text(const cJSON *set)
 {
     struct buf text = BUF_INIT(SIZES_MAX);
@@ -209,7 +216,8 @@ cJSON *recreate_body(const cJSON *backup, const cJSON *revisions, const char **r
 
 bool recreate_is_half(const cJSON *set, const cJSON *backup)
 {
-    return is_canary(backup) &&
+    /* Without the step annotation, OnDelete is the choice of the user who created the StatefulSet. */
+    return is_canary(backup) && kube_object_annotation(set, STEP_ANNOTATION) &&
            str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete");
 }
 

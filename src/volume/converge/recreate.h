@@ -17,6 +17,8 @@ void recreate_put_sizes(cJSON *set, const cJSON *declared);
 void recreate_hold_back(cJSON *set, const cJSON *live);
 /* The same, but only sizes that are larger. */
 void recreate_raise_sizes(cJSON *set, const cJSON *declared);
+/* Whether no template of set is smaller than in declared. */
+bool recreate_has_sizes(const cJSON *set, const cJSON *declared);
 /* "data=2Gi,logs=1Gi" */
 char *recreate_sizes_text(const cJSON *set);
 /* Parses such a text into set's templates. False if it does not match them. */

@@ -108,6 +108,8 @@ char *volume_decision_text(const struct volume_decision *decision);
 char *volume_decision_words(const struct volume_decision *decision);
 /* Names each skipped PVC and the reason; NULL if there is none. The caller frees it. */
 char *volume_decision_skipped_text(const struct volume_decision *decision);
+/* The same for the PVCs that are smaller than an unchanged template, with the remedy. */
+char *volume_decision_lagging_text(const struct volume_decision *decision);
 /* For `-o json`: {namespace, name, outcome, reason, recreate, recoverable, grown, claims, refused, lagging,
  * terminating, skipped}. The caller frees it. */
 cJSON *volume_decision_json(const struct volume_decision *decision);

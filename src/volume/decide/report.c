@@ -88,6 +88,27 @@ char *volume_decision_skipped_text(const struct volume_decision *decision)
     return buf_take(&text);
 }
 
+static void add_lagging(struct buf *text, const struct volume_items *lagging)
+{
+    add_count(text, lagging->count, "is smaller than its template: ", "are smaller than their templates: ");
+    add_items(text, lagging, ", ", false);
+}
+
+char *volume_decision_lagging_text(const struct volume_decision *decision)
+{
+    if (decision->lagging.count == 0)
+        return NULL;
+    const struct volume_item *first = &decision->lagging.items[0];
+    struct buf text = BUF_INIT(SIZE_MAX);
+    add_lagging(&text, &decision->lagging);
+    buf_addf(&text,
+             "; expand %s `kubectl patch pvc %s -n %s -p "
+             "'{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%s\"}}}}'`",
+             decision->lagging.count == 1 ? "it with" : "each as in", first->name, decision->namespace,
+             first->to);
+    return buf_take(&text);
+}
+
 static void add_plan(struct buf *text, const struct volume_decision *decision)
 {
     if (decision->outcome == VOLUME_GROW) {
@@ -106,9 +127,7 @@ static void add_plan(struct buf *text, const struct volume_decision *decision)
     }
     if (decision->lagging.count > 0) {
         buf_add_text(text, "; ");
-        add_count(text, decision->lagging.count,
-                  "is smaller than its template: ", "are smaller than their templates: ");
-        add_items(text, &decision->lagging, ", ", false);
+        add_lagging(text, &decision->lagging);
     }
     CLEANUP_FREE char *skipped = volume_decision_skipped_text(decision);
     if (skipped)

@@ -203,6 +203,9 @@ def notes($live):
         ["note: its pods were restarted by `kubectl rollout restart`: unless the manifest has the annotation kubectl.kubernetes.io/restartedAt, the next apply restarts them"]
     else [] end;
 
+def owner_notes($live):
+    [$live.metadata.ownerReferences[]? | "note: \(.kind) \(.name) owns it, and may recreate it with the old sizes: set the new size there"];
+
 def judge_claims($live; $claims; $plan):
     . as $declared
     | ([$declared.volumeClaimTemplates[] | select(.metadata.name as $name | $plan.grown | any(.name == $name))
@@ -217,7 +220,7 @@ def judge_claims($live; $claims; $plan):
             retrying: [$declared.volumeClaimTemplates[] | claims_named($declared.name; .metadata.name; $claims)[]
                 | "PVC \(.metadata.name): \(retry_message)"],
             unprotected: [$claims[] | select(.metadata.deletionTimestamp == null) | [.metadata.name] + (protection | [.])],
-            says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + ["\($small | length) PVCs to expand"])}
+            says: (($plan.grown | map("volumes \(.name) \(.from) -> \(.to)")) + notes($live) + owner_notes($live) + ["\($small | length) PVCs to expand"])}
       end;
 
 def judge($live; $all):
@@ -228,6 +231,8 @@ def judge($live; $all):
       | [$named[] | select(is_own($live))] as $claims | judge_templates($live; $claims) as $plan
       | if $plan.outcome != "grow" then $plan
         else first(judge_live($live), judge_claims($live; $claims; $plan)) end
+      | .lagging = [select(.outcome == "grow" or .outcome == "nothing") | $live.spec.volumeClaimTemplates[]?
+          | select(.metadata.name as $name | $plan.grown // [] | all(.name != $name)) | claims_of($live.metadata.name; .; $claims)[]]
       | .skipped = [$named[] | select(.metadata.deletionTimestamp == null and (is_own($live) | not)) | .metadata.name]
       end
     end;
@@ -240,6 +245,7 @@ def judge($live; $all):
 ($ENV.RESIZE_DECLARED | fromjson) as $declared
 | [range($declared | length) as $i | $declared[$i] | {name, live: $lives[$i]} + judge($lives[$i]; $claims[0].items)]
 | (.[] | "StatefulSet \(.name): " as $who | (.says[] | ["account", $who + .]),
+    (.lagging[]? | ["account", $who + "PVC \(.name) is smaller than its unchanged template, and is left alone: raise its request from \(.from) to \(.to) with `kubectl edit pvc`"]),
     (.skipped[]? | ["account", $who + "PVC \(.) is skipped: it has no labels from the selector, and no pod of this StatefulSet is known to mount it"]),
     (select(.outcome == "refused" or .outcome == "fault") | [.outcome, $who + .says[]]),
     (.unbound[]? | ["unbound", $who + .]), (.infeasible[]? | ["infeasible", $who + .]), (.retrying[]? | ["retrying", $who + .])),

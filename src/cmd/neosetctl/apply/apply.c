@@ -269,7 +269,8 @@ static int write_rest(struct apply *apply, struct apply_item *item, struct error
     int r = open_session(apply, item, err);
     if (r == 0)
         r = apply_try_one(apply, item, err);
-    if (r == 0 && item->result == APPLY_CHANGED)
+    /* It is still absent if its manifest backup was outdated. */
+    if (r == 0 && (item->result == APPLY_CHANGED || item->result == APPLY_CREATED))
         r = write_item(apply, item, err);
     else if (r == 0 && item->result != APPLY_UNCHANGED)
         r = error_set(err, ERROR_FAILED, "%s",

@@ -4,7 +4,11 @@
 #include "base/time_text.h"
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/resize/converge.h"
+#include "cmd/neosetctl/status/report.h"
 #include "kube/object.h"
+#include "volume/decide/decide.h"
+
+#include <unistd.h>
 
 /* The StatefulSets of -f, with their namespaces defaulted. */
 struct sets {
@@ -73,14 +77,59 @@ static struct ctl_converge converge_of(const struct sets *sets, size_t i)
     return one;
 }
 
+static const struct sheet_column plan_columns[] = {
+    {.name = "claim", .title = "CLAIM", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "class", .title = "CLASS", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "from", .title = "FROM", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "to", .title = "TO", .type = SHEET_TEXT, .where = IN_ALL},
+};
+
+struct plan_output {
+    const struct ctl_resize *run;
+    struct sheet *sheet; /* a program gets one for all StatefulSets, and a person one for each */
+};
+
+static void print_plan(void *context, const struct volume_decision *decision)
+{
+    struct plan_output *output = context;
+    const struct ctl_resize *run = output->run;
+    if (run->look->format == SHEET_JSON) {
+        CLEANUP_JSON cJSON *tree = volume_decision_json(decision);
+        CLEANUP_FREE char *text = json_print(tree);
+        buf_addf(&run->out->text, "%s\n", text);
+        (void)out_flush(run->out, NULL);
+        return;
+    }
+    if (ctl_is_text(run->look) && decision->claims.count == 0)
+        return;
+    if (!output->sheet)
+        output->sheet = sheet_begin(run->out, run->look, plan_columns, ARRAY_SIZE(plan_columns));
+    for (size_t i = 0; i < decision->claims.count; i++) {
+        const struct volume_item *claim = &decision->claims.items[i];
+        struct sheet_cell cells[] = {cell_text(claim->name), cell_text(claim->class), cell_text(claim->from),
+                                     cell_text(claim->to)};
+        sheet_row(output->sheet, cells);
+    }
+    if (ctl_is_text(run->look))
+        sheet_end(STEAL(output->sheet));
+}
+
 int ctl_resize_plan(const struct ctl_resize *run, struct error **err)
 {
     struct sets sets;
+    struct plan_output output = {.run = run};
+    struct out messages;
+    out_init(&messages, STDERR_FILENO);
     int r = read_sets(run, &sets, err);
+    if (!ctl_is_text(run->look))
+        sets.common.out = &messages;
     for (size_t i = 0; r == 0 && i < sets.count; i++) {
         struct ctl_converge one = converge_of(&sets, i);
-        r = ctl_converge_plan(&one, err);
+        r = ctl_converge_plan(&one, print_plan, &output, err);
     }
+    if (output.sheet)
+        sheet_end(output.sheet);
+    out_done(&messages);
     sets_done(&sets);
     return r;
 }

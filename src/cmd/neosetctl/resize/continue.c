@@ -119,6 +119,7 @@ static int end_one(const struct half_resized *one, const struct half_resizes_end
                                                .allows_unready = one->goal.allows_unready,
                                                .recovers = one->goal.recovers,
                                                .come_from = one->come_from,
+                                               .trusts_backup = str_equal(one->name, how->recreates),
                                                .limit_us = how->limit_us},
                         err);
 }

@@ -30,7 +30,8 @@ struct half_resizes_end {
     struct ctl_server *server;
     struct out *out;
     const struct sheet_look *look;
-    int64_t limit_us; /* timeout of each resize */
+    const char *recreates; /* the StatefulSet of --recreate, or NULL */
+    int64_t limit_us;      /* timeout of each resize */
     void (*say)(void *context, const char *sentence);
     void *context;
 };

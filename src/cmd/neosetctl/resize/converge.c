@@ -83,6 +83,12 @@ static int out_of_time(const struct run *run, struct error **err)
     const char *what = trouble          ? trouble
                        : run->waits_for ? run->waits_for
                                         : "no blocking condition was reported";
+    const struct converge *converge = drive_converge(run->drive);
+    if (converge && converge_lacks_set(converge))
+        return error_set(err, ERROR_TIMED_OUT,
+                         "%s: %s; StatefulSet %s is absent or being deleted, so its pods keep running but "
+                         "are not replaced: run `neosetctl continue -n %s` to resume and recreate it",
+                         why, what, wanted->name, wanted->namespace);
     if (!has_written(run))
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
     return error_set(err, ERROR_TIMED_OUT,
@@ -114,6 +120,12 @@ static bool looks(void *context, const char *phrase)
 static void applied(void *context, const char *reason)
 {
     say(context, "%s", reason);
+}
+
+static void warns(void *context, const char *warning)
+{
+    const struct run *run = context;
+    warnings_print(&run->wanted->server->warnings, warning);
 }
 
 static void needs_gateway(void *context)
@@ -224,6 +236,7 @@ static struct drive *start_drive(struct run *run)
                                              .allows_unready = wanted->allows_unready,
                                              .waits_for_file_system = wanted->waits_for_file_system,
                                              .recovers = wanted->recovers,
+                                             .trusts_backup = wanted->trusts_backup,
                                              .quotes_server = !wanted->hides_values,
                                              .plans_only = run->plans_only,
                                              .other_changes = wanted->other_changes},
@@ -232,6 +245,7 @@ static struct drive *start_drive(struct run *run)
                                 .journal = run->session.journal,
                                 .needs_gateway = needs_gateway,
                                 .looks = looks,
+                                .warns = warns,
                                 .applied = applied,
                                 .ended = has_ended,
                                 .context = run});
@@ -253,11 +267,13 @@ static int run_drive(struct run *run, const struct ctl_converge *wanted, bool pl
     return run_until_ended(run, err);
 }
 
-static void finish(struct run *run, bool is_done)
+static void finish(struct run *run)
 {
+    const char *outcome = run->drive ? drive_outcome(run->drive) : NULL;
     drive_free(run->drive);
     /* An unfinished operation stays open in the journal, so that it can be resumed. */
-    ctl_session_close(&run->session, CONVERGE_OPERATION, is_done ? "completed" : NULL, NULL);
+    ctl_session_close(&run->session, CONVERGE_OPERATION, outcome,
+                      str_equal(outcome, "completed") ? NULL : run->sentence);
     free(run->sentence);
     free(run->waits_for);
 }
@@ -287,56 +303,34 @@ int ctl_converge(const struct ctl_converge *wanted, struct error **err)
     r = r == 0 ? check_namespace(&run, err) : r;
     if (r >= 0)
         say(&run, "%s", run.sentence);
-    finish(&run, r == 0);
+    finish(&run);
     return r;
 }
 
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-static void show_plan(const struct ctl_converge *wanted, const struct volume_decision *decision)
-{
-    static const struct sheet_column columns[] = {
-        {.name = "claim", .title = "CLAIM", .type = SHEET_TEXT, .where = IN_ALL},
-        {.name = "class", .title = "CLASS", .type = SHEET_TEXT, .where = IN_ALL},
-        {.name = "from", .title = "FROM", .type = SHEET_TEXT, .where = IN_ALL},
-        {.name = "to", .title = "TO", .type = SHEET_TEXT, .where = IN_ALL},
-    };
-    struct sheet *sheet = sheet_begin(wanted->out, wanted->look, columns, ARRAY_SIZE(columns));
-    for (size_t i = 0; i < decision->claims.count; i++) {
-        const struct volume_item *claim = &decision->claims.items[i];
-        struct sheet_cell cells[] = {cell_text(claim->name), cell_text(claim->class), cell_text(claim->from),
-                                     cell_text(claim->to)};
-        sheet_row(sheet, cells);
-    }
-    sheet_end(sheet);
-}
-
 int ctl_converge_check(const struct ctl_converge *wanted, struct error **err)
 {
     struct run run;
     int r = run_drive(&run, wanted, true, err);
-    finish(&run, false);
+    finish(&run);
     return r;
 }
 
-int ctl_converge_plan(const struct ctl_converge *wanted, struct error **err)
+int ctl_converge_plan(const struct ctl_converge *wanted, ctl_plan_printer *print, void *context,
+                      struct error **err)
 {
     struct run run;
     int r = run_drive(&run, wanted, true, err);
-    r = r == 0 ? check_namespace(&run, err) : r;
     const struct converge *converge = run.drive ? drive_converge(run.drive) : NULL;
     const struct volume_decision *decision = converge ? converge_decision(converge) : NULL;
-    if (decision && wanted->look->format == SHEET_JSON) {
-        CLEANUP_JSON cJSON *tree = volume_decision_json(decision);
-        CLEANUP_FREE char *text = json_print(tree);
-        buf_add_text(&wanted->out->text, text);
-        buf_add_char(&wanted->out->text, '\n');
-        (void)out_flush(wanted->out, NULL);
-    } else if (r == 0) {
-        if (decision && decision->claims.count > 0)
-            show_plan(wanted, decision);
+    if (r == 0 && (r = check_namespace(&run, err)) < 0)
+        decision = NULL;
+    bool is_json = wanted->look->format == SHEET_JSON;
+    if (decision && (r == 0 || is_json))
+        print(context, decision);
+    if (r == 0 && !is_json)
         say(&run, "%s", run.sentence);
-    }
-    finish(&run, false);
+    finish(&run);
     return r;
 }

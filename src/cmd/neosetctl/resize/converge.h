@@ -20,7 +20,8 @@ struct ctl_converge {
     const char *come_from;
     const char *field_manager; /* of the user's own apply; NULL: the live StatefulSet's, else "neosetctl" */
     bool is_forced;
-    bool hides_values; /* errors quote no value of the manifest */
+    bool hides_values;  /* errors quote no value of the manifest */
+    bool trusts_backup; /* --recreate */
     bool allows_unready;
     bool waits_for_file_system;
     bool recovers;    /* lower the sizes after a failed expansion */
@@ -35,5 +36,7 @@ enum { CTL_CONVERGE_NEEDS_APPLY = 1 };
 int ctl_converge(const struct ctl_converge *wanted, struct error **err);
 /* Returns an error if the resize would be refused. Prints no plan and writes nothing. */
 int ctl_converge_check(const struct ctl_converge *wanted, struct error **err);
-/* Prints what the resize would do, as a table (claim, class, from, to) or as JSON. Writes nothing. */
-int ctl_converge_plan(const struct ctl_converge *wanted, struct error **err);
+/* Passes what the resize would do to `print`; for JSON output, a refusal too. Writes nothing. */
+typedef void ctl_plan_printer(void *context, const struct volume_decision *decision);
+int ctl_converge_plan(const struct ctl_converge *wanted, ctl_plan_printer *print, void *context,
+                      struct error **err);

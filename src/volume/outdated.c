@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/outdated.h"
+
+#include "control/resolve.h"
+#include "kube/object.h"
+#include "volume/backup.h"
+
+/* The ordinal in the name of the StatefulSet's pod, or the hash in that of its revision. NULL for any other
+ * object, and for a terminating one. */
+static const char *suffix_of(const cJSON *object, const cJSON *set)
+{
+    CLEANUP_FREE char *prefix = xasprintf("%s-", kube_object_name(set));
+    const char *name = kube_object_name(object);
+    if (!name || !str_starts_with(name, prefix) || strchr(name + strlen(prefix), '-') ||
+        kube_object_is_deleting(object) ||
+        !step_is_contained(json_path(set, "spec", "selector", "matchLabels", NULL),
+                           json_path(object, "metadata", "labels", NULL)))
+        return NULL;
+    return name + strlen(prefix);
+}
+
+static int64_t replicas_of(const cJSON *set)
+{
+    return json_int64_or(json_get(set, "spec"), "replicas", 1);
+}
+
+static bool has_original_pod(const cJSON *backup, const cJSON *pods, bool must_be_orphan)
+{
+    CLEANUP_JSON cJSON *before = backup_pods(backup);
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, pods) {
+        if (!suffix_of(pod, backup_manifest(backup)) || (must_be_orphan && kube_object_controller(pod)))
+            continue;
+        /* The backup of a very large StatefulSet lists no pods. */
+        if (before
+                ? str_equal(json_path_str(before, kube_object_name(pod), "uid", NULL), kube_object_uid(pod))
+                : kube_object_created_us(pod) <= kube_object_created_us(backup))
+            return true;
+    }
+    return false;
+}
+
+bool backup_has_lost_pods(const cJSON *backup, const cJSON *pods)
+{
+    return replicas_of(backup_manifest(backup)) > 0 && !has_original_pod(backup, pods, false);
+}
+
+static bool has_ordinal(const cJSON *set, int64_t ordinal)
+{
+    int64_t start = json_int64_or(json_path(set, "spec", "ordinals", NULL), "start", 0);
+    return ordinal >= start && ordinal - start < replicas_of(set);
+}
+
+/* A pod of a later scale-up, which the recreated StatefulSet would delete. */
+static const cJSON *find_added_pod(const cJSON *manifest, const cJSON *recreation, const cJSON *pods)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, pods) {
+        const char *suffix = suffix_of(pod, manifest);
+        if (!suffix || suffix[strspn(suffix, "0123456789")] != '\0')
+            continue;
+        int64_t ordinal = strtoll(suffix, NULL, 10);
+        if (!has_ordinal(manifest, ordinal) && !has_ordinal(recreation, ordinal))
+            return pod;
+    }
+    return NULL;
+}
+
+/* A revision with another pod template and a higher number than `own`. A rollback raises the number too. */
+static const cJSON *find_newer_revision(const cJSON *recreation, const cJSON *own, const cJSON *revisions)
+{
+    const cJSON *newest = own, *revision = NULL;
+    cJSON_ArrayForEach (revision, revisions)
+        if (suffix_of(revision, recreation) &&
+            json_int64_or(revision, "revision", 0) > json_int64_or(newest, "revision", 0))
+            newest = revision;
+    const cJSON *stored = json_path(newest, "data", "spec", "template", NULL);
+    if (newest == own || !stored)
+        return NULL;
+    CLEANUP_JSON cJSON *template = json_copy(stored);
+    json_remove(template, "$patch");
+    return json_equal(template, json_path(recreation, "spec", "template", NULL)) ? NULL : newest;
+}
+
+char *backup_why_outdated(const cJSON *backup, const cJSON *pods, const cJSON *revisions)
+{
+    const cJSON *manifest = backup_manifest(backup);
+    CLEANUP_JSON cJSON *recreation = backup_recreation(backup);
+    const char *update = json_path_str(manifest, "status", "updateRevision", NULL);
+    const cJSON *own = update ? kube_object_find(revisions, update) : NULL;
+    const cJSON *newer = find_newer_revision(recreation, own, revisions);
+    const cJSON *added = find_added_pod(manifest, recreation, pods);
+    if (newer)
+        return xasprintf("its pod template changed after the backup (revision %s)", kube_object_name(newer));
+    if (added)
+        return xasprintf("it was scaled after the backup (pod %s)", kube_object_name(added));
+    if (replicas_of(manifest) == 0)
+        return update && !own ? xstrdup("its revision is gone too, so it may have been deleted on purpose")
+                              : NULL;
+    if (!has_original_pod(backup, pods, true))
+        return xstrdup("none of its pods remains as an orphan, so it may have been deleted on purpose");
+    return NULL;
+}
