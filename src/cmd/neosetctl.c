@@ -15,6 +15,7 @@
 #include "cmd/neosetctl/convert/convert.h"
 #include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/edit.h"
+#include "cmd/neosetctl/elsewhere.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "cmd/neosetctl/release.h"
@@ -417,12 +418,18 @@ static int run_continue(struct program *program, struct error **err)
     bool ended = false;
     /* With --dry-run or machine-readable output, resizes are listed instead of finished. */
     bool only_shows = option_flag(program->options, "dry-run") || !ctl_is_text(&program->look);
-    if (option_text(program->options, "recreate") && (only_shows || program->server.all_namespaces))
-        return error_set(err, ERROR_USAGE, "--recreate cannot be combined with -A, --dry-run or -o");
+    const char *forgets = option_text(program->options, "forget");
+    if ((forgets || option_text(program->options, "recreate")) &&
+        (only_shows || program->server.all_namespaces))
+        return error_set(err, ERROR_USAGE,
+                         "--recreate and --forget cannot be combined with -A, --dry-run or -o");
+    int elsewhere = ctl_elsewhere(&program->server, forgets, notice, program, err);
+    if (elsewhere < 0 || forgets)
+        return MIN(elsewhere, 0);
     int r = only_shows ? 0 : end_resizes(program, &ended, err);
     if (r == 0)
         r = ctl_continue(&program->server, &program->out, &program->look, only_shows, &count, err);
-    if (r == 0 && count == 0 && !ended)
+    if (r == 0 && count == 0 && !ended && elsewhere == 0)
         say(program, program->server.all_namespaces
                          ? "no unfinished operations found in the cluster or your journal"
                          : "no unfinished operations found for this namespace in the cluster or your "

@@ -18,6 +18,8 @@
 #define HISTORY_REPLICAS "replicas"         /* desired replicas; also in `down` and `up` notes */
 /* Equal in every journal that holds a part of the same operation, given equal kind and object. */
 #define HISTORY_IDENTITY "identity"
+/* Of neosetctl: {namespace, uid} of a Namespace that identifies the cluster, and its URL as "server". */
+#define HISTORY_CLUSTER "cluster"
 /* In an `edit` of HISTORY_CAUSE_PATH alone: the identity of a recent edit that had no cause. */
 #define HISTORY_FOLLOWS "follows"
 #define HISTORY_CAUSE_PATH "metadata.annotations[kubernetes.io/change-cause]"

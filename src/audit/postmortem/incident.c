@@ -423,6 +423,8 @@ int incident_read(struct audit *audit, const struct postmortem_request *request,
     if (r == 0)
         r = read_operations(&reading, err);
     if (r == 0)
+        r = incident_keep_one_cluster(ret, reading.asked, err);
+    if (r == 0)
         r = model_read_notes(audit, &ret->scope, &ret->notes, err);
     if (r == 0)
         r = model_each_gap(audit, ret->scope.since_us, ret->scope.until_us, keep_gap, ret, err);

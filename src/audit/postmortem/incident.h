@@ -66,6 +66,8 @@ void incident_done(struct incident *incident);
 void incident_count_ready(struct incident *incident);
 void incident_sum_downtime(struct incident *incident);
 void incident_find_caveats(struct incident *incident);
+/* Drops the operations that neosetctl ran in other clusters, with a caveat. asked.id may be 0. */
+int incident_keep_one_cluster(struct incident *incident, struct model_part asked, struct error **err);
 
 /* It covers several objects. */
 static inline bool incident_is_wide(const struct incident *incident)

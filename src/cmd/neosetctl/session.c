@@ -2,12 +2,10 @@
 #include "cmd/neosetctl/session.h"
 #include "base/time_text.h"
 #include "cmd/own_journal.h"
-#include "cmd/state_path.h"
 #include "kube/manifest.h"
 #include "kube/response.h"
 #include "version.h"
 
-#include <errno.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -115,33 +113,6 @@ char *ctl_identity(void)
     return user ? xasprintf("%s@%s", user->pw_name, host) : xasprintf("%u@%s", (unsigned)geteuid(), host);
 }
 
-char *ctl_session_find_journal(void)
-{
-    char *path = state_path_user(NULL, "neosetctl.db");
-    /* An inaccessible journal counts as existing, so that opening it reports why it cannot be used. */
-    if (path && (access(path, F_OK) == 0 || errno != ENOENT))
-        return path;
-    free(path);
-    return NULL;
-}
-
-/* Reports a failure, not a refusal, because the user's input is not at fault. The journal's error gives the
- * cause. This adds what the journal cannot know: that it can be moved or replaced, and what that loses. */
-int ctl_session_journal_unusable(const struct error *why, struct error **err)
-{
-    bool is_refusal =
-        why->code == ERROR_FORBIDDEN || why->code == ERROR_INVALID || why->code == ERROR_REFUSED;
-    const char *rest =
-        why->code == ERROR_LOCKED
-            ? ""
-            : ". To start a new journal, move this one away with its -wal and -shm files, or set "
-              "XDG_STATE_HOME to another directory. Then rerun any interrupted command: it resumes from the "
-              "cluster state. Without this journal, `neosetctl continue` finds a resize only if the "
-              "StatefulSet's manifest is already backed up in the cluster";
-    return error_set(err, is_refusal ? ERROR_FAILED : why->code,
-                     "your journal cannot be used, so nothing is written: %s%s", error_text(why), rest);
-}
-
 static bool wait_for_holder(void *context, int64_t delay_us)
 {
     struct ctl_session *session = context;
@@ -149,9 +120,10 @@ static bool wait_for_holder(void *context, int64_t delay_us)
     return !ctl_session_is_over(session);
 }
 
-static int open_journal(struct ctl_session *session, struct error **err)
+int ctl_session_open_journal(struct ctl_session *session, int number, struct error **err)
 {
-    CLEANUP_FREE char *path = state_path_user(NULL, "neosetctl.db");
+    session->journal_number = number;
+    CLEANUP_FREE char *path = ctl_journal_path(number);
     if (!path)
         return error_set(err, ERROR_FAILED,
                          "cannot locate your journal: set HOME or XDG_STATE_HOME (neosetctl journals every "
@@ -166,10 +138,48 @@ static int open_journal(struct ctl_session *session, struct error **err)
     if (own_journal_make_folders(path, "your journal", &why) < 0 ||
         own_journal_open(session->server->env, &options, wait_for_holder, session, &session->journal, &why) <
             0)
-        return ctl_session_journal_unusable(why, err);
+        return ctl_journal_unusable(why, err);
     /* neosetctl holds no Lease, so each run takes the next epoch. */
     journal_set_epoch(session->journal, journal_epoch(session->journal) + 1);
     return 0;
+}
+
+static int open_journal(struct ctl_session *session, struct error **err)
+{
+    struct ctl_journals *journals = &session->journals;
+    CLEANUP_ERROR struct error *own = NULL;
+    int r = ctl_journals_read(session->server, journals, &own);
+    /* A writer can repair some journals that a reader cannot use, and explains the others better. */
+    if (r < 0 && journals->unreadable != 1) {
+        if (err)
+            *err = STEAL(own);
+        return r;
+    }
+    int number = r < 0 ? 1 : ctl_journals_choose(journals, &session->object);
+    if (number > 1) {
+        CLEANUP_FREE char *path = ctl_journal_path(number);
+        CLEANUP_FREE char *warning = xasprintf("journaling in %s, apart from another cluster's unfinished "
+                                               "operation; see `neosetctl continue -A --dry-run`",
+                                               path);
+        warnings_print(&session->server->warnings, warning);
+    }
+    return ctl_session_open_journal(session, number, err);
+}
+
+bool ctl_session_is_elsewhere(void *context, const struct journal_open_operation *operation)
+{
+    const struct ctl_session *session = context;
+    for (size_t i = 0; i < session->journals.count; i++) {
+        const struct ctl_unfinished *one = &session->journals.items[i];
+        if (one->journal == session->journal_number && str_equal(one->record->kind, operation->action) &&
+            str_equal(one->record->object, operation->object) &&
+            str_equal(one->record->name, operation->name) &&
+            str_equal(one->record->namespace, operation->namespace ? operation->namespace : ""))
+            return !one->is_here;
+    }
+    /* It began in this session, or while the session waited for the journal's lock. */
+    CLEANUP_JSON cJSON *cluster = ctl_cluster_of_detail(operation->detail);
+    return cluster && !json_equal(cluster, session->cluster);
 }
 
 static void health_changed(void *context)
@@ -186,6 +196,8 @@ static void open_gateway(struct ctl_session *session)
                                       .journal = session->journal,
                                       .field_manager = "neosetctl",
                                       .actor = session->user,
+                                      .cluster = session->cluster,
+                                      .is_elsewhere = ctl_session_is_elsewhere,
                                       .wake = wake,
                                       .context = session};
     session->gateway = gateway_make(&options);
@@ -241,6 +253,7 @@ int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const s
         return r;
     open_unjournaled(ret);
     find_user(ret, limit.us);
+    ret->cluster = ctl_cluster_identify(server, object->namespace);
     open_gateway(ret);
     return ctl_session_is_over(ret) ? ctl_session_over(ret, err) : 0;
 }
@@ -265,6 +278,8 @@ void ctl_session_close(struct ctl_session *session, const char *kind, const char
         journal_close(session->journal, session->is_interrupted   ? "interrupted"
                                         : session->is_out_of_time ? "out of time"
                                                                   : "done");
+    ctl_journals_done(&session->journals);
+    json_delete(session->cluster);
     free(session->user);
     free(session->summary);
     json_delete(session->answer);

@@ -5,13 +5,16 @@
  * write. */
 #pragma once
 
-#include "cmd/neosetctl/server.h"
+#include "cmd/neosetctl/journals.h"
 #include "control/gateway/gateway.h"
 #include "control/gateway/unjournaled.h"
 
 struct ctl_session {
     struct ctl_server *server;
     struct journal *journal;
+    int journal_number;
+    struct ctl_journals journals; /* as they were before the session */
+    cJSON *cluster;
     char *user; /* as the API server authenticates us; NULL: unknown */
     struct gateway *gateway;
     struct unjournaled *unjournaled;
@@ -43,12 +46,10 @@ struct ctl_limit {
  * ctl_session_close() even if this fails. */
 int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                      struct ctl_limit limit, struct error **err);
-/* The path of the user's own journal, or NULL if there is none yet. If it exists, an earlier write may be in
- * doubt. The caller frees the path. */
-char *ctl_session_find_journal(void);
-/* Builds the error for a user's journal that cannot be opened or read because of `why`. No command can write
- * without the journal. */
-int ctl_session_journal_unusable(const struct error *why, struct error **err);
+/* Opens only the journal with this number, in a session that has nothing but its server. */
+int ctl_session_open_journal(struct ctl_session *session, int number, struct error **err);
+/* Whether an operation in the journal of the session `context` may be another cluster's. */
+bool ctl_session_is_elsewhere(void *context, const struct journal_open_operation *operation);
 /* Opens a session without a journal or gateway, which can send only dry runs and reviews. */
 void ctl_session_open_dry(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                           struct ctl_limit limit);

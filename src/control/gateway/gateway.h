@@ -29,6 +29,9 @@ struct gateway_options {
     struct journal *journal;
     const char *field_manager; /* "neoset" */
     const char *actor;         /* the user behind every operation, or NULL; borrowed */
+    const cJSON *cluster;      /* HISTORY_CLUSTER of every operation, or NULL; borrowed */
+    /* Whether an open operation is another cluster's. It and its steps then stay as they are. May be NULL. */
+    bool (*is_elsewhere)(void *context, const struct journal_open_operation *operation);
     /* Called just before a request is sent: is this process still the leader? NULL: always. */
     bool (*may_write)(void *context);
     /* How long the Lease is certain to be held, which limits a write's timeout. NULL: no limit. */

@@ -226,6 +226,7 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
 /* Ends the operation if its end was deferred and its last step has closed. */
 void gateway_end_pending(struct gateway *gateway, const struct workload *workload, int64_t operation);
 void gateway_drop_pending_end(struct gateway *gateway, struct pending_end *end);
+bool gateway_is_elsewhere(const struct gateway *gateway, int64_t operation);
 /* A journal_step_carried, whose context is the gateway. */
 void gateway_follow_carried(void *context, int64_t old_step, int64_t step, int64_t operation);
 

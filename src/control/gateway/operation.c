@@ -13,6 +13,14 @@ static bool is_leader(const struct gateway *gateway)
     return !gateway->options.may_write || gateway->options.may_write(gateway->options.context);
 }
 
+bool gateway_is_elsewhere(const struct gateway *gateway, int64_t operation)
+{
+    const struct gateway_options *options = &gateway->options;
+    const struct journal_open_operation *open =
+        options->is_elsewhere ? journal_open_operation_at(options->journal, operation) : NULL;
+    return open && options->is_elsewhere(options->context, open);
+}
+
 static bool has_flights(const struct workload *workload, int64_t operation)
 {
     for (const struct flight *flight = workload ? workload->flights : NULL; flight;
@@ -147,7 +155,7 @@ void gateway_end_operation(struct gateway *gateway, const char *kind, enum kube_
         find_without_group(gateway, kind, &(struct kube_ref){resource, namespace, name}, workload);
     const int64_t open[] = {operation ? operation->seq : 0, older ? older->seq : 0};
     for (size_t i = 0; i < ARRAY_SIZE(open); i++)
-        if (open[i])
+        if (open[i] && !gateway_is_elsewhere(gateway, open[i]))
             end_operation(gateway, workload, open[i], outcome, reason);
 }
 
@@ -163,6 +171,8 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
     const char *object = kube_resource_id(request->operation_resource);
     const struct journal_open_operation *open = journal_open_operation_find(
         journal, request->operation_kind, object, request->operation_namespace, request->operation_name);
+    if (open && gateway_is_elsewhere(gateway, open->seq))
+        return 0;
     if (open && has_goal(open, request)) {
         struct pending_end *end = find_pending_end(gateway, open->seq);
         if (end)
@@ -188,6 +198,8 @@ int64_t gateway_take_operation(struct gateway *gateway, const struct step_reques
     cJSON_ArrayForEach (member, request->operation_detail)
         if (!json_get(detail, member->string))
             json_add_item(detail, member->string, json_copy(member));
+    if (gateway->options.cluster)
+        json_set_item(detail, HISTORY_CLUSTER, json_copy(gateway->options.cluster));
     if (gateway->options.actor)
         json_set_str(detail, HISTORY_ACTOR, gateway->options.actor);
     struct kube_ref ref = {request->operation_resource, request->operation_namespace,

@@ -58,7 +58,7 @@ static void collect(void *context, const struct journal_open_step *step)
 {
     struct open_list *list = context;
     /* Its run does not tell: retention may have carried the step of an earlier run into this one. */
-    if (gateway_find_step(list->gateway, step->seq))
+    if (gateway_find_step(list->gateway, step->seq) || gateway_is_elsewhere(list->gateway, step->operation))
         return;
     APPEND(list->items, list->count,
            (struct open_copy){

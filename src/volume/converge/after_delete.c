@@ -140,6 +140,7 @@ static void discard_backup(struct converge *converge, enum error_code code, char
     converge->why = why;
     converge->code = code;
     converge->is_complete = false;
+    converge->is_discarding = true;
     converge->object = converge->backup;
     converge_go(converge, CONVERGE_DELETE_BACKUP);
 }

@@ -237,11 +237,15 @@ void converge_choose(struct converge *converge)
     const cJSON *backup = backup_find_for_resize(snapshot->revisions, NULL, converge->name, snapshot->set);
     if (backup && backup_is_of(backup, snapshot->set) && converge->options.plans_only)
         backup = NULL; /* a plan deletes nothing */
+    if (backup && converge->is_discarding) {
+        free(STEAL(converge->why));
+        converge->is_discarding = converge->has_given_up = false;
+    }
     converge->backup = backup;
     converge->lacks_set = backup && (!snapshot->set || kube_object_is_deleting(snapshot->set));
     if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
         choose_terminating(converge);
-    } else if (!snapshot->set && (backup || !converge->why)) {
+    } else if (!snapshot->set && !converge->is_discarding) {
         choose_deleted(converge);
     } else if (backup && backup_is_of(backup, snapshot->set)) {
         choose_never_went(converge);

@@ -5,6 +5,8 @@
 #include "release_scene.h"
 
 #include "release/plan/workload.h"
+#include "volume/backup.h"
+#include "volume/converge/recreate.h"
 
 #define CLAIM V1 "/persistentvolumeclaims/repo-data-gitlab-gitaly-0"
 #define OBJECTS V1 "/persistentvolumeclaims/objects"
@@ -569,6 +571,66 @@ SCENARIO(a_dry_run_decides_when_the_running_chart_no_longer_renders)
     assert_string_equal(status_of("version"), "9.9.1");
 }
 
+static void recreate_with_larger_template(void)
+{
+    kill_program(&lab.scene->program);
+    request("DELETE", GITALY, KUBE_JSON, "propagationPolicy: Orphan");
+    run_for(10);
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 2Gi");
+    change_values();
+    start_controller();
+    run_for(120);
+}
+
+SCENARIO(a_claim_below_an_unchanged_template_is_expanded)
+{
+    run_volumes();
+    install("9.9.1");
+    recreate_with_larger_template();
+    assert_converged();
+    assert_string_equal(field(CLAIM, "status.capacity.storage"), "2Gi");
+    assert_int_equal(entries("action = 'orphan-delete'"), 0);
+    assert_contains(history(), "resize completed");
+    assert_no_writes_for(300);
+}
+
+SCENARIO(a_small_claim_that_cannot_be_expanded_fails_nothing)
+{
+    run_volumes();
+    install("9.9.1");
+    edit(TEXT("/apis/storage.k8s.io/v1/storageclasses/%s", field(CLAIM, "spec.storageClassName")),
+         "allowVolumeExpansion: false");
+    recreate_with_larger_template();
+    assert_string_equal(status_of("phase"), "Running");
+    assert_reason("VolumesConverged", "Unverified");
+    assert_contains(events(), "allowVolumeExpansion");
+    const char *version = field(CORE, "metadata.resourceVersion");
+    run_for(300);
+    assert_string_equal(field(CORE, "metadata.resourceVersion"), version);
+}
+
+SCENARIO(an_outdated_backup_is_discarded_for_the_render)
+{
+    run_volumes();
+    install("9.9.1");
+    kill_program(&lab.scene->program);
+    CLEANUP_JSON cJSON *set = sim_server_get(lab.scene->server, GITALY);
+    assert_true(recreate_take_sizes(set, "repo-data=2Gi"));
+    CLEANUP_JSON cJSON *backup = backup_object(set);
+    const char *revisions =
+        TEXT("/apis/apps/v1/namespaces/%s/controllerrevisions", field(GITALY, "metadata.namespace"));
+    create(revisions, keep_text(json_print(backup)));
+    delete_object(GITALY);
+    run_for(60);
+    start_controller();
+    run_for(120);
+    assert_converged();
+    assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "1Gi");
+    assert_false(exists(TEXT("%s/%s", revisions, keep_text(backup_name(set)))));
+    assert_int_equal(entries("action = 'create-statefulset'"), 0);
+    assert_contains(history(), "resize cancelled");
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -602,6 +664,9 @@ int main(int argc, char **argv)
         release_test(nor_for_one_that_came_before_it),
         release_test(but_it_waits_for_the_checks_of_the_resize),
         release_test(a_volume_that_has_the_new_size_is_left_alone),
+        release_test(a_claim_below_an_unchanged_template_is_expanded),
+        release_test(a_small_claim_that_cannot_be_expanded_fails_nothing),
+        release_test(an_outdated_backup_is_discarded_for_the_render),
     };
     if (argc > 1)
         cmocka_set_test_filter(argv[1]);

@@ -307,6 +307,8 @@ run_scenes() {
     expect "more replicas than are declared" 2 "it runs 3 replicas but the manifest has 2" ""
     scene defaulted '.live += {replicas: 1} | .declared += {replicas: null}'; run_script "$shell"
     expect "replicas that are not declared are one" 0 "gone" "$BOTH delete db"
+    scene lagging '.live.volumeClaimTemplates[0].spec.resources.requests.storage = "2Gi"'; run_script "$shell"
+    expect "a PVC below an unchanged template is named" 0 "PVC data-db-1 is smaller than its unchanged template" ""
     scene restarted '.live += {template: {metadata: {annotations: {"kubectl.kubernetes.io/restartedAt": "x"}}}}'; run_script "$shell"
     expect "a restart by hand is told" 0 "the next apply restarts them" "$BOTH delete db"
     for field in '{serviceName: "other"}' '{podManagementPolicy: "Parallel"}' '{selector: {matchLabels: {app: "other"}}}'; do

@@ -654,11 +654,11 @@ static void somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_tim
         set_comes(scene, old, uid);
         change(scene->set, "{'metadata':{'annotations':null},'spec':{'replicas':2}}");
         look(scene);
-        if (scene->turn.stage == CONVERGE_END)
-            break;
         expect(scene, CONVERGE_DELETE_BACKUP);
         apply(scene);
         look(scene);
+        if (scene->turn.stage == CONVERGE_END)
+            break;
         prove(scene);
         look(scene);
         prove(scene);
@@ -671,6 +671,24 @@ static void somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_tim
     }
     assert_int_equal(times, 3);
     expect_end(scene, ERROR_FAILED, "another client recreated StatefulSet db with the old sizes 3 times");
+}
+
+static void an_owner_that_restores_the_old_sizes_ends_the_resize_at_once(void **state)
+{
+    struct scene *scene = *state;
+    change(scene->set, "{'metadata':{'ownerReferences':[{'kind':'Prometheus','name':'main','uid':'o1'}]}}");
+    CLEANUP_JSON cJSON *old = json_copy(scene->set);
+    begin_desired(scene);
+    reach_gap(scene);
+    tell(scene, JOURNAL_OVERTAKEN);
+    set_comes(scene, old, "u2");
+    change(scene->set, "{'metadata':{'annotations':null}}");
+    look(scene);
+    expect(scene, CONVERGE_DELETE_BACKUP);
+    apply(scene);
+    look(scene);
+    expect_end(scene, ERROR_FAILED, "Prometheus main owns it: set the size there");
+    assert_string_equal(converge_operation_outcome(scene->converge, "data=2Gi"), "failed");
 }
 
 static void a_claim_that_was_made_meanwhile_is_grown_at_the_end(void **state)
@@ -940,6 +958,7 @@ int main(void)
         RULE(a_set_that_a_person_made_again_is_not_taken_for_half_a_canary),
         RULE(without_its_revision_a_canary_is_made_again_whole),
         RULE(somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_times),
+        RULE(an_owner_that_restores_the_old_sizes_ends_the_resize_at_once),
         RULE(a_claim_that_was_made_meanwhile_is_grown_at_the_end),
         RULE(a_claim_that_may_not_grow_and_goes_is_in_nobodys_way),
         RULE(it_is_done_when_the_new_set_has_what_the_old_one_had),

@@ -310,7 +310,7 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
     }
     if (r == 0)
         r = write_rest(apply, item, err);
-    if (r == 0) {
+    if (r == 0 && item->result != APPLY_CREATED) {
         item->result = APPLY_GROWS;
         item->is_written = true;
     }
@@ -429,25 +429,14 @@ static int prepare(struct apply *apply, struct error **err)
     return r;
 }
 
-static bool note_open_step(void *context, const struct journal_step_record *step)
+/* An unreadable journal counts as in doubt, so that opening it reports the cause. */
+static bool something_is_in_doubt(struct ctl_server *server)
 {
-    bool *is_open = context;
-    (void)step;
-    *is_open = true;
-    return false;
-}
-
-/* Opens the journal read-only. An unreadable journal counts as in doubt, so that opening it reports the
- * cause. */
-static bool something_is_in_doubt(void)
-{
-    CLEANUP_FREE char *path = ctl_session_find_journal();
-    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
-    bool is_open = false;
-    if (!path)
-        return false;
-    return journal_reader_open(path, &reader, NULL) < 0 ||
-           journal_read_open_steps(reader, note_open_step, &is_open, NULL) < 0 || is_open;
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    bool is_open = ctl_journals_read(server, &journals, NULL) < 0;
+    for (size_t i = 0; i < journals.count; i++)
+        is_open |= journals.items[i].is_here && journals.items[i].evidence.has_open_step;
+    return is_open;
 }
 
 /* An item whose kind is known. There always is one, because an unknown kind has its CRD among the items. */
@@ -463,7 +452,7 @@ static int write_everything(struct apply *apply, struct error **err)
 {
     int r = 0;
     /* Resolve what an earlier command left in doubt, even if there is nothing to write. */
-    if (something_is_in_doubt() || has_untried(apply))
+    if (something_is_in_doubt(apply->wanted->server) || has_untried(apply))
         r = open_session(apply, some_item(apply), err);
     if (r == 0)
         r = write_all(apply, true, err);

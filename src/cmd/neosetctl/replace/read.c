@@ -122,23 +122,6 @@ static bool take_operation(void *context, const struct journal_operation_record 
     return true;
 }
 
-static int read_journal(struct replace *replace, struct error **err)
-{
-    CLEANUP_FREE char *path = ctl_session_find_journal();
-    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
-    CLEANUP_ERROR struct error *own = NULL;
-    int r = path ? journal_reader_open(path, &reader, &own) : -ERROR_NOT_FOUND;
-    if (r == -ERROR_NOT_FOUND)
-        return 0;
-    struct journal_operation_filter filter = {.kind = "replace",
-                                              .object = kube_resource_info(KUBE_NEOSET)->kind,
-                                              .namespace = replace->server->namespace,
-                                              .outcome = "open"};
-    if (r == 0)
-        r = journal_read_operations(reader, &filter, take_operation, replace, &own);
-    return r < 0 ? ctl_session_journal_unusable(own, err) : 0;
-}
-
 /* Another run has deleted the new PVC, or it never got a volume and the template was corrected. */
 static bool needs_replacing_again(const cJSON *claim, const cJSON *template)
 {
@@ -148,7 +131,7 @@ static bool needs_replacing_again(const cJSON *claim, const cJSON *template)
 
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
 {
-    int r = may_resume ? read_journal(replace, err) : 0;
+    int r = may_resume ? ctl_journals_each(replace->server, "replace", take_operation, replace, err) : 0;
     struct buf uids = BUF_INIT(SIZE_MAX);
     buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
     bool is_stale = false;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/resize/continue.h"
 
+#include "cmd/neosetctl/journals.h"
 #include "cmd/neosetctl/resize/converge.h"
-#include "cmd/neosetctl/session.h"
-#include "journal/reader.h"
 #include "kube/object.h"
 #include "volume/backup.h"
 #include "volume/converge/converge.h"
@@ -63,30 +62,11 @@ static bool take_operation(void *context, const struct journal_operation_record 
     return true;
 }
 
-static int find_journaled(struct half_resizes *resizes, const struct ctl_server *server, struct error **err)
-{
-    CLEANUP_FREE char *path = ctl_session_find_journal();
-    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
-    CLEANUP_ERROR struct error *own = NULL;
-    if (!path)
-        return 0;
-    int r = journal_reader_open(path, &reader, &own);
-    if (r == -ERROR_NOT_FOUND)
-        return 0; /* the journal was never written to */
-    struct journal_operation_filter filter = {.kind = CONVERGE_OPERATION,
-                                              .object = kube_resource_info(KUBE_STATEFULSET)->kind,
-                                              .namespace = server->all_namespaces ? NULL : server->namespace,
-                                              .outcome = "open"};
-    if (r == 0)
-        r = journal_read_operations(reader, &filter, take_operation, resizes, &own);
-    return r < 0 ? ctl_session_journal_unusable(own, err) : 0;
-}
-
 int half_resizes_find(struct ctl_server *server, struct half_resizes *ret, struct error **err)
 {
     *ret = none;
     int r = find_kept(ret, server, err);
-    return r == 0 ? find_journaled(ret, server, err) : r;
+    return r == 0 ? ctl_journals_each(server, CONVERGE_OPERATION, take_operation, ret, err) : r;
 }
 
 /* --- finishing ------------------------------------------------------------------------------------------ */

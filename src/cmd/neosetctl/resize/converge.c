@@ -150,11 +150,12 @@ static void has_ended(void *context, enum error_code code, const char *sentence)
  * -A` lists those in other namespaces. */
 static void note_other(void *context, const struct journal_open_operation *operation)
 {
-    const struct run *run = context;
+    struct run *run = context;
     const struct ctl_converge *wanted = run->wanted;
     bool is_beside =
         str_equal(operation->namespace, wanted->namespace) && !str_equal(operation->name, wanted->name);
-    if (str_equal(operation->action, CONVERGE_OPERATION) && is_beside)
+    if (str_equal(operation->action, CONVERGE_OPERATION) && is_beside &&
+        !ctl_session_is_elsewhere(&run->session, operation))
         say(run,
             "note: StatefulSet %s in namespace %s has an unfinished resize: run `neosetctl continue -n %s` "
             "to resume",
@@ -259,8 +260,7 @@ static int run_drive(struct run *run, const struct ctl_converge *wanted, bool pl
         .wanted = wanted, .began_us = env_boot_us(wanted->server->env), .plans_only = plans_only};
     ctl_session_open_dry(&run->session, wanted->server, &object,
                          (struct ctl_limit){wanted->limit_us, "--timeout"});
-    CLEANUP_FREE char *journal = ctl_session_find_journal();
-    int r = !plans_only && journal ? open_session(run, err) : 0;
+    int r = !plans_only && ctl_journals_exist() ? open_session(run, err) : 0;
     if (r < 0)
         return r;
     run->drive = start_drive(run);

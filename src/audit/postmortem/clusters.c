@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Limits a report to one cluster, because a user's journal has the operations of all. Only neosetctl records
+ * its cluster. A controller's is known by the UIDs of its objects. */
+#include "audit/postmortem/incident.h"
+#include "audit/report/rows.h"
+#include "journal/history.h"
+
+/* How well an operation shows that its cluster is the one to report on. */
+enum relevance { CONTRADICTED, UNKNOWN, SHARED, ASKED };
+
+static const cJSON *cluster_of(const struct model_operation *operation)
+{
+    return json_get(operation->detail, HISTORY_CLUSTER);
+}
+
+static bool is_same_cluster(const cJSON *a, const cJSON *b)
+{
+    bool has_uids = json_str(a, "uid") && str_equal(json_str(a, "namespace"), json_str(b, "namespace"));
+    const char *key = has_uids ? "uid" : "server";
+    return str_equal(json_str(a, key), json_str(b, key));
+}
+
+struct comparison {
+    const struct incident *incident;
+    enum relevance relevance;
+};
+
+static bool compare_step(void *context, const struct journal_step_record *step)
+{
+    struct comparison *comparison = context;
+    const struct journal_entry *intent = &step->intent;
+    for (size_t i = 0; intent->uid && i < comparison->incident->operation_count; i++) {
+        const struct model_operation *other = &comparison->incident->operations[i];
+        const char *identity = json_str(other->detail, HISTORY_IDENTITY);
+        if (!identity || cluster_of(other) || !str_equal(other->record.object, intent->object) ||
+            !str_equal(other->record.name, intent->name) ||
+            !str_equal(other->record.namespace, intent->namespace))
+            continue;
+        if (str_starts_with(identity, intent->uid)) {
+            comparison->relevance = SHARED;
+            return false;
+        }
+        /* A StatefulSet gets a new UID with each resize. */
+        if (!str_equal(intent->object, "StatefulSet"))
+            comparison->relevance = CONTRADICTED;
+    }
+    return true;
+}
+
+/* The most relevant cluster, and among equals that of the newest operation. NULL: none is the controller's.
+ */
+static int choose_cluster(const struct incident *incident, struct model_part asked, const cJSON **ret,
+                          struct error **err)
+{
+    enum relevance best = UNKNOWN;
+    const struct model_operation *subject = incident_find_operation(incident, asked);
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        const struct model_operation *operation = &incident->operations[i];
+        struct comparison comparison = {incident, UNKNOWN};
+        if (!cluster_of(operation))
+            continue;
+        int r = journal_read_steps(operation->journal->reader,
+                                   &(struct journal_step_filter){.operation = operation->record.id},
+                                   compare_step, &comparison, err);
+        if (r < 0)
+            return r;
+        bool is_joined = operation->parts[operation->part_count - 1].journal != operation->journal;
+        enum relevance relevance = operation == subject ? ASKED : is_joined ? SHARED : comparison.relevance;
+        if (relevance >= best) {
+            best = relevance;
+            *ret = cluster_of(operation);
+        }
+    }
+    return 0;
+}
+
+int incident_keep_one_cluster(struct incident *incident, struct model_part asked, struct error **err)
+{
+    const cJSON *chosen = NULL;
+    int r = choose_cluster(incident, asked, &chosen, err);
+    if (r < 0)
+        return r;
+    CLEANUP_FREE char *caveat = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < incident->operation_count; i++) {
+        struct model_operation *operation = &incident->operations[i];
+        const char *address = json_str(cluster_of(operation), "server");
+        if (!address || is_same_cluster(cluster_of(operation), chosen)) {
+            incident->operations[kept++] = *operation;
+            continue;
+        }
+        struct id_text id;
+        audit_id_text(incident->audit, operation->journal, operation->record.id, &id);
+        free(caveat);
+        caveat = xasprintf("Operations of neosetctl in another cluster are left out (%zu). For a report on "
+                           "the newest, at %s, ask for operation %s",
+                           i + 1 - kept, address, id.text);
+        model_operation_done(operation);
+    }
+    incident->operation_count = kept;
+    if (caveat)
+        APPEND(incident->caveats, incident->caveat_count, arena_copy_text(&incident->arena, caveat));
+    return 0;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cmd/neosetctl/journals.h"
+
+#include "audit/query/records.h"
+#include "cmd/state_path.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+enum { JOURNALS_MAX = 100 };
+
+char *ctl_journal_path(int number)
+{
+    CLEANUP_FREE char *file = number == 1 ? xstrdup("neosetctl.db") : xasprintf("neosetctl-%d.db", number);
+    return state_path_user(NULL, file);
+}
+
+/* An inaccessible journal counts as existing, so that opening it reports why it cannot be used. */
+static bool exists(int number)
+{
+    CLEANUP_FREE char *path = ctl_journal_path(number);
+    return path && (access(path, F_OK) == 0 || errno != ENOENT);
+}
+
+bool ctl_journals_exist(void)
+{
+    for (int number = 1; number <= JOURNALS_MAX; number++)
+        if (exists(number))
+            return true;
+    return false;
+}
+
+/* Reports a failure, not a refusal, because the user's input is not at fault. The journal's error gives the
+ * cause. This adds what the journal cannot know: that it can be moved or replaced, and what that loses. */
+int ctl_journal_unusable(const struct error *why, struct error **err)
+{
+    bool is_refusal =
+        why->code == ERROR_FORBIDDEN || why->code == ERROR_INVALID || why->code == ERROR_REFUSED;
+    const char *rest =
+        why->code == ERROR_LOCKED
+            ? ""
+            : ". To start a new journal, move this one away with its -wal and -shm files, or set "
+              "XDG_STATE_HOME to another directory. Then rerun any interrupted command: it resumes from the "
+              "cluster state. Without this journal, `neosetctl continue` finds a resize only if the "
+              "StatefulSet's manifest is already backed up in the cluster";
+    return error_set(err, is_refusal ? ERROR_FAILED : why->code,
+                     "your journal cannot be used, so nothing is written: %s%s", error_text(why), rest);
+}
+
+static bool take_operation(void *context, const struct journal_operation_record *record)
+{
+    struct ctl_journals *journals = context;
+    APPEND(journals->items, journals->count,
+           (struct ctl_unfinished){.record = record_copy_operation(record)});
+    return true;
+}
+
+static int read_journal(struct ctl_journals *journals, int number, struct error **err)
+{
+    CLEANUP_FREE char *path = ctl_journal_path(number);
+    CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+    CLEANUP_ERROR struct error *own = NULL;
+    size_t first = journals->count;
+    int r = journal_reader_open(path, &reader, &own);
+    if (r == -ERROR_NOT_FOUND)
+        return 0; /* it was never written to */
+    if (r == 0)
+        r = journal_read_operations(reader, &(struct journal_operation_filter){.outcome = "open"},
+                                    take_operation, journals, &own);
+    for (size_t i = first; r == 0 && i < journals->count; i++) {
+        journals->items[i].journal = number;
+        r = ctl_evidence_read(reader, journals->items[i].record, &journals->items[i].evidence, &own);
+    }
+    if (r == 0)
+        return 0;
+    journals->unreadable = number;
+    return ctl_journal_unusable(own, err);
+}
+
+int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struct error **err)
+{
+    *ret = (struct ctl_journals){0};
+    int r = 0;
+    for (int number = 1; r == 0 && number <= JOURNALS_MAX; number++)
+        r = exists(number) ? read_journal(ret, number, err) : 0;
+    for (size_t i = 0; r >= 0 && i < ret->count; i++) {
+        r = ctl_cluster_matches(server, &ret->items[i].evidence, err);
+        ret->items[i].is_here = r > 0;
+    }
+    return MIN(r, 0);
+}
+
+void ctl_journals_done(struct ctl_journals *journals)
+{
+    for (size_t i = 0; i < journals->count; i++) {
+        free(journals->items[i].record);
+        ctl_evidence_done(&journals->items[i].evidence);
+    }
+    free(journals->items);
+    *journals = (struct ctl_journals){0};
+}
+
+int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
+                      void *context, struct error **err)
+{
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    int r = ctl_journals_read(server, &journals, err);
+    for (size_t i = 0; r == 0 && i < journals.count; i++) {
+        const struct journal_operation_record *record = journals.items[i].record;
+        if (journals.items[i].is_here && str_equal(record->kind, kind) &&
+            (server->all_namespaces || str_equal(record->namespace, server->namespace)) &&
+            !each(context, record))
+            break;
+    }
+    return r;
+}
+
+enum fitness { OBSTRUCTED, FREE, HAS_OWN_WORK, RESUMES };
+
+/* A command can write objects of other names too, so any open step or apply may be in its way. */
+static enum fitness fitness_of(const struct ctl_journals *journals, int number, const struct kube_ref *object)
+{
+    enum fitness fitness = FREE;
+    for (size_t i = 0; i < journals->count; i++) {
+        const struct ctl_unfinished *one = &journals->items[i];
+        bool is_same = str_equal(one->record->name, object->name) &&
+                       str_equal(one->record->namespace, object->namespace ? object->namespace : "");
+        if (one->journal != number ||
+            !(is_same || one->evidence.has_open_step || str_equal(one->record->kind, "apply")))
+            continue;
+        if (one->is_here && is_same)
+            return RESUMES;
+        if (fitness != OBSTRUCTED)
+            fitness = one->is_here ? HAS_OWN_WORK : OBSTRUCTED;
+    }
+    return fitness;
+}
+
+int ctl_journals_choose(const struct ctl_journals *journals, const struct kube_ref *object)
+{
+    int best = 1;
+    for (int number = 2; number <= JOURNALS_MAX; number++)
+        if (fitness_of(journals, number, object) > fitness_of(journals, best, object))
+            best = number;
+    return best;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The unfinished operations in the user's own journals, each with whether it is this cluster's. All clusters
+ * share neosetctl.db. But a journal holds only one open operation and step for each name, so a command uses
+ * neosetctl-2.db, and so on, while another cluster's are in its way. Only reads. */
+#pragma once
+
+#include "cmd/neosetctl/cluster.h"
+
+struct ctl_unfinished {
+    int journal; /* for ctl_journal_path() */
+    struct journal_operation_record *record;
+    struct ctl_evidence evidence;
+    bool is_here; /* proven to be this cluster's */
+};
+
+struct ctl_journals {
+    struct ctl_unfinished *items;
+    size_t count;
+    int unreadable; /* the journal that ctl_journals_read() failed on, or 0 */
+};
+
+/* Numbers start at 1. NULL if the user has no home directory. The caller frees the path. */
+char *ctl_journal_path(int number);
+/* Whether the user has any journal. If so, an earlier write may be in doubt. */
+bool ctl_journals_exist(void);
+/* Builds the error for a user's journal that cannot be opened or read because of `why`. No command can write
+ * without the journal. */
+int ctl_journal_unusable(const struct error *why, struct error **err);
+
+/* Call ctl_journals_done() even if this fails. */
+int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struct error **err);
+void ctl_journals_done(struct ctl_journals *journals);
+#define CLEANUP_CTL_JOURNALS __attribute__((cleanup(ctl_journals_done)))
+
+/* Passes this cluster's unfinished operations of one kind to `each`, those of server->namespace unless -A. */
+int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
+                      void *context, struct error **err);
+/* The number of the journal for a command on this object. */
+int ctl_journals_choose(const struct ctl_journals *journals, const struct kube_ref *object);
