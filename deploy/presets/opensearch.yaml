@@ -11,7 +11,7 @@ spec:
       command: &script
         - bash
         - -c
-        - |
+        - | # generated from scripts/opensearch.sh
           # The hooks only read, so an update that fails or is called off leaves nothing switched off.
           set -eu
           read -ra peers <<<"$NEOSET_PEERS"

@@ -8,7 +8,7 @@ spec:
       command: &command
         - sh
         - -ec
-        - |
+        - | # generated from scripts/redis-cluster.sh
           pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod}
 
           fail() { echo "$*" >&2; exit 1; }

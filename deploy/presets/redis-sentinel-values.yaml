@@ -10,7 +10,7 @@ redis:
           - "35"
           - sh
           - -c
-          - |
+          - | # generated from scripts/redis-sentinel-wait.sh
             [ -z "$AUTH" ] || export REDISCLI_AUTH="$AUTH"
             sleep 3
             while [ "$(timeout 5 redis-cli pubsub numsub neoset-stopping | sed -n 2p)" = 1 ]; do sleep 0.5; done
@@ -23,7 +23,7 @@ sentinel:
           - "30"
           - sh
           - -ec
-          - |
+          - | # generated from scripts/redis-sentinel.sh
             [ "$NEOSET_REPLICAS" != 1 ] || exit 0
             pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
 

@@ -9,7 +9,7 @@ spec:
       command:
         - sh
         - -ec
-        - |
+        - | # generated from scripts/redis-sentinel.sh
           [ "$NEOSET_REPLICAS" != 1 ] || exit 0
           pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
 

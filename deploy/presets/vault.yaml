@@ -15,7 +15,7 @@ spec:
       command:
         - sh
         - -ec
-        - |
+        - | # generated from scripts/vault.sh
           # Like the chart's probe, this sends no token and does not verify the certificate.
           unset VAULT_TOKEN
           ask() { VAULT_CLIENT_TIMEOUT=5 VAULT_MAX_RETRIES=0 vault status -format=table -tls-skip-verify -address="$1"; }

@@ -10,7 +10,7 @@ spec:
       command: &script
         - bash
         - -c
-        - |
+        - | # generated from scripts/zookeeper.sh
           set -eu
           read -ra peers <<<"$NEOSET_PEERS"
           port=$(sed -n 's/^clientPort=//p' /conf/zoo.cfg | tail -n 1)

@@ -1,0 +1,116 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The hooks only read, so an update that fails or is called off leaves nothing switched off.
+set -eu
+read -ra peers <<<"$NEOSET_PEERS"
+user=${OPENSEARCH_USERNAME:-admin}
+password=${OPENSEARCH_PASSWORD:-${OPENSEARCH_INITIAL_ADMIN_PASSWORD:-}}
+trust=(--insecure) # The image's demo certificate does not name the pods.
+[ -z "${OPENSEARCH_CA_FILE:-}" ] || trust=(--cacert "$OPENSEARCH_CA_FILE")
+
+fail() { echo "$*"; exit 1; }
+waiting() { echo "Waiting for $*"; return 1; }
+# Passed through a pipe, because the node's process list shows arguments.
+login() { [ -z "$password" ] || echo "header = \"Authorization: Basic $(printf %s "$user:$password" | base64 -w 0)\""; }
+
+request() { # SCHEME HOST PATH
+  error=0
+  body=$(login | curl -sS --config - --noproxy '*' --connect-timeout 10 --max-time 40 -w '%{http_code}' "${trust[@]}" \
+    --connect-to "::$2:" "$1://${OPENSEARCH_TLS_NAME:-$2}:${OPENSEARCH_HTTP_PORT:-9200}/$3" 2>&1) || error=$?
+  status=${body: -3} body=${body%???} body=${body%$'\n'}
+}
+
+get() { # HOST PATH; sets $body
+  request https "$@"
+  # curl's error 35 is a failed handshake, as with a port that has no TLS. HTTP gets the password only if it asks.
+  if [ "$error" = 35 ] && [ -z "${OPENSEARCH_CA_FILE:-}" ]; then
+    password='' request http "$@"
+    [ "$status" != 401 ] || request http "$@"
+  fi
+  case $error/$status in
+    0/200) ;;
+    0/40[13]) fail "${1%%.*} refuses the user $user (HTTP $status). Set OPENSEARCH_USERNAME and OPENSEARCH_PASSWORD in the hooks' env." ;;
+    60/* | 77/*) fail "Cannot verify ${1%%.*}. Check OPENSEARCH_CA_FILE and OPENSEARCH_TLS_NAME. ${body%%$'\n'*}" ;;
+    *) waiting "${1%%.*} to respond to ${2%%\?*}: ${body:0:300}" ;;
+  esac
+}
+
+# Never asks NEOSET_POD, which may be running the release that is being rolled back.
+ask_others() {
+  for peer in "${peers[@]}"; do get "$peer" "$1" && return; done
+  return 1
+}
+
+have_joined() { # HOST...; sets $manager
+  local -A joined
+  ask_others '_cat/nodes?h=cluster_manager,name' || return 1
+  manager=
+  while read -r mark name; do
+    joined[$name]=1
+    [ "$mark" != '*' ] || manager=$name
+  done <<<"$body"
+  # Two broken members must not hold back each other's repair. The peer's entry shows that nodes are named like pods.
+  if [[ $NEOSET_HOOK = beforeUpdate && -z ${joined[$NEOSET_POD]:-} && -n ${joined[${peer%%.*}]:-} ]]; then
+    echo "$NEOSET_POD is not in the cluster, so it can restart."
+    exit 0
+  fi
+  for name in "${@%%.*}"; do
+    [ -n "${joined[$name]:-}" ] || waiting "a node with the node.name $name to join" || return 1
+  done
+}
+
+allocates_replicas() {
+  ask_others '_cluster/settings?include_defaults&filter_path=*.cluster.routing.allocation.enable' || return 1
+  # A transient value comes last in the response, and overrides a persistent one.
+  value=${body##*\"enable\":\"} value=${value%%\"*}
+  [ "${value,,}" = all ] ||
+    fail "cluster.routing.allocation.enable is $value, so a restarted pod does not get its replicas back. Set it to all."
+}
+
+# Green may never come: a primary shard on an upgraded node gets no new replica on an older one.
+shards_have_copies() {
+  local -A here elsewhere replicated
+  ask_others '_cat/shards?h=index,shard,prirep,state,node' || return 1
+  while read -r index number role state node _; do
+    shard=$index/$number
+    [ "$role" != r ] || replicated[$shard]=1
+    if [ "$node" = "$NEOSET_POD" ]; then
+      here[$shard]=1
+    elif [[ $role = [pr] && ($state = STARTED || $state = RELOCATING) ]]; then
+      elsewhere[$shard]=1
+    fi
+  done <<<"$body"
+  unreplicated=
+  for shard in "${!here[@]}"; do
+    [ -z "${elsewhere[$shard]:-}" ] || continue
+    [ -z "${replicated[$shard]:-}" ] || waiting "another copy of the shard $shard. See _cluster/allocation/explain." || return 1
+    unreplicated+=" $shard"
+  done
+}
+
+has_recovered() {
+  # The cluster manager first works off its queue, so a pause between two recoveries does not look like their end.
+  get "$NEOSET_POD_HOST" '_cluster/health?wait_for_events=languid' || return 1
+  [[ $body != *'"status":"green"'* ]] || return 0
+  [[ $body = *'"status":"yellow"'* ]] || waiting "the primary shards: the cluster is red." || return 1
+  for count in initializing_shards number_of_in_flight_fetch delayed_unassigned_shards; do
+    [[ $body = *"\"$count\":0"* ]] || waiting "$count to reach 0" || return 1
+  done
+  allocates_replicas
+}
+
+if ((${#peers[@]} == 0)); then
+  echo "$NEOSET_POD has no other member to ask."
+elif [ "$NEOSET_HOOK" = afterUpdate ]; then
+  until have_joined "$NEOSET_POD" && has_recovered; do sleep 2; done
+  echo "$NEOSET_POD has joined, and no shard is recovering."
+else
+  until have_joined "${peers[@]}" && allocates_replicas && shards_have_copies; do
+    # A running hook holds back drains and an undo.
+    ((SECONDS < 120)) || fail "Giving up until the next attempt."
+    sleep 2
+  done
+  echo "The other members have joined, and $manager is the cluster manager."
+  if [ "$manager" = "$NEOSET_POD" ] && [ "$NEOSET_MAY_POSTPONE" = true ]; then exit 75; fi
+  [ -z "$unreplicated" ] || echo "These shards have number_of_replicas 0, and are unavailable during the restart:$unreplicated"
+fi

@@ -1,0 +1,170 @@
+#!/bin/sh -e
+# SPDX-License-Identifier: Apache-2.0
+[ "$NEOSET_REPLICAS" != 1 ] || exit 0
+pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
+
+fail() { echo "$*" >&2; exit 1; }
+within() { now=$(date +%s); [ "$now" -lt "${deadline:=$((now + $1))}" ]; } # SECONDS since the first call without $deadline
+# A rollback waits for a running beforeUpdate, so that hook gives up early and is retried.
+await() {
+  deadline=''
+  until "$@"; do
+    within 120 || fail "Gave up waiting for $why."
+    echo "Waiting for $why"
+    sleep 1
+  done
+}
+cli() ( # PASSWORD PORT HOST COMMAND...
+  [ -z "$1" ] || export REDISCLI_AUTH="$1"
+  port=$2 host=$3
+  shift 3
+  exec timeout "${seconds:-5}" redis-cli -e -h "$host" -p "$port" "$@"
+)
+redis() { cli "$AUTH" 6379 "$@"; }
+sentinel() { cli "$SENTINELAUTH" 26379 "$@"; }
+# ROLE gives "master OFFSET ..." or "slave PRIMARY PORT STATE OFFSET", one word a line.
+role() { redis "$1" role | sed -n "${2:-1}p"; } # HOST [LINE]
+info() { redis "$1" info | sed -n "s/^$2:\([0-9a-z]*\).*/\1/p"; } # HOST KEY
+field() { while read -r key && read -r value; do [ "$key" != "$1" ] || echo "$value"; done; }
+view() { sentinel "$1" sentinel master "$group" | field "$2"; } # HOST KEY: of the primary, as that Sentinel sees it
+# Other flags do not matter. After a failover, Valkey leaves master_down on healthy Sentinels.
+healthy() { # HOST replicas|sentinels: their addresses
+  sentinel "$1" sentinel "$2" "$group" | while read -r key && read -r value; do
+    case $key/$value in ip/*) ip=$value ;; flags/*s_down* | flags/*disconnected*) ;; flags/*) echo "$ip" ;; esac
+  done
+}
+reported_roles() { # HOST: what the replicas that are up last told that Sentinel
+  sentinel "$1" sentinel replicas "$group" | while read -r key && read -r value; do
+    case $key/$flags in flags/*) flags=$value ;; */*s_down*) ;; role-reported/*) echo "$value" ;; esac
+  done
+}
+
+# Sets $group from the first member that answers. This pod comes last, because it may be the one to repair.
+find_group() {
+  answers=''
+  for host in $peers "$pod"; do
+    answer=$(sentinel "$host" ping 2>&1 && redis "$host" ping 2>&1) || true
+    answers="$answers $answer"
+    case $answer in PONG?PONG) group=$(sentinel "$host" sentinel masters | field name); return ;; esac
+  done
+  case $answers in
+  *'without any password'*) fail "A rollout cannot turn a password on. Roll back, or set it on the running members first." ;;
+  *NOAUTH* | *WRONGPASS*) fail "Every member refuses the password. Roll back, or set it on the running members first." ;;
+  *) fail "No member answers on ports 6379 and 26379 without TLS. Check the ports and your NetworkPolicies.$answers" ;;
+  esac
+}
+# Sets $id to the primary that most Sentinels name, and $guide to one of those. A member has several addresses, but one ID.
+find_majority() {
+  votes=$(for host in $peers "$pod"; do view "$host" runid; done)
+  for guide in $peers; do
+    id=$(view "$guide" runid)
+    [ $((2 * $(echo "$votes" | sed -n "/^$id\$/p" | wc -w))) -le "$(echo "$votes" | wc -l)" ] || return 0
+  done
+  return 1
+}
+find_primary() {
+  why="most Sentinels to name a primary that answers"
+  find_majority || return 1
+  for primary in $peers "$pod"; do
+    [ "$(info "$primary" run_id)" != "$id" ] || [ "$(role "$primary")" != master ] || return 0
+  done
+  return 1
+}
+follows() { [ "$(role "$1" 4)" = connected ] && [ "$(info "$1" master_replid)" = "$(info "$primary" master_replid)" ]; }
+others_are_settled() {
+  find_primary || return 1
+  for host in $peers; do
+    why="the Sentinel at $host to agree on $primary"
+    [ "$(view "$host" runid) $(view "$host" flags)" = "$id master" ] || return 1
+    why="$host to follow $primary"
+    [ "$host" = "$primary" ] || follows "$host" || return 1
+  done
+  [ "$primary" = "$pod" ] || return 0
+  # A Sentinel asks for roles every 10 s. If a replica was a primary last time, that Sentinel would undo its promotion.
+  for host in $peers "$pod"; do
+    why="the Sentinel at $host to see that the former primary is a replica"
+    case $(reported_roles "$host") in *master*) return 1 ;; esac
+  done
+  why="the Sentinel at $guide to see every replica" replicas=$(healthy "$guide" replicas)
+  [ "$(echo "$replicas" | wc -w)" -ge "$(echo "$peers" | wc -w)" ]
+}
+
+# A pause ends by itself if this script is killed. Clients wait for these commands, so they are few.
+give_up() { redis "$pod" client unpause; fail "$* $name is still the primary, and writes have resumed."; }
+# shellcheck disable=SC2046 # the words of ROLE
+pause_and_compare() {
+  set -- $(printf '%s\n' 'client pause 30000 write' role | redis "$pod")
+  [ "$1 $2" = 'OK master' ] || give_up "CLIENT PAUSE WRITE failed. It needs Redis 6.2 or later."
+  offset=$3
+  for host in $replicas; do
+    set -- $(redis "$host" role)
+    [ "$1" = slave ] && [ "$5" -ge "$offset" ] || return 1
+  done
+}
+find_promoted() {
+  for promoted in $replicas; do [ "$(role "$promoted" 2>/dev/null)" != master ] || return 0; done
+  return 1
+}
+# A plain failover loses writes, because the old primary accepts them after a replica is promoted.
+# Only the primary is paused: a paused replica that gets a new primary can stop applying writes.
+pause_and_fail_over() {
+  deadline=''
+  until pause_and_compare; do within 3 || give_up "The replica $host has not reached offset $offset."; done
+  # Writes resume only if no failover can follow. A Sentinel that did not answer may still run it.
+  answer=$(sentinel "$guide" sentinel failover "$group" 2>&1) || true
+  case $answer in NOGOODSLAVE* | ERR*) give_up "Sentinel refused the failover: $answer. Check replica-priority." ;; esac
+  deadline=''
+  until find_promoted; do
+    case $(view "$guide" flags) in
+    *failover_in_progress*) deadline=''; redis "$pod" client pause 30000 write >/dev/null ;;
+    master) find_promoted || give_up "Sentinel promoted no replica." ;;
+    *) within 15 || fail "The Sentinel at $guide reports no failover. The pause of writes ends by itself." ;;
+    esac
+    sleep 0.05
+  done
+  # Sentinel would demote the old primary only seconds later. Closed connections make clients ask Sentinel again.
+  redis "$pod" replicaof "$promoted" 6379
+  printf '%s\n' 'client kill type normal' 'client unpause' | redis "$pod"
+  # Otherwise the container would restart as a second primary.
+  redis "$pod" config rewrite
+}
+
+# When all pods stop, the chart restarts with pod 0 as the primary, so that pod must miss no write.
+end_if_others_stop() {
+  for host in $peers; do
+    [ "$(redis "$host" pubsub numsub neoset-stopping | sed -n 2p)" = 0 ] || { redis "$pod" client pause 30000 write; exit; }
+  done
+}
+
+caller=${NEOSET_HOOK:-preStop}
+if [ "$caller" = preStop ]; then
+  # A subscription shows that this pod is stopping. The kubelet would wait for it if it kept the output open.
+  (exec >/dev/null 2>&1; seconds=30 redis "$pod" subscribe neoset-stopping) &
+  # Pods that are deleted together get time to see each other, and a replica may just be taking over.
+  sleep 2
+  [ "$(role "$pod")" = master ] || sleep 3
+  [ "$(role "$pod")" = master ] || exit 0
+  peers=$(redis "$pod" info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\).*/\1/p')
+  [ -n "$peers" ] || exit 0
+  end_if_others_stop
+fi
+
+find_group
+[ -n "$peers" ] || peers=$(healthy "$pod" sentinels) # without a serviceName
+await find_primary
+[ "$primary/$NEOSET_MAY_POSTPONE" != "$pod/true" ] || exit 75
+[ "$primary" = "$pod" ] || follows "$pod" || { echo "$name is no working replica: nothing depends on it"; exit 0; }
+await others_are_settled
+[ "$primary" = "$pod" ] || exit 0
+[ "$caller" != preStop ] || end_if_others_stop
+
+echo "$name is the primary: switching over"
+# Valkey 9 holds the writes by itself.
+answer=$(sentinel "$guide" sentinel failover "$group" coordinated 2>&1) || true
+case $answer in
+OK) ;;
+*[Ww]'rong number of arguments'*) pause_and_fail_over ;;
+*) fail "Sentinel refused the failover: $answer" ;;
+esac
+await others_are_settled
+[ "$primary" != "$pod" ] || fail "Sentinel promoted no replica. $name is still the primary."

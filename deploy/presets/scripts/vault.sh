@@ -1,0 +1,20 @@
+#!/bin/sh -e
+# SPDX-License-Identifier: Apache-2.0
+# Like the chart's probe, this sends no token and does not verify the certificate.
+unset VAULT_TOKEN
+ask() { VAULT_CLIENT_TIMEOUT=5 VAULT_MAX_RETRIES=0 vault status -format=table -tls-skip-verify -address="$1"; }
+status() { ask "${VAULT_ADDR%%:*}://$1:8200"; }
+wait_until() { echo "Waiting until $*"; sleep 2; }
+applied() { status "$1" | awk '/^Raft Applied Index/ { last = $NF } END { print last ? last : 0 }'; }
+
+if status "$NEOSET_POD_IP" | grep '^Storage Type' | grep -v raft; then
+  echo "This hook needs server.ha.raft.enabled. Remove it from the preset."
+  exit 1
+fi
+# In an idle Vault, even a member that is cut off has the latest index. An open cluster port refuses our handshake.
+until ask "https://$NEOSET_POD_HOST:8201" 2>&1 | grep -q 'remote error: tls'; do
+  wait_until "$NEOSET_POD_HOST listens on port 8201"
+done
+highest() { for peer in ${NEOSET_PEERS:-$NEOSET_POD_IP}; do applied "$peer"; done | sort -n | tail -n 1; }
+until goal=$(highest) && [ "$goal" -gt 0 ]; do wait_until "another member is unsealed and answers"; done
+until [ "$(applied "$NEOSET_POD_IP")" -ge "$goal" ]; do wait_until "$NEOSET_POD has applied Raft index $goal"; done
