@@ -76,7 +76,8 @@ data:
     # A switchover refuses new writes until the running statements have ended, so it must not begin behind a long one.
     long_statements() { sql "$1" "SELECT id FROM processlist WHERE command IN ('Query', 'Execute') AND time > 1 AND user != 'system user'"; }
     await_statements() { # HOST SECONDS
-      while long_statements "$1" | sed 's/^/Waiting for the statement of connection /' | grep .; do
+      until ids=$(long_statements "$1") && [ -z "$ids" ]; do
+        for id in $ids; do echo "Waiting for the statement of connection $id"; done
         ((SECONDS < $2)) || return 1
         sleep 1
       done
@@ -98,7 +99,11 @@ data:
     [ -n "$NEOSET_PEERS" ] || exit 0
     # Ask the other members, because this update may be the repair of a pod that does not answer.
     for peer in $NEOSET_PEERS; do
-      state=$(own "$peer" member_state)
+      # A NetworkPolicy or a mesh can admit a new pod late.
+      until state=$(own "$peer" member_state); do
+        ((SECONDS < 30)) || exit 1
+        sleep 1
+      done
       [ "$state" = ONLINE ] || { echo "$peer is not ONLINE, so the group cannot spare $NEOSET_POD."; exit 1; }
     done
     primary=$(sql "$peer" "SELECT member_host FROM replication_group_members WHERE member_role = 'PRIMARY'")

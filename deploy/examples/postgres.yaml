@@ -84,7 +84,7 @@ data:
     # A pod on a dead node looks Ready for a while, so ask the primary whether a standby would remain.
     standbys() {
       for i in $(seq "$NEOSET_REPLICAS"); do
-        curl -fs -m 2 "$NEOSET_NAME-$((i - 1)).postgres:8008/primary" || true
+        curl -fsS -m 2 "$NEOSET_NAME-$((i - 1)).postgres:8008/primary" || true
       done | tr , '\n' | sed -n '/"state": "streaming"/p' | wc -l
     }
     while [ "$NEOSET_HOOK" = beforeUpdate ] && [ "$(standbys)" -lt $((NEOSET_REPLICAS > 2 ? 2 : 1)) ]; do

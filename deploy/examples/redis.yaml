@@ -133,13 +133,16 @@ data:
   step-down: |
     [ "$NEOSET_ROLE" = primary ] || exit 0
     [ "$NEOSET_HOOK/$NEOSET_REPLICAS" != beforeUpdate/1 ] || exit 0
+    . /scripts/functions
+    until ask "$NEOSET_POD_IP" ping; do sleep 1; done # a NetworkPolicy or a mesh can admit a new pod late
     exec sh -e /scripts/switchover "$NEOSET_POD_IP"
 
   # Waits until the pod has every write that the primary has now.
   caught-up: |
     . /scripts/functions
     until offset=$(field redis-primary master_repl_offset) && [ -n "$offset" ]; do sleep 1; done
-    until [ "$(field "$NEOSET_POD_IP" master_link_status)" != down ] && [ "$(field "$NEOSET_POD_IP" master_repl_offset)" -ge "$offset" ]; do
+    is_linked() { [ "$(field "$1" master_link_status)" = up ] || [ "$(field "$1" role)" = master ]; }
+    until is_linked "$NEOSET_POD_IP" && [ "$(field "$NEOSET_POD_IP" master_repl_offset)" -ge "$offset" ]; do
       sleep 0.2
     done
 ---

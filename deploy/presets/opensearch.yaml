@@ -1,8 +1,8 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: OpenSearch, from the OpenSearch project's chart "opensearch".
-# Check the line marked EDIT. docs/preset-opensearch.md lists the variables for another user, port or CA.
+# docs/preset-opensearch.md lists the variables for another user, port or CA.
 spec:
   updateStrategy:
-    podDisruptionBudget: opensearch-cluster-master-pdb # EDIT: the StatefulSet's name, followed by -pdb
+    podDisruptionBudget: opensearch-cluster-master-pdb # The StatefulSet's name, followed by -pdb. A second --patch can change it.
   hooks:
     beforeUpdate:
       fromContainer: opensearch
@@ -14,7 +14,9 @@ spec:
         - | # generated from scripts/opensearch.sh
           # The hooks only read, so an update that fails or is called off leaves nothing switched off.
           set -eu
-          read -ra peers <<<"$NEOSET_PEERS"
+          # Pipes feed the loops. A here-string can need a writable /tmp, and Bash would skip the loop without one.
+          shopt -s lastpipe
+          echo "$NEOSET_PEERS" | read -ra peers
           user=${OPENSEARCH_USERNAME:-admin}
           password=${OPENSEARCH_PASSWORD:-${OPENSEARCH_INITIAL_ADMIN_PASSWORD:-}}
           trust=(--insecure) # The image's demo certificate does not name the pods.
@@ -57,10 +59,10 @@ spec:
             local -A joined
             ask_others '_cat/nodes?h=cluster_manager,name' || return 1
             manager=
-            while read -r mark name; do
+            echo "$body" | while read -r mark name; do
               joined[$name]=1
               [ "$mark" != '*' ] || manager=$name
-            done <<<"$body"
+            done
             # Two broken members must not hold back each other's repair. The peer's entry shows that nodes are named like pods.
             if [[ $NEOSET_HOOK = beforeUpdate && -z ${joined[$NEOSET_POD]:-} && -n ${joined[${peer%%.*}]:-} ]]; then
               echo "$NEOSET_POD is not in the cluster, so it can restart."
@@ -83,7 +85,7 @@ spec:
           shards_have_copies() {
             local -A here elsewhere replicated
             ask_others '_cat/shards?h=index,shard,prirep,state,node' || return 1
-            while read -r index number role state node _; do
+            echo "$body" | while read -r index number role state node _; do
               shard=$index/$number
               [ "$role" != r ] || replicated[$shard]=1
               if [ "$node" = "$NEOSET_POD" ]; then
@@ -91,7 +93,7 @@ spec:
               elif [[ $role = [pr] && ($state = STARTED || $state = RELOCATING) ]]; then
                 elsewhere[$shard]=1
               fi
-            done <<<"$body"
+            done
             unreplicated=
             for shard in "${!here[@]}"; do
               [ -z "${elsewhere[$shard]:-}" ] || continue
@@ -112,6 +114,7 @@ spec:
           }
 
           if ((${#peers[@]} == 0)); then
+            ((NEOSET_REPLICAS < 2)) || fail "The hooks cannot find the other members. Set spec.serviceName."
             echo "$NEOSET_POD has no other member to ask."
           elif [ "$NEOSET_HOOK" = afterUpdate ]; then
             until have_joined "$NEOSET_POD" && has_recovered; do sleep 2; done

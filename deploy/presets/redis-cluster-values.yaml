@@ -9,7 +9,7 @@ customScripts:
       - sh
       - -ec
       - | # generated from scripts/redis-cluster.sh
-        pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod}
+        pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} port=${PRESET_REDIS_PORT:-6379}
 
         fail() { echo "$*" >&2; exit 1; }
         # A rollback waits for a running beforeUpdate, so that hook gives up early and is retried.
@@ -21,7 +21,8 @@ customScripts:
             sleep 1
           done
         }
-        redis() { timeout 5 redis-cli -e -h "$@"; } # HOST COMMAND...
+        # shellcheck disable=SC2086 # a list of flags
+        redis() { timeout 5 redis-cli -e $PRESET_REDIS_CLI_FLAGS -p "$port" -h "$@"; } # HOST COMMAND...
         # A line of CLUSTER NODES is "ID IP:PORT@BUS FLAGS PRIMARY PING PONG EPOCH LINK SLOTS...".
         addresses() { sed -n '/ connected/ { /fail[?, ]\|noaddr/! s/^[^ ]* \([^@]*\):[0-9]*@.*/\1/p; }'; }
         slots() { # HOST: whether this pod serves slots, as that member sees it
@@ -29,6 +30,19 @@ customScripts:
           if [ -n "$(echo "$nodes" | sed -n "/,fail[, ]/d; /^$id .*connected [0-9]/p")" ]; then echo has; else echo 'has no'; fi
         }
         is_in_sync() { [ "$(redis "$1" role | sed -n 4p)" = connected ]; }
+
+        # A NetworkPolicy or a mesh can admit a new pod late, and node by node. Until then, a healthy member would look broken.
+        await_network() {
+          end=$(($(date +%s) + 30))
+          for host in $NEOSET_PEERS "$pod"; do
+            while [ "$(date +%s)" -lt "$end" ]; do
+              answer=$(redis "$host" ping 2>&1) || true
+              case $answer in *PONG* | *AUTH* | *LOADING* | *MASTERDOWN*) break ;; esac
+              echo "Waiting for a connection to $host: $answer"
+              sleep 1
+            done
+          done
+        }
 
         # Sets $guide to the first of these hosts that is in a cluster, and $view to its CLUSTER NODES.
         find_member() {
@@ -42,7 +56,7 @@ customScripts:
           *'without any password'*) fail "A rollout cannot turn a password on. Roll back, or set it on the running members first." ;;
           *NOAUTH* | *WRONGPASS*) fail "Redis refuses the password in REDISCLI_AUTH. Roll back, or set it on the running members first." ;;
           *'support disabled'* | *myself*) fail "$name is in no Redis Cluster. This preset needs architecture=cluster." ;;
-          *) fail "Redis does not answer on port 6379 without TLS. Check the port and your NetworkPolicies.$answers" ;;
+          *) fail "Redis does not answer on port $port. Check your NetworkPolicies, and the variables for the port and TLS.$answers" ;;
           esac
         }
         # Every other member serves, and knows whether this pod has slots. It votes in the next switchover.
@@ -63,7 +77,7 @@ customScripts:
           why="a replica of $name that is in sync"
           replicas=$(redis "$guide" cluster replicas "$id") || fail "$name is no primary any more, or $guide does not answer."
           [ -n "$replicas" ] || fail "$name has no replica that could take over. Set clusterReplicaCount to 1 or more."
-          for replica in $(echo "$replicas" | sed "/myself/ s/ [^ ]*@/ $guide:6379@/" | addresses); do
+          for replica in $(echo "$replicas" | sed "/myself/ s/ [^ ]*@/ $guide:$port@/" | addresses); do
             ! is_in_sync "$replica" || return 0
           done
           return 1
@@ -81,6 +95,7 @@ customScripts:
 
         case ${NEOSET_HOOK:-preStop} in
         beforeUpdate)
+          await_network
           # This pod comes last, because it may be the one to repair.
           # shellcheck disable=SC2086 # a list of hosts
           find_member $NEOSET_PEERS "$pod"

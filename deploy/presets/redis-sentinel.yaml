@@ -12,6 +12,7 @@ spec:
         - | # generated from scripts/redis-sentinel.sh
           [ "$NEOSET_REPLICAS" != 1 ] || exit 0
           pod=${NEOSET_POD_IP:-localhost} name=${NEOSET_POD:-This pod} peers=$NEOSET_PEERS
+          redis_port=${PRESET_REDIS_PORT:-6379} sentinel_port=${PRESET_SENTINEL_PORT:-26379}
 
           fail() { echo "$*" >&2; exit 1; }
           within() { now=$(date +%s); [ "$now" -lt "${deadline:=$((now + $1))}" ]; } # SECONDS since the first call without $deadline
@@ -28,24 +29,43 @@ spec:
             [ -z "$1" ] || export REDISCLI_AUTH="$1"
             port=$2 host=$3
             shift 3
-            exec timeout "${seconds:-5}" redis-cli -e -h "$host" -p "$port" "$@"
+            # shellcheck disable=SC2086 # a list of flags
+            exec timeout "${seconds:-5}" redis-cli -e $PRESET_REDIS_CLI_FLAGS -h "$host" -p "$port" "$@"
           )
-          redis() { cli "$AUTH" 6379 "$@"; }
-          sentinel() { cli "$SENTINELAUTH" 26379 "$@"; }
+          redis() { cli "$AUTH" "$redis_port" "$@"; }
+          sentinel() { cli "$SENTINELAUTH" "$sentinel_port" "$@"; }
           # ROLE gives "master OFFSET ..." or "slave PRIMARY PORT STATE OFFSET", one word a line.
           role() { redis "$1" role | sed -n "${2:-1}p"; } # HOST [LINE]
           info() { redis "$1" info | sed -n "s/^$2:\([0-9a-z]*\).*/\1/p"; } # HOST KEY
           field() { while read -r key && read -r value; do [ "$key" != "$1" ] || echo "$value"; done; }
           view() { sentinel "$1" sentinel master "$group" | field "$2"; } # HOST KEY: of the primary, as that Sentinel sees it
           # Other flags do not matter. After a failover, Valkey leaves master_down on healthy Sentinels.
-          healthy() { # HOST replicas|sentinels: their addresses
+          healthy() { # HOST replicas|sentinels: their addresses, as IP/PORT
             sentinel "$1" sentinel "$2" "$group" | while read -r key && read -r value; do
-              case $key/$value in ip/*) ip=$value ;; flags/*s_down* | flags/*disconnected*) ;; flags/*) echo "$ip" ;; esac
+              case $key/$value in
+              ip/*) ip=$value ;;
+              port/*) address=$ip/$value ;;
+              flags/*s_down* | flags/*disconnected*) ;;
+              flags/*) echo "$address" ;;
+              esac
             done
           }
           reported_roles() { # HOST: what the replicas that are up last told that Sentinel
             sentinel "$1" sentinel replicas "$group" | while read -r key && read -r value; do
               case $key/$flags in flags/*) flags=$value ;; */*s_down*) ;; role-reported/*) echo "$value" ;; esac
+            done
+          }
+
+          # A NetworkPolicy or a mesh can admit a new pod late, and node by node. Until then, a healthy member would look broken.
+          await_network() {
+            end=$(($(date +%s) + 30))
+            for host in $peers "$pod"; do
+              while [ "$(date +%s)" -lt "$end" ]; do
+                answer=$(redis "$host" ping 2>&1) || true
+                case $answer in *PONG* | *AUTH* | *LOADING* | *MASTERDOWN*) break ;; esac
+                echo "Waiting for a connection to $host: $answer"
+                sleep 1
+              done
             done
           }
 
@@ -60,7 +80,7 @@ spec:
             case $answers in
             *'without any password'*) fail "A rollout cannot turn a password on. Roll back, or set it on the running members first." ;;
             *NOAUTH* | *WRONGPASS*) fail "Every member refuses the password. Roll back, or set it on the running members first." ;;
-            *) fail "No member answers on ports 6379 and 26379 without TLS. Check the ports and your NetworkPolicies.$answers" ;;
+            *) fail "No member answers on ports $redis_port and $sentinel_port. Check your NetworkPolicies, and the variables for ports and TLS.$answers" ;;
             esac
           }
           # Sets $id to the primary that most Sentinels name, and $guide to one of those. A member has several addresses, but one ID.
@@ -107,19 +127,19 @@ spec:
             [ "$1 $2" = 'OK master' ] || give_up "CLIENT PAUSE WRITE failed. It needs Redis 6.2 or later."
             offset=$3
             for host in $replicas; do
-              set -- $(redis "$host" role)
+              set -- $(redis "${host%/*}" role)
               [ "$1" = slave ] && [ "$5" -ge "$offset" ] || return 1
             done
           }
           find_promoted() {
-            for promoted in $replicas; do [ "$(role "$promoted" 2>/dev/null)" != master ] || return 0; done
+            for promoted in $replicas; do [ "$(role "${promoted%/*}" 2>/dev/null)" != master ] || return 0; done
             return 1
           }
           # A plain failover loses writes, because the old primary accepts them after a replica is promoted.
           # Only the primary is paused: a paused replica that gets a new primary can stop applying writes.
           pause_and_fail_over() {
             deadline=''
-            until pause_and_compare; do within 3 || give_up "The replica $host has not reached offset $offset."; done
+            until pause_and_compare; do within 3 || give_up "The replica ${host%/*} has not reached offset $offset."; done
             # Writes resume only if no failover can follow. A Sentinel that did not answer may still run it.
             answer=$(sentinel "$guide" sentinel failover "$group" 2>&1) || true
             case $answer in NOGOODSLAVE* | ERR*) give_up "Sentinel refused the failover: $answer. Check replica-priority." ;; esac
@@ -133,7 +153,8 @@ spec:
               sleep 0.05
             done
             # Sentinel would demote the old primary only seconds later. Closed connections make clients ask Sentinel again.
-            redis "$pod" replicaof "$promoted" 6379
+            # The port is the one that Sentinel knows, because replication may use TLS while this script does not.
+            redis "$pod" replicaof "${promoted%/*}" "${promoted#*/}"
             printf '%s\n' 'client kill type normal' 'client unpause' | redis "$pod"
             # Otherwise the container would restart as a second primary.
             redis "$pod" config rewrite
@@ -157,10 +178,12 @@ spec:
             peers=$(redis "$pod" info replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\).*/\1/p')
             [ -n "$peers" ] || exit 0
             end_if_others_stop
+          else
+            await_network
           fi
 
           find_group
-          [ -n "$peers" ] || peers=$(healthy "$pod" sentinels) # without a serviceName
+          [ -n "$peers" ] || peers=$(healthy "$pod" sentinels | sed 's|/.*||') # without a serviceName
           await find_primary
           [ "$primary/$NEOSET_MAY_POSTPONE" != "$pod/true" ] || exit 75
           [ "$primary" = "$pod" ] || follows "$pod" || { echo "$name is no working replica: nothing depends on it"; exit 0; }

@@ -6,7 +6,7 @@ spec:
     primary:
       selector: {matchLabels: {vault-active: "true"}}
       count: 1
-    podDisruptionBudget: vault # EDIT: the chart names it like the StatefulSet
+    podDisruptionBudget: vault # The chart names it like the StatefulSet. A second --patch can change it.
   hooks:
     # A pod is Ready as soon as it is unsealed, even if the leader cannot reach it.
     afterUpdate:
@@ -16,21 +16,38 @@ spec:
         - sh
         - -ec
         - | # generated from scripts/vault.sh
-          # Like the chart's probe, this sends no token and does not verify the certificate.
-          unset VAULT_TOKEN
-          ask() { VAULT_CLIENT_TIMEOUT=5 VAULT_MAX_RETRIES=0 vault status -format=table -tls-skip-verify -address="$1"; }
-          status() { ask "${VAULT_ADDR%%:*}://$1:8200"; }
-          wait_until() { echo "Waiting until $*"; sleep 2; }
-          applied() { status "$1" | awk '/^Raft Applied Index/ { last = $NF } END { print last ? last : 0 }'; }
+          port=${PRESET_VAULT_PORT:-8200} cluster_port=${PRESET_VAULT_CLUSTER_PORT:-8201} scheme=${VAULT_ADDR:-https}
+          case $NEOSET_POD_IP in *:*) pod="[$NEOSET_POD_IP]" ;; *) pod=$NEOSET_POD_IP ;; esac
 
-          if status "$NEOSET_POD_IP" | grep '^Storage Type' | grep -v raft; then
-            echo "This hook needs server.ha.raft.enabled. Remove it from the preset."
-            exit 1
-          fi
+          # Like the chart's probe, this sends no token and does not verify the certificate. The client would still open these files,
+          # and a hook inherits none from a CSI volume or an init container.
+          unset VAULT_TOKEN VAULT_CACERT VAULT_CAPATH
+          [ -r "$VAULT_CLIENT_CERT" ] || unset VAULT_CLIENT_CERT VAULT_CLIENT_KEY
+          export VAULT_CLIENT_TIMEOUT=5 VAULT_MAX_RETRIES=0 NO_PROXY='*'
+
+          ask() { response=$(vault status -format=table -tls-skip-verify -address="$1" 2>&1); } # URL
+          field() { echo "$response" | sed -n "s/^$1  *//p"; }
+          wait_until() { echo "Waiting until $*"; sleep 2; }
+
+          # Sets $index to the last Raft entry that the member has applied.
+          read_index() { # HOST
+            ask "${scheme%%:*}://$1:$port" || { echo "$1: $response"; return 1; }
+            [ "$(field 'Storage Type')" = raft ] || { echo "This hook needs server.ha.raft.enabled. Remove it with a second --patch."; exit 1; }
+            index=$(field 'Raft Applied Index')
+            [ -n "$index" ]
+          }
+          find_goal() {
+            goal=0
+            for peer in ${NEOSET_PEERS:-"$pod"}; do
+              if read_index "$peer" && [ "$index" -gt "$goal" ]; then goal=$index; fi
+            done
+            [ "$goal" -gt 0 ]
+          }
+
+          [ -n "$NEOSET_POD_HOST" ] || { echo "The hook cannot find the members. Set spec.serviceName."; exit 1; }
+          until find_goal; do wait_until "another member is unsealed and answers"; done
           # In an idle Vault, even a member that is cut off has the latest index. An open cluster port refuses our handshake.
-          until ask "https://$NEOSET_POD_HOST:8201" 2>&1 | grep -q 'remote error: tls'; do
-            wait_until "$NEOSET_POD_HOST listens on port 8201"
+          until ask "https://$NEOSET_POD_HOST:$cluster_port"; echo "$response" | grep -q 'remote error: tls'; do
+            wait_until "$NEOSET_POD_HOST listens on port $cluster_port: $response"
           done
-          highest() { for peer in ${NEOSET_PEERS:-$NEOSET_POD_IP}; do applied "$peer"; done | sort -n | tail -n 1; }
-          until goal=$(highest) && [ "$goal" -gt 0 ]; do wait_until "another member is unsealed and answers"; done
-          until [ "$(applied "$NEOSET_POD_IP")" -ge "$goal" ]; do wait_until "$NEOSET_POD has applied Raft index $goal"; done
+          until read_index "$pod" && [ "$index" -ge "$goal" ]; do wait_until "$NEOSET_POD has applied Raft index $goal"; done

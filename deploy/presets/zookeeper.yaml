@@ -1,8 +1,8 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: ZooKeeper, from CloudPirates' chart "zookeeper".
-# Check the line marked EDIT. See docs/preset-zookeeper.md.
+# See docs/preset-zookeeper.md.
 spec:
   updateStrategy:
-    podDisruptionBudget: zookeeper # EDIT: the chart names it like the StatefulSet
+    podDisruptionBudget: zookeeper # The chart names it like the StatefulSet. A second --patch can change it.
   hooks:
     beforeUpdate:
       fromContainer: zookeeper
@@ -12,17 +12,19 @@ spec:
         - -c
         - | # generated from scripts/zookeeper.sh
           set -eu
-          read -ra peers <<<"$NEOSET_PEERS"
-          port=$(sed -n 's/^clientPort=//p' /conf/zoo.cfg | tail -n 1)
+          shopt -s lastpipe # A here-string can need a writable /tmp.
+          echo "$NEOSET_PEERS" | read -ra peers
+          [ -n "$NEOSET_POD_HOST" ] || { echo "The hooks cannot find the members. Set spec.serviceName."; exit 1; }
+          port=${PRESET_ZOOKEEPER_PORT:-$(sed -n 's/^clientPort=//p' /conf/zoo.cfg | tail -n 1)}
           if [ -z "$port" ]; then
-            echo "/conf/zoo.cfg has no clientPort. The hooks cannot use secureClientPort, so set clientPort too."
+            echo "/conf/zoo.cfg has no clientPort. The hooks cannot use secureClientPort, so set clientPort too, or PRESET_ZOOKEEPER_PORT."
             exit 1
           fi
 
           # Sets $mode. A member reports one only when it is in a quorum and has the leader's data. srvr needs no password.
           serves() {
             response=$(timeout 5 bash -c "exec 3<>/dev/tcp/$1/$port && echo srvr >&3 && cat <&3" 2>&1) || true
-            mode=$(sed -n 's/^Mode: //p' <<<"$response")
+            mode=$(echo "$response" | sed -n 's/^Mode: //p')
             case $mode in
               leader | follower | observer) return 0 ;;
               standalone) ((${#peers[@]})) || return 0 ;;

@@ -108,6 +108,27 @@ move_patroni_leader() { # FROM TO
         "SELECT string_agg(sync_state, ',' ORDER BY sync_state) FROM pg_stat_replication WHERE state = 'streaming'"
 }
 
+# A NetworkPolicy can admit a new pod late. Here the node refuses new pods until 3 s after the hook's first connection.
+run_hook_with_late_network() { # SET HOOK POD
+    local address hook code=0 jump=(FORWARD --source 10.244.0.0/16 --protocol tcp --syn --jump LATE)
+    in_node iptables --wait --new-chain LATE
+    for address in $(get pods '.items[].status | select(.phase == "Running").podIP'); do
+        in_node iptables --wait --append LATE --source "$address" --jump RETURN
+    done
+    in_node iptables --wait --append LATE --protocol tcp --jump REJECT --reject-with tcp-reset
+    in_node iptables --wait --insert "${jump[@]}"
+    in_network "$build/neosetctl" --namespace "$ns" run-hook "$@" --yes &>"$state/log/late-network.log" &
+    hook=$!
+    wait_for "$PATIENCE" "the hook's first connection" has_refused_a_connection || code=$?
+    sleep 3
+    in_node iptables --wait --delete "${jump[@]}"
+    in_node iptables --wait --flush LATE
+    in_node iptables --wait --delete-chain LATE
+    wait "$hook" || code=$?
+    [ "$code" = 0 ] || fail "$2 did not wait for its network: $(tail "$state/log/late-network.log")"
+}
+has_refused_a_connection() { [ "$(in_node iptables --wait -nvxL LATE | awk '$3 == "REJECT" { print $1 }')" -gt 0 ]; }
+
 # Runs a command while the client writes, and prints the client's JSON.
 while_writing() { in_network tests/databases/client "$db" "$ns" "$@" 2>>"$state/log/$ns.log"; }
 

@@ -6,7 +6,7 @@
 # shellcheck source=lib.sh
 . tests/presets/lib.sh
 
-ROWS=(adoption rollout broken restart called-off eviction delete-all upgrade password)
+ROWS=(adoption late-network rollout broken restart called-off eviction delete-all upgrade password)
 
 # A row that passes leaves its NeoSet to the next row.
 keep_installation() { echo "ns=$ns image=$image next_image=$next_image release=$release drain=$drain # $db ${CHARTS:-}." >"$state/installed"; }
@@ -40,6 +40,14 @@ row_adoption() {
     before=$(container_ids)
     lose_nothing_during adopt
     expect "$before" container_ids
+    keep_installation
+}
+
+row_late_network() {
+    local hook replica
+    use_installation
+    replica=$(members | grep -vxFf <(leaders) | tail -n 1)
+    for hook in $(get "neoset/$set" '.spec.hooks | keys[]'); do run_hook_with_late_network "$set" "$hook" "$replica"; done
     keep_installation
 }
 

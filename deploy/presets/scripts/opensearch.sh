@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 # The hooks only read, so an update that fails or is called off leaves nothing switched off.
 set -eu
-read -ra peers <<<"$NEOSET_PEERS"
+# Pipes feed the loops. A here-string can need a writable /tmp, and Bash would skip the loop without one.
+shopt -s lastpipe
+echo "$NEOSET_PEERS" | read -ra peers
 user=${OPENSEARCH_USERNAME:-admin}
 password=${OPENSEARCH_PASSWORD:-${OPENSEARCH_INITIAL_ADMIN_PASSWORD:-}}
 trust=(--insecure) # The image's demo certificate does not name the pods.
@@ -45,10 +47,10 @@ have_joined() { # HOST...; sets $manager
   local -A joined
   ask_others '_cat/nodes?h=cluster_manager,name' || return 1
   manager=
-  while read -r mark name; do
+  echo "$body" | while read -r mark name; do
     joined[$name]=1
     [ "$mark" != '*' ] || manager=$name
-  done <<<"$body"
+  done
   # Two broken members must not hold back each other's repair. The peer's entry shows that nodes are named like pods.
   if [[ $NEOSET_HOOK = beforeUpdate && -z ${joined[$NEOSET_POD]:-} && -n ${joined[${peer%%.*}]:-} ]]; then
     echo "$NEOSET_POD is not in the cluster, so it can restart."
@@ -71,7 +73,7 @@ allocates_replicas() {
 shards_have_copies() {
   local -A here elsewhere replicated
   ask_others '_cat/shards?h=index,shard,prirep,state,node' || return 1
-  while read -r index number role state node _; do
+  echo "$body" | while read -r index number role state node _; do
     shard=$index/$number
     [ "$role" != r ] || replicated[$shard]=1
     if [ "$node" = "$NEOSET_POD" ]; then
@@ -79,7 +81,7 @@ shards_have_copies() {
     elif [[ $role = [pr] && ($state = STARTED || $state = RELOCATING) ]]; then
       elsewhere[$shard]=1
     fi
-  done <<<"$body"
+  done
   unreplicated=
   for shard in "${!here[@]}"; do
     [ -z "${elsewhere[$shard]:-}" ] || continue
@@ -100,6 +102,7 @@ has_recovered() {
 }
 
 if ((${#peers[@]} == 0)); then
+  ((NEOSET_REPLICAS < 2)) || fail "The hooks cannot find the other members. Set spec.serviceName."
   echo "$NEOSET_POD has no other member to ask."
 elif [ "$NEOSET_HOOK" = afterUpdate ]; then
   until have_joined "$NEOSET_POD" && has_recovered; do sleep 2; done

@@ -1,45 +1,37 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs the scripts of the Redis presets against plain Redis processes, for the settings and faults that need no node.
-# Member N listens on 127.0.0.N, in a network namespace of the case's own. It exits with 77 without micromamba.
-#
-#   scripts [CASE...]
-set -euo pipefail
-cd "$(dirname "$0")/../../.."
-top=$PWD
-# shellcheck source=../../e2e/lib/common.sh
-. tests/e2e/lib/common.sh
-# shellcheck source=../../e2e/lib/story.sh
-. tests/e2e/lib/story.sh
+# The cases of ../scripts for Redis and Valkey.
+# shellcheck disable=SC2034,SC2154 # the variables of ../scripts
 
 use_redis() { # VERSION
     PATH=$cache/redis-$1/bin:$PATH
 }
 redis() { redis-cli -e -h "127.0.0.$1" "${@:2}"; }
 says() { [[ $(redis "${@:2}") =~ $1 ]]; } # REGEX MEMBER COMMAND...
-eventually() { wait_for 120 "'$*'" "$@"; }
 role() { redis "$1" role | sed -n 1p; }
 
-# Adds lines to the configuration of redis-N or sentinel-N, and starts it again.
+# Adds lines to the configuration of redis-N or sentinel-N, and starts it again. With $tls, a TLS port is open too.
 restart() { # NAME LINE...
     local flags=() port=6379
     [[ $1 == redis-* ]] || flags=(--sentinel) port=26379
     end_process "$1" 0
     mkdir -p "$E2E_STATE/$1"
     printf '%s\n' "dir $E2E_STATE/$1" "bind 127.0.0.${1#*-}" 'protected-mode no' "${@:2}" >>"$E2E_STATE/$1/conf"
+    [ -z "${tls:-}" ] || printf 'tls-%s\n' "port $((port + 6))" {replication,cluster}' yes' \
+        {cert,key,ca-cert}"-file $E2E_STATE/tls.pem" >>"$E2E_STATE/$1/conf"
     on_exit end_process "$1" 0
     start_process "$1" redis-server "$E2E_STATE/$1/conf" "${flags[@]}"
     eventually redis-cli -h "127.0.0.${1#*-}" -p "$port" ping
 }
 
 start_sentinels() { # [NAME of the primary, which is member 1] [SENTINEL_LINE...]
-    local n primary=${1:-127.0.0.1}
+    local n primary="${1:-127.0.0.1} ${replication_port:-6379}"
     preset=redis-sentinel members=3
     for n in 1 2 3; do
-        restart "redis-$n" 'repl-diskless-sync no' "replica-announce-ip 127.0.0.$n" "$([ $n = 1 ] || echo "replicaof $primary 6379")"
+        restart "redis-$n" 'repl-diskless-sync no' "replica-announce-ip 127.0.0.$n" "$([ $n = 1 ] || echo "replicaof $primary")"
     done
     for n in 2 3; do eventually says connected $n role; done
-    for n in 1 2 3; do restart "sentinel-$n" "${@:2}" "sentinel announce-ip 127.0.0.$n" "sentinel monitor db $primary 6379 2"; done
+    for n in 1 2 3; do restart "sentinel-$n" "${@:2}" "sentinel announce-ip 127.0.0.$n" "sentinel monitor db $primary 2"; done
     for n in 1 2 3; do eventually says 'status=ok.*slaves=2,sentinels=3' $n -p 26379 info sentinel; done
 }
 
@@ -47,33 +39,14 @@ start_shards() { # REPLICAS of each of three primaries
     local n
     preset=redis-cluster members=$((3 + 3 * $1))
     for n in $(seq $members); do restart "redis-$n" 'repl-diskless-sync no' 'cluster-enabled yes' "cluster-announce-ip 127.0.0.$n"; done
-    # shellcheck disable=SC2046 # a list of addresses
-    redis-cli --cluster create $(seq -f 127.0.0.%g:6379 $members) --cluster-replicas "$1" --cluster-yes >/dev/null
+    # shellcheck disable=SC2046,SC2086 # lists of flags and addresses
+    redis-cli ${tls:-} --cluster create $(seq -f "127.0.0.%g:${replication_port:-6379}" $members) \
+        --cluster-replicas "$1" --cluster-yes >/dev/null
     for n in $(seq $members); do eventually says cluster_state:ok "$n" cluster info; done
     for n in $(seq 4 $members); do eventually says connected "$n" role; done
     for n in $(seq $members); do eventually says "(slave.*){$((3 * $1))}" "$n" cluster nodes; done
 }
 
-start_script() { # MEMBER [VARIABLE=VALUE...]
-    : >"$E2E_STATE/out"
-    env NEOSET_HOOK=beforeUpdate NEOSET_POD="db-$1" NEOSET_POD_IP="127.0.0.$1" NEOSET_REPLICAS="$members" NEOSET_MAY_POSTPONE=false \
-        NEOSET_PEERS="$(seq -f 127.0.0.%g "$members" | sed "$1d" | xargs)" "${@:2}" timeout 200 \
-        sh -ec "$(gojq -r --yaml-input '.spec.hooks.beforeUpdate.command[-1]' "deploy/presets/$preset.yaml")" &>>"$E2E_STATE/out" &
-}
-ends() { # CODE REGEX MEMBER [VARIABLE=VALUE...]
-    local code=0 output
-    start_script "${@:3}"
-    wait $! || code=$?
-    output=$(<"$E2E_STATE/out")
-    [[ $output =~ $2 ]] || code="$code without /$2/"
-    check "line ${BASH_LINENO[0]}: $output" "$1" "$code"
-}
-waits_for() { # REGEX MEMBER
-    start_script "$2"
-    eventually grep -q "Waiting for $1" "$E2E_STATE/out"
-    kill $!
-    wait $! || true
-}
 in_prestop=(NEOSET_HOOK= NEOSET_PEERS= NEOSET_REPLICAS= NEOSET_MAY_POSTPONE=)
 
 expect_saved_switchover() {
@@ -97,6 +70,42 @@ case_sentinel_announces_names() {
     start_sentinels localhost 'sentinel resolve-hostnames yes' 'sentinel announce-hostnames yes'
     expect_saved_switchover
 }
+
+use_tls() {
+    local file=$E2E_STATE/tls.pem
+    create_certificate
+    tls="--tls --cacert $file --cert $file --key $file" replication_port=6385
+}
+case_sentinel_tls_beside_plain() {
+    use_tls
+    start_sentinels
+    ends 0 'switching over' 1
+    check "the port that the former primary copies from" 6385 "$(redis 1 role | sed -n 3p)"
+    eventually says connected 1 role
+}
+expect_switchover_through_tls() {
+    refuse --append --match multiport --dports 6379,26379
+    ends 0 'switching over' 1 PRESET_REDIS_PORT=6385 PRESET_SENTINEL_PORT=26385 "PRESET_REDIS_CLI_FLAGS=$tls"
+    iptables --flush
+    check "the former primary's role" slave "$(role 1)"
+}
+case_sentinel_tls_only() { use_tls; start_sentinels; expect_switchover_through_tls; }
+case_cluster_tls_only() { use_tls; start_shards 1; expect_switchover_through_tls; }
+
+# The last member admits the hook after the others do, and must not be taken for broken.
+expect_wait_for_network() {
+    refuse --append
+    refuse --append --destination "127.0.0.$members"
+    start_script "$members"
+    eventually grep -q 'connection to 127.0.0.1' "$E2E_STATE/out"
+    refuse --delete
+    eventually grep -q "connection to 127.0.0.$members" "$E2E_STATE/out"
+    iptables --flush
+    wait $!
+    check "what else the hook says" '' "$(sed /^Waiting/d "$E2E_STATE/out")"
+}
+case_sentinel_late_network() { start_sentinels; expect_wait_for_network; }
+case_cluster_late_network() { start_shards 1; expect_wait_for_network; }
 
 # Redis 7.0 can freeze a replica that is paused while it gets a new primary.
 case_sentinel_replicas_keep_applying() {
@@ -156,7 +165,7 @@ case_sentinel_settings() {
     ends 1 'replica-priority.*writes have resumed' 1
     check "a write after the refusal" OK "$(redis 1 set a 1)"
     for n in 1 2 3; do end_process "sentinel-$n" 0; done
-    ends 1 'without TLS' 3
+    ends 1 'No member answers.*TLS' 3
 }
 
 # Runs shell code in place of redis-cli's plain SENTINEL FAILOVER.
@@ -211,7 +220,7 @@ case_cluster_broken_members() {
     restart redis-6 'cluster-enabled no'
     ends 0 'no working replica' 6
     ends 1 'in no Redis Cluster' 6 NEOSET_HOOK=afterUpdate
-    waits_for '' 2
+    waits_for '127.0.0.[0-9] to' 2
 }
 
 case_cluster_redis_6() { use_redis 6.2.6; start_shards 1; expect_saved_switchover; }
@@ -221,29 +230,3 @@ case_cluster_without_replicas() {
     ends 1 clusterReplicaCount 1
     ends 1 clusterReplicaCount 1 "${in_prestop[@]}"
 }
-
-cache=${NEOSET_TOOLS_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/neoset/tools}
-if [ "${1:-}" = --in-namespace ]; then
-    ip link set lo up
-    E2E_STATE=$(mktemp -d)
-    on_exit rm -r "$E2E_STATE"
-    use_redis 8.8.0
-    "case_$2" >/dev/null
-    report
-    exit
-fi
-
-all=$(compgen -A function case_ | cut -c 6- | xargs)
-for name; do [[ " $all " == *" $name "* ]] || { say "There is no case '$name'. Choose from: $all"; exit 64; }; done
-{ unshare -rn ip link && micromamba --version; } >/dev/null ||
-    { say "This needs micromamba, ip and network namespaces."; exit 77; }
-for package in redis-6.2.6 redis-8.8.0 valkey-9.1.0; do
-    [ -x "$cache/$package/bin/${package%-*}-server" ] ||
-        micromamba create --quiet --yes --prefix "$cache/$package" --override-channels --channel conda-forge "${package/-/-server==}"
-done
-chosen=${*:-$all}
-for name in $chosen; do
-    say "case: $name"
-    add_counts "$(unshare -rn tests/presets/redis/scripts --in-namespace "$name")"
-done
-report
