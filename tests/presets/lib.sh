@@ -12,6 +12,7 @@ export PYTHONDONTWRITEBYTECODE=1
 # --- an adapter's defaults ---
 
 set=db container='' replicas=3 shards=1 pod_security=restricted image='' next_image='' old_image='' chart='' extra_rows=()
+bench_events='rollout eviction'
 declare -A skip=()
 preset() { cat "deploy/presets/$db.yaml"; }
 prepare() { :; }

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# What the adapters of ZooKeeper and OpenSearch share.
+# What the adapters of ZooKeeper, OpenSearch and Kafka share.
 # shellcheck disable=SC2034,SC2154 # the variables of ../lib.sh
 
-# Neither has a preStop, so the rows of a drain can use the same installation as the others.
+# None has a preStop, so the rows of a drain can use the same installation as the others.
 drain=yes
 
 image_archives() {
