@@ -180,7 +180,7 @@ describe('the page', () => {
     const conditions = [{ type: 'MultiplePrimaries', status: 'True', reason: 'MultiplePrimaries', message: 'db has 2 Ready primaries.' }];
     const { page } = await open(t, { objects: [{ ...set, status: { observedGeneration: 1, phase: 'Idle', conditions } }] });
     await page.click('#sets-tab');
-    await shows(rowOf(page, set.metadata.name), /Idle ?Too many primaries/);
+    await shows(rowOf(page, set.metadata.name), /Degraded ?Too many primaries/);
     assert.equal(await page.locator('#sets .badge').getAttribute('class'), 'badge bad');
     await page.click('#sets .toggle');
     await shows(page.locator('#sets .details'), /db has 2 Ready primaries/);
@@ -216,6 +216,7 @@ describe('the page', () => {
   test('names a missing permission, and does not call unreadable pods missing', async (t) => {
     const faults = ['gitlabcores', 'pods'].map((resource) => `403,verb=list,resource=${resource},times=0`).join(';');
     const { scene, page, notice } = await open(t, { objects: [set], faults });
+    await page.click('#releases-tab');
     await shows(notice, /You may not view GitLab instances No permission to list gitlabcores/);
     await screenshot(page, 'forbidden');
     await page.click('#sets-tab');
@@ -224,11 +225,16 @@ describe('the page', () => {
     const stalled = { type: 'Stalled', status: 'True', reason: 'Test', message: '', lastTransitionTime: '2026-01-01T00:00:00Z' };
     await scene.setStatus(set, { phase: 'Canary', conditions: [stalled] });
     await shows(rowOf(page, 'my-db'), /Canary ?Stalled: Test/);
+    await scene.setStatus(set, { phase: 'Completed' });
+    await shows(rowOf(page, 'my-db').locator('.badge.bad'), /^Stalled$/);
   });
 
   test('follows the pods of a NeoSet, also without the GitLabCore CRD', async (t) => {
     const { scene, page, notice } = await open(t, { objects: [set], crds: ['deploy/crd.yaml'] });
-    await shows(notice, /The GitLabCore CRD is not installed/);
+    await rowOf(page, 'my-db').waitFor({ state: 'visible' });
+    await page.click('#releases-tab');
+    await page.reload();
+    await shows(notice, /The GitLabCore CRD is not installed.*gitlabcore.enabled/);
     await page.click('#sets-tab');
     const row = rowOf(page, 'my-db');
     await shows(row, /3 missing$/);
@@ -242,6 +248,8 @@ describe('the page', () => {
     await page.setViewportSize({ width: 360, height: 700 });
     await screenshot(page, 'neosets-phone');
     assert.equal(await overflows(page), false);
+    await scene.call('PATCH', pathOf(set), { spec: { template: template('db:crash') } });
+    await shows(row.locator('.badge.bad'), /^Canary$/);
   });
 
   test('filters 500 rows, and redraws only those that change', async (t) => {

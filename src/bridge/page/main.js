@@ -10,14 +10,20 @@ import * as sets from './sets.js';
 /** @typedef {{title: string, text?: string, command?: string, tone?: string}} Notice */
 
 const tabs = {
-  releases: { list: new List(byId('releases-table'), releases), plural: 'GitLab instances', kind: 'GitLabCore', folder: 'deploy/gitlabcore' },
-  sets: { list: new List(byId('sets-table'), sets), plural: 'NeoSets', kind: 'NeoSet', folder: 'deploy' },
+  releases: { list: new List(byId('releases-table'), releases), plural: 'GitLab instances', kind: 'GitLabCore' },
+  sets: { list: new List(byId('sets-table'), sets), plural: 'NeoSets', kind: 'NeoSet' },
+};
+// A CRD that kubectl has created makes a later `helm upgrade` fail, so the advice names the chart.
+const ADVICE = {
+  releases: { install: "Only GitLab needs it. To install it, set gitlabcore.enabled in neoset's Helm chart.", example: 'gitlabcore/example.yaml' },
+  sets: { install: "Install neoset's Helm chart.", example: 'example.yaml' },
 };
 const filter = /** @type {HTMLInputElement} */ (byId('filter'));
 /** @type {State | undefined} */
 let state;
 /** Why neosetctl cannot be reached. */
 let lost = '';
+let hasChosenTab = false;
 
 byId('legend').append(...sets.legend());
 
@@ -44,19 +50,19 @@ function sourceNotice(source, plural) {
  * @returns {Notice | undefined}
  */
 function chooseNotice(id, shown) {
-  const { plural, kind, folder } = tabs[id];
+  const { plural, kind } = tabs[id];
   if (lost) return { tone: 'bad', title: 'Disconnected from Bridge', text: `${lost}\nThis page may be out of date.` };
   if (!state || state[id].state === 'loading') return { title: `Loading ${plural}…` };
   const source = state[id];
   if (source.state === 'missing') {
-    return { title: `The ${kind} CRD is not installed`, text: 'Install it with:', command: `kubectl apply -f ${folder}/crd.yaml` };
+    return { title: `The ${kind} CRD is not installed`, text: ADVICE[id].install };
   }
   if (source.state !== 'live') return sourceNotice(source, plural);
   if (source.rows.length === 0 && state.namespace) {
     return { title: `No ${plural} in namespace ${state.namespace}`, text: 'To see all namespaces, run:', command: 'neosetctl bridge -A' };
   }
   if (source.rows.length === 0) {
-    return { title: `No ${plural} yet`, text: 'Adapt the example, then run:', command: `kubectl apply -f ${folder}/example.yaml` };
+    return { title: `No ${plural} yet`, text: 'Adapt the example, then run:', command: `kubectl apply -f /usr/share/neoset/${ADVICE[id].example}` };
   }
   if (shown === 0) return { title: `No ${plural} match the filter` };
   return id === 'sets' ? sourceNotice(state.pods, 'pods') : undefined;
@@ -101,13 +107,25 @@ function render() {
 
 /** @param {string} id */
 function selectTab(id) {
-  history.replaceState(null, '', id === 'sets' ? '#neosets' : location.pathname);
+  history.replaceState(null, '', id === 'sets' ? '#neosets' : '#gitlab');
   render();
   byId(`${id}-tab`).focus();
 }
 
+/**
+ * Opens the tab that has rows, unless the URL names one. It chooses once, so the tab never changes under a reader.
+ * @param {State} next
+ */
+function chooseFirstTab(next) {
+  if (hasChosenTab || next.releases.state === 'loading' || next.sets.state === 'loading') return;
+  hasChosenTab = true;
+  const prefersSets = next.releases.rows.length === 0 && (next.sets.rows.length > 0 || next.releases.state === 'missing');
+  if (prefersSets && !location.hash) history.replaceState(null, '', '#neosets');
+}
+
 /** @param {State} next */
 function showState(next) {
+  chooseFirstTab(next);
   state = next;
   lost = '';
   byId('scope').textContent = `${next.cluster} / ${next.namespace || 'all namespaces'}`;

@@ -73,14 +73,23 @@ function duration(minutes) {
  */
 function toneOf(set) {
   const tone = phaseTone(set.phase);
-  if (set.stalled || set.overlap || tone === 'bad') return 'bad';
+  if (set.stalled || set.overlap || tone === 'bad' || set.pods.some((pod) => pod.state === 'broken')) return 'bad';
   if (set.blocked) return 'warn';
   return set.reason && tone === 'good' ? 'busy' : tone;
 }
 
+/**
+ * "Completed" and "Idle" describe the last rollout, and would contradict a red badge.
+ * @param {NeoSet} set
+ */
+function phaseOf(set) {
+  if (phaseTone(set.phase) !== 'good' || toneOf(set) !== 'bad') return set.phase;
+  return set.stalled ? 'Stalled' : 'Degraded';
+}
+
 /** @param {NeoSet} set */
 function wait(set) {
-  const reason = set.stalled ? `Stalled: ${set.reason}` : set.reason !== set.phase && set.reason;
+  const reason = set.stalled && phaseOf(set) === set.phase ? `Stalled: ${set.reason}` : set.reason !== set.phase && set.reason;
   const time = set.reason && set.waited_minutes >= 0 && `for ${duration(set.waited_minutes)}`;
   return element('span', set.stalled ? 'reason error' : `reason${set.blocked ? ' warning' : ''}`, [reason, time].filter(Boolean).join(' '));
 }
@@ -98,7 +107,7 @@ export function cells(set) {
   const hidden = set.pods.length - PICTURE_MAX;
   return [
     [
-      phaseBadge(set.phase, toneOf(set)),
+      phaseBadge(phaseOf(set), toneOf(set)),
       wait(set),
       ...(set.overlap ? [element('span', 'reason error', 'Too many primaries')] : []),
       note(set.observed ? counts(set) : 'Waiting for the controller'),
