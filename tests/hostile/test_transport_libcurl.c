@@ -141,8 +141,12 @@ static void expect_all_watches_to_start(const struct hostile_options *options, c
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         heard_init(&watches[i], scene.env);
         heard_submit(&watches[i], &scene.get);
+        /* A request has 15 s to connect, in which a busy machine does not finish every handshake at once. */
+        if ((i + 1) % 5 != 0)
+            continue;
+        hostile_scene_run_until(&scene, i + 1);
+        assert_int_equal(hostile_request_count(scene.server), i + 1);
     }
-    hostile_scene_run_until(&scene, ARRAY_SIZE(watches));
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         env_http_cancel(scene.env, &watches[i].http);
         heard_done(&watches[i]);

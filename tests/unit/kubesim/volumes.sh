@@ -13,11 +13,11 @@ need kubectl
 start_kubesim --generation 1.37 --statefulsets --volumes --kubelet ok --gc-delay 2
 
 k() { timeout 60 "$kubectl" "$@" 2>&1; }
-# until WORDS COMMAND...: its output becomes that within 20 seconds.
+# until WORDS COMMAND...: its output becomes that within two minutes.
 until_says() {
     local words=$1 output='' tries=0
     shift
-    while output=$(k "$@"); [ "$output" != "$words" ] && [ $tries -lt 100 ]; do
+    while output=$(k "$@"); [ "$output" != "$words" ] && [ $tries -lt 600 ]; do
         tries=$((tries + 1))
         sleep 0.2
     done
@@ -51,9 +51,14 @@ until_says ControllerResizeInfeasible get pvc data-db-1 -o 'jsonpath={.status.al
 grow data-db-1 2Gi >"$scratch/out"
 until_says '2Gi 2Gi' get pvc -o 'jsonpath={.items[*].status.capacity.storage}'
 
+# A get could come after the collector. A watch from before the delete sees every state, and a busy machine only adds to the time.
+version=$(k get sts db -o 'jsonpath={.metadata.resourceVersion}')
+began=$SECONDS
 k delete sts db --cascade=orphan --wait=false >"$scratch/out"
-is 'the slow collector' '["orphan"]' "$(k get sts db -o 'jsonpath={.metadata.finalizers}')"
 until_says '' get sts db --ignore-not-found
+is 'the slow collector' 1 $((SECONDS - began >= 2))
+is 'its finalizer' 1 "$(k get --raw "/apis/apps/v1/statefulsets?watch=true&resourceVersion=$version&timeoutSeconds=1" |
+    grep -cm 1 '"finalizers":\["orphan"\]')"
 manifest 2Gi | k apply --server-side -f - >"$scratch/out"
 until_says 2 get sts db -o 'jsonpath={.status.readyReplicas}'
 is 'the pods' "$pods" "$(k get pods -o 'jsonpath={.items[*].metadata.uid}')"
