@@ -2,9 +2,11 @@
 #include "cmd/neosetctl/adopt/internal.h"
 
 #include "base/time_text.h"
+#include "cmd/neosetctl/status/report.h"
 #include "neoset/model/rules/selector.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 /* --- reading -------------------------------------------------------------------------------------------- */
 
@@ -91,7 +93,10 @@ void adoption_say(const struct adoption *adoption, const char *format, ...)
     va_start(args, format);
     CLEANUP_FREE char *line = xvasprintf(format, args);
     va_end(args);
-    out_say(adoption->wanted->out, line);
+    struct out messages;
+    out_init(&messages, STDERR_FILENO);
+    out_say(ctl_is_text(adoption->wanted->look) ? adoption->wanted->out : &messages, line);
+    out_done(&messages);
 }
 
 enum turn_end adoption_wait(struct adoption *adoption, char *phrase)
