@@ -37,6 +37,7 @@ struct option_command {
     const char *arguments; /* "[OP]", "FILE"; NULL: none */
     const char *help;      /* must fit one line of the top-level help */
     const char *more;      /* further paragraphs for its own --help; may be NULL */
+    const char *heading;   /* begins a group in the top-level help; may be NULL */
     int arguments_min;
     int arguments_max;
     bool is_file; /* its arguments are files */
@@ -54,6 +55,12 @@ struct option_exit {
     uint64_t commands; /* mask of the commands that end with it; 0: all */
 };
 
+/* An entry of the man page: an environment variable or a file. */
+struct option_term {
+    const char *name; /* NULL ends a table */
+    const char *what;
+};
+
 /* What a command line said. */
 struct options;
 struct completions;
@@ -69,8 +76,10 @@ struct option_program {
     int usage_exit;        /* exit code of wrong usage: 64, or 2 for neoset-audit */
     const char *arguments; /* as of a command, when there are no commands */
     int arguments_max;
-    const char *(*details)(void); /* a further line for --version; may be NULL */
-    const char *see_also;         /* for the man page; may be NULL */
+    const char *(*details)(void);        /* a further line for --version; may be NULL */
+    const char *see_also;                /* for the man page; may be NULL */
+    const struct option_term *variables; /* those that are no option's default; may be NULL */
+    const struct option_term *files;     /* may be NULL */
     /* Adds the completions that the tables cannot know: values of the option with this name, or with NULL the
      * next argument. word is the part that is typed so far. May be NULL. */
     void (*complete)(const struct options *options, const char *option, const char *word,

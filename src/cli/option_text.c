@@ -117,10 +117,12 @@ static void add_commands(struct buf *out, const struct option_program *program, 
             width =
                 MAX(width, strlen(command->name) + (command->arguments ? strlen(command->arguments) + 1 : 0));
     width = MIN(width, (size_t)COMMAND_WIDTH_MAX);
-    buf_add_text(out, "\nCommands:\n");
+    buf_add_text(out, family || !program->commands->heading ? "\nCommands:\n" : "\n");
     for (const struct option_command *command = program->commands; command->name; command++) {
         if (!option_in_family(command, family))
             continue;
+        if (command->heading && !family)
+            buf_addf(out, "%s:\n", command->heading);
         buf_clear(&left);
         buf_addf(&left, "%s%s%s", command->name, command->arguments ? " " : "",
                  command->arguments ? command->arguments : "");
@@ -187,7 +189,8 @@ static char *overview_text(const struct option_program *program)
     buf_addf(&out, "%s: %s\n\nUsage: %s COMMAND [options]\n", program->name, program->summary, program->name);
     add_commands(&out, program, NULL);
     add_options(&out, program, NULL);
-    if (program->description) {
+    /* A list so long that it needs groups leaves the description to the man page. */
+    if (program->description && !program->commands->heading) {
         buf_add_char(&out, '\n');
         add_wrapped(&out, program->description, 0, 0);
     }
@@ -282,6 +285,8 @@ static void man_add_commands(struct buf *out, const struct option_program *progr
 {
     buf_add_text(out, ".SH COMMANDS\n");
     for (const struct option_command *command = program->commands; command->name; command++) {
+        if (command->heading)
+            buf_addf(out, ".SS %s\n", command->heading);
         CLEANUP_FREE char *head = xasprintf("%s%s%s", command->name, command->arguments ? " " : "",
                                             command->arguments ? command->arguments : "");
         man_add_entry(out, head, command->help);
@@ -290,6 +295,8 @@ static void man_add_commands(struct buf *out, const struct option_program *progr
             man_add_paragraphs(out, command->more, ".IP");
         }
     }
+    if (program->commands->heading)
+        buf_add_text(out, ".SS Other\n");
     man_add_entry(out, "completion " COMPLETION_SHELLS, "print a completion script for the shell to source");
 }
 
@@ -341,9 +348,18 @@ static void man_add_examples(struct buf *out, const struct option_program *progr
     }
 }
 
+static void man_add_terms(struct buf *out, const char *section, const struct option_term *terms)
+{
+    buf_addf(out, ".SH %s\n", section);
+    for (; terms && terms->name; terms++)
+        man_add_entry(out, terms->name, terms->what);
+}
+
 static void man_add_environment(struct buf *out, const struct option_program *program)
 {
-    bool any = false;
+    bool any = program->variables != NULL;
+    if (any)
+        man_add_terms(out, "ENVIRONMENT", program->variables);
     for (const struct option_spec *spec = program->options; spec && spec->name; spec++) {
         if (!spec->variable || spec->is_hidden)
             continue;
@@ -381,6 +397,10 @@ char *option_man_text(const struct option_program *program)
     man_add_options(&out, program);
     man_add_examples(&out, program);
     man_add_environment(&out, program);
+    man_add_terms(&out, "FILES", program->files);
+    man_add_entry(&out, "/usr/share/doc/neoset/README.md",
+                  "the first page of the manual; `make install` puts it below its PREFIX instead of /usr.");
+    man_add_entry(&out, "/usr/share/neoset", "the Helm chart, manifests, presets and examples.");
     if (program->exits) {
         buf_add_text(&out, ".SH EXIT STATUS\n");
         for (const struct option_exit *code = program->exits; code->what; code++) {

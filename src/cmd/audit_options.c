@@ -3,6 +3,7 @@
 #include "audit/query/time_arg.h"
 #include "base/time_text.h"
 #include "cmd/library_text.h"
+#include "cmd/state_path.h"
 
 #define COMMANDS(X)                                                                                          \
     X(LIST)                                                                                                  \
@@ -300,6 +301,7 @@ const struct option_program audit_program = {
     .exits = exits,
     .usage_exit = AUDIT_EXIT_USAGE,
     .details = library_text,
+    .files = state_path_files,
     .see_also = "neoset-controller(1), neosetctl(1)",
 };
 

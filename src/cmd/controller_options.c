@@ -91,6 +91,21 @@ static const struct option_exit exits[] = {
     {0},
 };
 
+static const struct option_term variables[] = {
+    {"ENABLE_BRIDGE", "true also reconciles GitLabCores and GitLabSecrets."},
+    {"HELM_BINARY", "the Helm that renders GitLab's chart (default helm from PATH)."},
+    {"HELM_CHARTS", "a directory of bundled charts, which are used first."},
+    {"ENABLE_DYNAMIC_CHART_PULL", "false never contacts the chart repository."},
+    {"DYNAMIC_CHART_REPOSITORY", "the URL of the chart repository (default GitLab's)."},
+    {"DYNAMIC_CHART_KEYRING", "a file of the OpenPGP keys that may sign a chart. Pulls need it."},
+    {"DYNAMIC_CHART_ALLOW_HTTP", "true permits a repository without TLS."},
+    {"DYNAMIC_CHART_CA_FILE", "PEM certificates to trust for pulls, instead of the system's."},
+    {"DYNAMIC_CHART_PROXY", "the URL of a proxy for pulls."},
+    {"DYNAMIC_CHART_CACHE_DIRECTORY", "where pulled charts are stored."},
+    {"DYNAMIC_CHART_CACHE_TTL", "how long an unused chart is stored (default 30m; 0 means forever)."},
+    {0},
+};
+
 const struct option_program controller_program = {
     .name = "neoset-controller",
     .summary = "reconciles stateful workloads and journals each change",
@@ -98,12 +113,14 @@ const struct option_program controller_program = {
                    "a crash the controller checks unfinished writes against the API server and resumes. On "
                    "SIGTERM it waits for in-flight requests, releases the Lease and exits. With "
                    "ENABLE_BRIDGE=true in the environment it also reconciles GitLabCores and GitLabSecrets; "
-                   "deploy/docs/gitlabcore-charts.md lists the variables for Helm and charts.",
+                   "`man neoset-controller` lists the variables for Helm and charts.",
     .examples = examples,
     .options = specs,
     .exits = exits,
     .usage_exit = 64,
     .details = library_text,
+    .variables = variables,
+    .files = state_path_files,
     .see_also = "neoset-audit(1), neosetctl(1)",
 };
 

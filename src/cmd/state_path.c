@@ -1,6 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/state_path.h"
 
+const struct option_term state_path_files[] = {
+    {"/var/lib/neoset/journal.db", "the controller's journal, in its image or when it runs as root."},
+    {"$XDG_STATE_HOME/neoset/journal.db", "the controller's journal when another user runs it."},
+    {"$XDG_STATE_HOME/neoset/neosetctl.db",
+     "neosetctl's journal. XDG_STATE_HOME defaults to ~/.local/state."},
+    {0},
+};
+
 static const char *process_variable(const char *name)
 {
     return getenv(name);

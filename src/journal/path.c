@@ -87,11 +87,12 @@ static int create(struct place *place, struct error **err)
 {
     CLEANUP_CLOSE int fd = open(place->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0 && errno == EACCES)
-        return error_set(err, ERROR_FORBIDDEN,
-                         "journal %s: cannot create the file: Permission denied. Let user %u write to the "
-                         "directory. In a pod, set fsGroup; before Kubernetes 1.32 the PVC must also be "
-                         "ReadWriteOnce, not ReadWriteOncePod (deploy/docs/install.md#the-journal-volume)",
-                         place->path, (unsigned)geteuid());
+        return error_set(
+            err, ERROR_FORBIDDEN,
+            "journal %s: cannot create the file: Permission denied. Let user %u write to the "
+            "directory. In a pod, set fsGroup; before Kubernetes 1.32 the PVC must also be "
+            "ReadWriteOnce, not ReadWriteOncePod (/usr/share/doc/neoset/install.md#the-journal-volume)",
+            place->path, (unsigned)geteuid());
     if (fd < 0)
         return error_set_errno(err, errno, "journal %s: cannot create the file", place->path);
     sync_folder(place->folder);

@@ -67,8 +67,9 @@ static void on_discovered(void *context, const struct kube_answer *answer)
         CLEANUP_FREE char *what = xasprintf("API discovery failed for %s", version);
         sentence = kube_answer_sentence(answer, what);
     } else if (served == KUBE_NOT_SERVED && resource == KUBE_NEOSET) {
-        sentence =
-            xasprintf("the NeoSet CRD is not installed (%s); run: kubectl apply -f deploy/crd.yaml", version);
+        sentence = xasprintf("the NeoSet CRD is not installed (%s); install neoset's Helm chart, or without "
+                             "Helm apply /usr/share/neoset/crd.yaml",
+                             version);
     } else if (served == KUBE_NOT_SERVED) {
         sentence =
             xasprintf("the API server does not serve %s (%s)", kube_resource_info(resource)->plural, version);

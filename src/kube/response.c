@@ -479,8 +479,8 @@ static const char *advice(const struct kube_answer *answer)
         return "; grant this user the RBAC permission, or use another context (check with kubectl auth "
                "can-i)";
     if (is_missing_collection(answer))
-        return "; the server does not have this resource: is its CRD installed? (NeoSet: kubectl apply -f "
-               "deploy/crd.yaml)";
+        return "; the server does not have this resource: is its CRD installed? (neoset's Helm chart "
+               "installs that of NeoSets)";
     if (answer->http == 429)
         return "; the server is overloaded: try again";
     return "";

@@ -118,9 +118,11 @@ static char *refusal(const struct kube_watch *watch, const char *verb, const str
     if (answer->stranger)
         return kube_answer_sentence(answer, asked);
     if (answer->http == 404 && watch->resource == KUBE_NEOSET)
-        return xstrdup("the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting");
+        return xstrdup("the NeoSet CRD is not installed: install neoset's Helm chart, or without Helm apply "
+                       "/usr/share/neoset/crd.yaml; waiting");
     if (answer->http == 404 && (watch->resource == KUBE_GITLABCORE || watch->resource == KUBE_GITLABSECRETS))
-        return xasprintf("the %s CRD is not installed: kubectl apply -f deploy/gitlabcore/crd.yaml; waiting",
+        return xasprintf("the %s CRD is not installed: set neoset's chart value gitlabcore.enabled, or "
+                         "without Helm apply /usr/share/neoset/gitlabcore/crd.yaml; waiting",
                          kube_resource_info(watch->resource)->kind);
     if (answer->http == 404)
         return xasprintf("the server has no %s (%s); waiting", plural(watch), version);

@@ -371,8 +371,9 @@ static void read_failed(struct secrets_pass *pass, const struct kube_answer *ans
     if (answer->http == 403 && pass->resource) {
         pass->result = SECRETS_READ_FAILED;
         write_failure(pass, "Forbidden",
-                      xasprintf("The controller may not %s in namespace %s. Run: kubectl apply -n %s -f "
-                                "deploy/gitlabcore/namespace-rbac.yaml",
+                      xasprintf("The controller may not %s in namespace %s. Add it to neoset's chart value "
+                                "gitlabcore.namespaces, or without Helm run: kubectl apply -n %s -f "
+                                "/usr/share/neoset/gitlabcore/namespace-rbac.yaml",
                                 action, namespace, namespace));
         return;
     }

@@ -207,7 +207,8 @@ static const struct refusal {
      true},
     {"no definition",
      {{"/neosets", 404, "404 page not found", NULL}},
-     {"the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting"},
+     {"the NeoSet CRD is not installed: install neoset's Helm chart, or without Helm apply "
+      "/usr/share/neoset/crd.yaml; waiting"},
      false},
     {"a login page", {{"/", 200, "<html>Please log in</html>", NULL}}, {"web page", "kubeconfig"}, false},
     {"an overloaded server", {{"/", 429, STATUS_OF(429, "TooManyRequests", "later"), NULL}}, {"429"}, false},

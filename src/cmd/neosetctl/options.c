@@ -3,12 +3,14 @@
 #include "base/time_text.h"
 #include "cli/sheet.h"
 #include "cmd/library_text.h"
+#include "cmd/state_path.h"
 
 enum {
     INDEX_GET,
     INDEX_STATUS,
     INDEX_WHY,
     INDEX_HISTORY,
+    INDEX_BRIDGE,
     INDEX_UNDO,
     INDEX_PAUSE,
     INDEX_RESUME,
@@ -18,11 +20,10 @@ enum {
     INDEX_RUN_HOOK,
     INDEX_ADOPT,
     INDEX_CONVERT,
-    INDEX_CONTINUE,
-    INDEX_SETTLE,
     INDEX_PLAN,
     INDEX_APPLY,
-    INDEX_BRIDGE,
+    INDEX_CONTINUE,
+    INDEX_SETTLE,
     INDEX_RESIZE_JOB,
     INDEX_RESIZE_DECLARED,
     INDEX_RESIZE_SCRIPT,
@@ -40,6 +41,7 @@ enum { TIMEOUT_MAX_S = 600 };
 static const struct option_command commands[] = {
     [INDEX_GET] =
         {.name = "get",
+         .heading = "Inspect",
          .arguments = "[NAME]",
          .help = "list NeoSets",
          .more =
@@ -81,6 +83,7 @@ static const struct option_command commands[] = {
          .arguments_max = 1},
     [INDEX_UNDO] =
         {.name = "undo",
+         .heading = "Control rollouts and pods",
          .arguments = "NAME",
          .help = "roll back to an earlier revision of the pod template",
          .more =
@@ -148,6 +151,7 @@ static const struct option_command commands[] = {
          .arguments_max = 3},
     [INDEX_ADOPT] =
         {.name = "adopt",
+         .heading = "Migrate, deploy and recover",
          .arguments = "statefulset/NAME",
          .help = "convert a StatefulSet to a NeoSet without restarting its pods",
          .more =
@@ -216,6 +220,7 @@ static const struct option_command commands[] = {
                  "only writes are Upgrade and Continue, which change a GitLabCore with your credentials."},
     [INDEX_RESIZE_JOB] =
         {.name = "resize job",
+         .heading = "Expand a StatefulSet's volumes",
          .help = "print a Job that expands StatefulSet volumes before a GitOps apply",
          .more = "For tools such as Flux that dry-run every object before applying any: run this Job before "
                  "the rest is applied. Prints a ServiceAccount, a least-privilege Role, a RoleBinding, a "
@@ -531,6 +536,7 @@ const struct option_program neosetctl_program = {
     .exits = exits,
     .usage_exit = NEOSETCTL_EXIT_USAGE,
     .details = library_text,
+    .files = state_path_files,
     .see_also = "neoset-controller(1), neoset-audit(1), kubectl(1)",
 };
 

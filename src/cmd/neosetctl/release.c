@@ -36,7 +36,8 @@ static int get_release(struct ctl_server *server, const char *name, cJSON **ret,
         return error_set(err, ERROR_NOT_FOUND, "no %s; list them with `kubectl get gitlabcores -A`", what);
     if (r == -ERROR_UNSUPPORTED)
         return error_set(err, ERROR_UNSUPPORTED,
-                         "the GitLabCore CRD is not installed: kubectl apply -f deploy/gitlabcore/crd.yaml");
+                         "the GitLabCore CRD is not installed: set neoset's chart value gitlabcore.enabled, "
+                         "or without Helm apply /usr/share/neoset/gitlabcore/crd.yaml");
     if (r < 0 && err)
         *err = STEAL(own);
     return r;

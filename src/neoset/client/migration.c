@@ -390,7 +390,10 @@ static void add_pruned(const cJSON *sent, const cJSON *kept, const char *path, s
             add_pruned(item, there, below, ret);
         }
     } else if (!kept || !json_equal(sent, kept)) {
-        add(ret, "%s: the API server drops this field; apply deploy/crd.yaml of this version", path);
+        add(ret,
+            "%s: the API server drops this field; upgrade neoset's Helm release, or without Helm apply "
+            "/usr/share/neoset/crd.yaml",
+            path);
     }
 }
 

@@ -45,7 +45,8 @@ enum progress permissions_require(struct pass *pass, const struct write *write)
         "release may not use it. %s, or have an administrator grant the controller get, list, "
         "create, patch and delete on %s with another Role.",
         info->kind, ref->name, ref->namespace,
-        lacks_binding ? "Apply deploy/gitlabcore/namespace-rbac.yaml there"
+        lacks_binding ? "Add the namespace to neoset's chart value gitlabcore.namespaces (without Helm, "
+                        "apply /usr/share/neoset/gitlabcore/namespace-rbac.yaml there)"
                       : "Remove the object from spec.chart.values",
         info->plural);
 }

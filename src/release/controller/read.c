@@ -15,9 +15,11 @@ char *request_problem(const char *what, const char *namespace, int http, const c
     if (http == 403 && strstr(summary, " cannot ") && namespace) {
         bool is_addon =
             strstr(summary, "\"gateway.networking.k8s.io\"") || strstr(summary, "\"monitoring.coreos.com\"");
-        return xasprintf("Cannot %s: %s. Apply deploy/gitlabcore/%s-rbac.yaml in namespace %s, or grant "
+        return xasprintf("Cannot %s: %s. Add the namespace to neoset's chart value gitlabcore.%s (without "
+                         "Helm, apply /usr/share/neoset/gitlabcore/%s-rbac.yaml in namespace %s), or grant "
                          "this permission with a Role.",
-                         what, summary, is_addon ? "addons" : "namespace", namespace);
+                         what, summary, is_addon ? "addonNamespaces" : "namespaces",
+                         is_addon ? "addons" : "namespace", namespace);
     }
     const char *remedy = "";
     if (http == 403 && strstr(summary, " cannot "))

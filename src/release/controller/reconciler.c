@@ -117,10 +117,10 @@ static void watch_changed(void *context, enum kube_watch_state state, const char
 {
     struct release_reconciler *reconciler = context;
     if (state == KUBE_WATCH_STALE && reason && !str_equal(reconciler->watch_problem, reason))
-        manager_report(
-            reconciler->manager, REPORT_WARNING, NULL,
-            "Cannot watch GitLabCores, which needs deploy/gitlabcore/crd.yaml and rbac.yaml; retrying: %s",
-            reason);
+        manager_report(reconciler->manager, REPORT_WARNING, NULL,
+                       "Cannot watch GitLabCores, which needs the chart value gitlabcore.enabled, or "
+                       "/usr/share/neoset/gitlabcore/crd.yaml and rbac.yaml; retrying: %s",
+                       reason);
     if (state != KUBE_WATCH_LISTING)
         str_replace(&reconciler->watch_problem, state == KUBE_WATCH_STALE ? reason : NULL);
     manager_check_once(reconciler->manager);

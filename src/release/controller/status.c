@@ -240,7 +240,8 @@ static void status_written(void *context, const struct kube_answer *answer)
         suspend_record_change(pass);
     } else if (answer->http == 403 || answer->http == 422) {
         release_event(pass->release, true, "StatusNotWritten",
-                      "Cannot patch the status: %s. Apply deploy/gitlabcore/crd.yaml and rbac.yaml.",
+                      "Cannot patch the status: %s. Upgrade neoset's Helm release, or without Helm apply "
+                      "/usr/share/neoset/gitlabcore/crd.yaml and rbac.yaml.",
                       answer->summary);
     } else {
         pass->release->is_waiting = true;

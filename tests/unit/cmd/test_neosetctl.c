@@ -88,9 +88,9 @@ static void a_missing_definition_and_missing_permissions_are_told(void **state)
 {
     struct stage *stage = *state;
     start_server(stage, NULL, false);
-    expect_run(
-        stage, "get", 1, NULL,
-        "the NeoSet CRD is not installed (apps.neo.io/v1alpha1); run: kubectl apply -f deploy/crd.yaml");
+    expect_run(stage, "get", 1, NULL,
+               "the NeoSet CRD is not installed (apps.neo.io/v1alpha1); install neoset's Helm chart, or "
+               "without Helm apply /usr/share/neoset/crd.yaml");
     expect_run(stage, "status mysql", 1, NULL, "the NeoSet CRD is not installed");
     expect_run(stage, "undo mysql", 1, NULL, "the NeoSet CRD is not installed");
     expect_run(stage, "pause mysql", 1, NULL, "the NeoSet CRD is not installed");

@@ -336,6 +336,19 @@ static void top_level_help_fits_a_screen(void **state)
     assert_in_range(count_of(text, "\n"), 1, 60);
 }
 
+static void help_has_groups_and_man_pages_name_files(void **state)
+{
+    (void)state;
+    CLEANUP_FREE char *help = option_help_text(&neosetctl_program, NULL);
+    assert_non_null(strstr(help, "\n\nInspect:\n  get "));
+    assert_non_null(strstr(help, "\nControl rollouts and pods:\n  undo "));
+    CLEANUP_FREE char *man = option_man_text(&controller_program);
+    assert_int_equal(count_of(man, ".SH ENVIRONMENT"), 1);
+    assert_non_null(strstr(man, ".SH ENVIRONMENT\n.TP\n\\fBENABLE_BRIDGE"));
+    assert_non_null(strstr(man, ".SH FILES\n.TP\n\\fB/var/lib/neoset/journal.db"));
+    assert_non_null(strstr(man, "share/doc/neoset/README.md"));
+}
+
 /* How many rows of a help text's option table are this option's. */
 static int rows_of(const char *help, const struct option_spec *spec)
 {
@@ -607,6 +620,7 @@ int main(void)
         cmocka_unit_test(numbers_are_whole_and_bounded),
         cmocka_unit_test(help_lists_commands_first_and_leaves_details_to_each),
         cmocka_unit_test(help_fits_into_a_hundred_columns_and_is_aligned),
+        cmocka_unit_test(help_has_groups_and_man_pages_name_files),
         cmocka_unit_test(top_level_help_fits_a_screen),
         cmocka_unit_test(help_lists_each_option_once),
         cmocka_unit_test(man_pages_and_completions_have_every_command_and_option),

@@ -301,8 +301,8 @@ static void a_missing_definition_is_waited_for(void **state)
         model_answer(owner->model, call, 404, "404 page not found\n");
     }
     expect(owner, "LISTING STALE");
-    assert_string_equal(owner->reason,
-                        "the NeoSet CRD is not installed: kubectl apply -f deploy/crd.yaml; waiting");
+    assert_string_equal(owner->reason, "the NeoSet CRD is not installed: install neoset's Helm chart, or "
+                                       "without Helm apply /usr/share/neoset/crd.yaml; waiting");
     relisted(owner);
     env_sim_http_end(resumed(owner, "20"));
     expect(owner, "begin +b end FRESH");

@@ -95,7 +95,7 @@ SCENARIO(a_missing_crd_is_logged_and_retried)
     run_for(5);
     start_controller();
     assert_neosets_work();
-    assert_contains(lab.scene->program.said, "deploy/gitlabcore/crd.yaml");
+    assert_contains(lab.scene->program.said, "gitlabcore.enabled");
     sim_server_apply_file(lab.scene->server, "deploy/gitlabcore/crd.yaml");
     create_core("gitlab", "{type: Static, version: 9.9.1}");
     await_status("phase", "Running");

@@ -196,7 +196,7 @@ static void status_and_why_exit_as_they_do_for_a_neoset(void **state)
 static void a_missing_crd_is_named(void **state)
 {
     stage_serve(*state, (const char *[]){NULL});
-    expect_run(*state, "why glc/g", 1, NULL, "deploy/gitlabcore/crd.yaml");
+    expect_run(*state, "why glc/g", 1, NULL, "gitlabcore.enabled");
 }
 
 int main(void)

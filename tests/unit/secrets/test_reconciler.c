@@ -320,7 +320,7 @@ static void a_missing_crd_is_reported_and_awaited(void **state)
     run_controller(scene, 5);
     const char *why = NULL;
     assert_true(manager_is_ready(scene->program.manager, &why));
-    assert_non_null(strstr(scene->program.said, "deploy/gitlabcore/crd.yaml"));
+    assert_non_null(strstr(scene->program.said, "gitlabcore.enabled"));
     sim_server_apply_file(scene->server, "deploy/gitlabcore/crd.yaml");
     create_objects(scene);
     pass(scene, 60 * US_PER_S);

@@ -60,8 +60,11 @@ static char *read_error(const struct budget *budget)
         return xasprintf("the PodDisruptionBudget %s does not exist. Create it, or remove "
                          "spec.updateStrategy.podDisruptionBudget.",
                          budget->name);
-    return xasprintf("the PodDisruptionBudget %s cannot be read: %.300s.%s", budget->name, budget->error,
-                     budget->http == 403 ? " Apply deploy/rbac.yaml of this version." : "");
+    return xasprintf(
+        "the PodDisruptionBudget %s cannot be read: %.300s.%s", budget->name, budget->error,
+        budget->http == 403
+            ? " Upgrade neoset's Helm release, or without Helm apply /usr/share/neoset/rbac.yaml."
+            : "");
 }
 
 char *budget_why_not_listed(const struct budget *budget, const struct cached_pod *pod)
