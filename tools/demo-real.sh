@@ -14,7 +14,7 @@
 
 # Under a subshell, so that bash does not report the kill. SIGTERM is passed on.
 run_until_step() { # STEP PROGRAM ARGUMENT...
-    env ${1:+"NEOSET_CRASH=answer:$1"} "$build${1:+-crash}/$2" "${@:3}" &
+    env ${1:+"NEOSET_CRASH=outcome:$1"} "$build${1:+-crash}/$2" "${@:3}" &
     trap 'kill $!; wait' TERM
     wait $!
 }
