@@ -159,6 +159,17 @@ static bool may_go_on(void *context, const char *phrase)
     return manager_may_reconcile(backup->abandoned->manager);
 }
 
+static void warn_of_retries(void *context, const char *error)
+{
+    const struct kept_manifest *backup = context;
+    CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, backup->namespace, backup->name);
+    CLEANUP_FREE char *note = xasprintf("Retrying, because %s.", error);
+    manager_report(backup->abandoned->manager, REPORT_WARNING, object, "%s", note);
+    event_record(backup->abandoned->services->recorder,
+                 &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid},
+                 true, "WriteFailing", note);
+}
+
 static bool is_in_the_way(enum error_code code)
 {
     return code == ERROR_CANCELLED || code == ERROR_UNREACHABLE || code == ERROR_TIMED_OUT;
@@ -224,6 +235,7 @@ static void begin(struct kept_manifest *backup)
         .gateway = abandoned->services->gateway,
         .journal = abandoned->services->journal,
         .looks = may_go_on,
+        .retries = warn_of_retries,
         .ended = ended,
         .context = backup});
 }

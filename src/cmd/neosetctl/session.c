@@ -303,9 +303,14 @@ int ctl_session_over(const struct ctl_session *session, struct error **err)
         object->resource == KUBE_NEOSET
             ? xasprintf("check with `neosetctl status %s -n %s`, or ", object->name, object->namespace)
             : xstrdup("");
-    return error_set(err, ERROR_TIMED_OUT,
-                     "%s: it is not yet known whether %s %s was changed; %srerun the command to resolve this",
-                     why, kube_resource_info(object->resource)->kind, object->name, look);
+    const char *error = session->gateway ? gateway_server_error(session->gateway, object->resource,
+                                                                object->namespace, object->name)
+                                         : NULL;
+    return error_set(
+        err, ERROR_TIMED_OUT,
+        "%s: %s%sit is not yet known whether %s %s was changed; %srerun the command to resolve this", why,
+        error ? error : "", error ? "; " : "", kube_resource_info(object->resource)->kind, object->name,
+        look);
 }
 
 /* The RBAC verb and resource, such as "patch neosets.apps.neo.io". The caller frees it. */

@@ -512,7 +512,7 @@ void flight_close(struct flight *flight, enum journal_kind kind, int http, const
     const char *evidence = http ? "it was sent again" : "the object shows the write, so it is not sent again";
     flight_report_recovery(flight, journal_kind_text(kind),
                            !reason && kind == JOURNAL_APPLIED ? evidence : reason);
-    if (kind == JOURNAL_APPLIED || kind == JOURNAL_REJECTED)
+    if (kind != JOURNAL_ABSENT && kind != JOURNAL_NOT_SENT)
         flight_end_server_error(flight);
     if (kind != JOURNAL_APPLIED)
         gateway_remember_closed(gateway, flight);

@@ -303,7 +303,7 @@ void flight_report_recovery(const struct flight *flight, const char *result, con
 /* server_error.c */
 /* Call after a 5xx. */
 void flight_count_server_error(const struct flight *flight);
-/* Call when the step was applied or rejected. */
+/* Call when the step was applied, rejected or overtaken. */
 void flight_end_server_error(const struct flight *flight);
 /* Forgets the error of this operation's object if its write was not submitted again. */
 void gateway_forget_unwanted_error(struct gateway *gateway, enum kube_resource resource,

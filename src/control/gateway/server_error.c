@@ -13,6 +13,7 @@ struct server_error {
     char *workload_key;
     char *object_key;
     char *text;
+    enum step_kind kind;
     int count;
 };
 
@@ -63,14 +64,15 @@ void flight_count_server_error(const struct flight *flight)
     free(error->text);
     error->text = xasprintf("the API server keeps failing to %s %s %s: %s", verb,
                             kube_resource_info(flight->resource)->kind, flight->name, flight->last_summary);
+    error->kind = flight->kind;
     error->count = MIN(error->count + 1, LASTING_ERRORS);
 }
 
 void flight_end_server_error(const struct flight *flight)
 {
     struct server_error *error = flight->workload ? find(flight->gateway, flight->workload->key) : NULL;
-    /* A webhook that fails a delete may well let its block pass. */
-    if (error && flight->kind != STEP_BLOCK && str_equal(error->object_key, flight->object_key))
+    /* A webhook that fails a delete may well let a patch of the same object pass. */
+    if (error && flight->kind == error->kind && str_equal(error->object_key, flight->object_key))
         gateway_drop_server_error(flight->gateway, error);
 }
 

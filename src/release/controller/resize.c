@@ -119,6 +119,12 @@ static bool may_continue(void *context, const char *phrase)
     return !resize->is_obsolete && manager_may_reconcile(resize->release->reconciler->manager);
 }
 
+static void warn_of_retries(void *context, const char *error)
+{
+    struct resize *resize = context;
+    release_event(resize->release, true, "WriteFailing", "Retrying, because %s.", error);
+}
+
 static void end_operation(const struct manager_services *services, const char *namespace, const char *name,
                           const char *outcome, const char *reason)
 {
@@ -225,6 +231,7 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
         .gateway = pass->services->gateway,
         .journal = pass->services->journal,
         .looks = may_continue,
+        .retries = warn_of_retries,
         .ended = ended,
         .context = resize});
     return report_running(pass, resize);

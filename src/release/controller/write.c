@@ -143,8 +143,11 @@ static enum progress not_accepted(struct pass *pass, int result, const char *wha
         return pass_because(pass, WAITING, "Waiting to %s: the controller has paused its writes.", what);
     CLEANUP_FREE char *parked =
         gateway_parked_text(pass->services->gateway, KUBE_GITLABCORE, release->namespace, release->name);
+    const char *why = parked ? parked
+                             : gateway_server_error(pass->services->gateway, KUBE_GITLABCORE,
+                                                    release->namespace, release->name);
     return pass_because(pass, WAITING, "Waiting to %s: %s.", what,
-                        parked ? parked : "an earlier write has no outcome yet");
+                        why ? why : "an earlier write has no outcome yet");
 }
 
 /* The GitLabCore's status and finalizer, and the removal of our marks: no chart decides what these contain.

@@ -441,7 +441,7 @@ static void take_applied(struct converge *converge, int64_t boot_us)
     converge_wait(converge, 0, NULL);
 }
 
-static void take_unclear(struct converge *converge)
+static void take_unclear(struct converge *converge, const char *server_error)
 {
     converge->lacks_set = converge_lacks_set(converge);
     bool counts = converge->stage == CONVERGE_DELETE || converge->stage == CONVERGE_BLOCK_DELETE;
@@ -450,8 +450,10 @@ static void take_unclear(struct converge *converge)
         return;
     }
     char *why =
-        xasprintf("StatefulSet %s keeps changing: gave up after %d attempts; check for another writer",
-                  converge->name, CONFLICTS_MAX);
+        server_error
+            ? xasprintf("gave up after %d attempts, because %s", CONFLICTS_MAX, server_error)
+            : xasprintf("StatefulSet %s keeps changing: gave up after %d attempts; check for another writer",
+                        converge->name, CONFLICTS_MAX);
     if (converge->stage == CONVERGE_DELETE)
         converge_end_after_drop(converge, ERROR_FAILED, why);
     else
@@ -486,7 +488,7 @@ void converge_take_outcome(struct converge *converge, const struct converge_outc
         take_not_sent(converge, outcome);
         break;
     default:
-        take_unclear(converge);
+        take_unclear(converge, outcome->kind == JOURNAL_UNKNOWN ? outcome->summary : NULL);
     }
 }
 

@@ -124,7 +124,8 @@ void converge_next(struct converge *converge, struct converge_action *ret);
 
 /* boot_us: env_boot_us() when the response arrived. */
 void converge_take_response(struct converge *converge, const struct kube_answer *answer, int64_t boot_us);
-/* With JOURNAL_UNKNOWN the step is in doubt or was not accepted, and the cluster is read again. */
+/* With JOURNAL_UNKNOWN the step is in doubt or was not accepted, and the cluster is read again. summary then
+ * describes a lasting 5xx, or is NULL. */
 struct converge_outcome {
     enum journal_kind kind;
     int http;

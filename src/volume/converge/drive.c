@@ -67,11 +67,39 @@ static void make_converge(struct drive *drive)
     drive->converge = converge_make(&options);
 }
 
+static const char *follow_server_error(struct drive *drive)
+{
+    const struct drive_options *options = &drive->options;
+    if (!options->gateway)
+        return NULL;
+    const char *error = gateway_server_error(options->gateway, KUBE_STATEFULSET, options->converge.namespace,
+                                             options->converge.name);
+    bool is_new = error && !str_equal(error, drive->server_error);
+    str_replace(&drive->server_error, error);
+    if (is_new && options->retries)
+        options->retries(options->context, drive->server_error);
+    return drive->server_error;
+}
+
+static void take_read_action(struct drive *drive, int64_t wait_us, const char *phrase)
+{
+    const struct drive_options *options = &drive->options;
+    if (!phrase)
+        phrase = follow_server_error(drive);
+    if (options->looks && !options->looks(options->context, phrase))
+        end(drive, ERROR_CANCELLED, phrase ? phrase : "stopped");
+    else
+        look_after(drive, wait_us);
+}
+
 void drive_saw(struct drive *drive)
 {
     if (is_in_doubt(drive)) {
         settle(drive);
-        look_after(drive, AGAIN_US);
+        if (follow_server_error(drive))
+            take_read_action(drive, AGAIN_US, NULL);
+        else
+            look_after(drive, AGAIN_US);
         return;
     }
     if (!drive->converge)
@@ -80,15 +108,6 @@ void drive_saw(struct drive *drive)
     if (drive->options.warns && converge_warning(drive->converge))
         drive->options.warns(drive->options.context, converge_warning(drive->converge));
     take_turn(drive);
-}
-
-static void take_read_action(struct drive *drive, int64_t wait_us, const char *phrase)
-{
-    const struct drive_options *options = &drive->options;
-    if (options->looks && !options->looks(options->context, phrase))
-        end(drive, ERROR_CANCELLED, phrase ? phrase : "stopped");
-    else
-        look_after(drive, wait_us);
 }
 
 static void answered(void *context, const struct kube_answer *answer)
@@ -139,7 +158,8 @@ static void woken(void *context)
     struct drive *drive = context;
     drive->timer = NULL;
     forget_step(drive);
-    converge_take_outcome(drive->converge, &(struct converge_outcome){.kind = JOURNAL_UNKNOWN});
+    converge_take_outcome(drive->converge, &(struct converge_outcome){.kind = JOURNAL_UNKNOWN,
+                                                                      .summary = follow_server_error(drive)});
     take_turn(drive);
 }
 
@@ -251,5 +271,6 @@ void drive_free(struct drive *drive)
     converge_free(drive->converge);
     drive_forget_snapshot(drive);
     drive_forget_survey(drive);
+    free(drive->server_error);
     free(drive);
 }

@@ -28,6 +28,8 @@ struct drive_options {
     bool (*looks)(void *context, const char *phrase);
     /* Called with converge_warning() after each read. May be NULL. */
     void (*warns)(void *context, const char *warning);
+    /* A write keeps getting a 5xx, and is retried. Called once for each error. May be NULL. */
+    void (*retries)(void *context, const char *error);
     /* A step was applied. May be NULL. */
     void (*applied)(void *context, const char *reason);
     /* The resize has ended, or the cluster is unreadable. The callback may free the drive. */

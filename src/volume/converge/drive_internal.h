@@ -41,6 +41,7 @@ struct drive {
     struct converge_snapshot snapshot;
 
     /* The in-flight step. */
+    char *server_error; /* gateway_server_error(), as last seen */
     bool waits_for_step;
     enum kube_resource step_resource;
     char *step_name, *step_reason;

@@ -58,6 +58,17 @@ sandbox env -C "$scratch/work" bash -e "$scratch/manual.sh" >"$scratch/manual.ou
 is "the commands of sandbox.md succeed" 0 $?
 is "and complete a rollout and a resize" "resize rollout" "$(grep -w completed "$scratch/manual.out" | grep -owE 'rollout|resize' | sort -u | xargs)"
 
+# The command is interrupted once its write has failed often enough.
+is "neosetctl names a lasting 5xx" "keeps failing to update NeoSet mysql: 503" "$(
+    sandbox --faults 503,verb=patch,resource=neosets/,dry=0,nth=2,times=0 <<'END' | grep -o 'keeps failing.*: 503'
+neosetctl apply -f deploy/example.yaml
+neosetctl pause mysql 2>&1 &
+has_failed() { [ "$(grep -c '"code":503' "$NEOSET_SANDBOX/audit.log")" -gt 3 ]; }
+eventually has_failed
+kill $! && wait
+END
+)"
+
 skipped=0
 if [ -n "$kubectl" ]; then
     is "kubectl applies and gets" neoset.apps.neo.io/mysql \

@@ -489,7 +489,7 @@ static void commands_options_and_choices_are_completed(void **state)
         {&try, "completion ", "bash\nzsh\nfish\n:4\n"},
         {&try, "completion bash ", ":4\n"},
         {&audit_program, "list --output=", "table\nwide\njson\njsonl\ncsv\nyaml\nname\n:4\n"},
-        {&audit_program, "postmortem -o ", "html\nmarkdown\n:4\n"},
+        {&audit_program, "postmortem -o ", "html\nmarkdown\ncsv\n:4\n"},
         {&audit_program, "export o", "operations\noutages\noverlaps\n:4\n"},
         {&audit_program, "export steps ", ":4\n"},
         {&audit_program, "verify --journal ", ":0\n"},

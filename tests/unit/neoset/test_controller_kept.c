@@ -262,6 +262,22 @@ static void a_server_that_does_not_answer_is_asked_again(void **state)
     assert_made_again(scene, pods);
 }
 
+static void a_create_that_keeps_getting_a_5xx_is_reported(void **state)
+{
+    struct scene *scene = *state;
+    leave_it(scene, NULL);
+    CLEANUP_FREE char *pods = pods_text(scene);
+    fault(scene, "500,verb=create,resource=statefulsets,times=0,dry=0");
+    start(scene);
+    pass(scene, 200 * US_PER_S);
+    CLEANUP_JSON cJSON *events = sim_server_get(scene->server, "/api/v1/events");
+    CLEANUP_FREE char *text = json_print(events);
+    assert_non_null(strstr(text, "keeps failing to create StatefulSet"));
+    kubesim_fault_clear(sim_server_kubesim(scene->server));
+    pass(scene, 100 * US_PER_S);
+    assert_made_again(scene, pods);
+}
+
 /* "Too many requests" is no outcome: it is sent again, by whoever wants it. */
 static void what_is_refused_for_now_is_sent_again(void **state)
 {
@@ -425,6 +441,7 @@ int main(void)
         scene_test(what_its_caller_made_again_is_looked_after),
         scene_test(one_that_somebody_made_with_the_old_sizes_stays_so),
         scene_test(a_server_that_does_not_answer_is_asked_again),
+        scene_test(a_create_that_keeps_getting_a_5xx_is_reported),
         scene_test(what_is_refused_for_now_is_sent_again),
         scene_test(a_manifest_that_is_kept_for_a_moment_costs_no_request),
         scene_test(a_lost_lease_is_no_failure),

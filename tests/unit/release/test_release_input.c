@@ -273,6 +273,28 @@ SCENARIO(nor_does_a_webhook_that_is_down)
                             36);
 }
 
+SCENARIO(a_5xx_for_a_hook_or_an_existing_object_is_shown)
+{
+    static const char *const faults[] = {"500,verb=create,resource=jobs",
+                                         "502,verb=patch,resource=deployments/"};
+    install("9.9.1");
+    for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
+        if (i == 0)
+            change_values();
+        else
+            edit(WEBSERVICE, "spec: {replicas: 7}");
+        fault(lab.scene, TEXT("%s,times=0,dry=0", faults[i]));
+        run_for(60);
+        for (int sample = 0; sample < 12; sample++) {
+            run_for(10);
+            assert_contains(message_of("Ready"), TEXT(": %.3s", faults[i]));
+        }
+        assert_contains(field(V1 "/events?fieldSelector=type%3DWarning", "items"), TEXT(": %.3s", faults[i]));
+        kubesim_fault_clear(lab.sim);
+        await_status("conditions.Ready.status", "True");
+    }
+}
+
 SCENARIO(objects_of_other_owners_are_not_taken)
 {
     fake_helm_bundle(lab.scene->world, "9.0.0",
@@ -344,6 +366,7 @@ int main(int argc, char **argv)
         release_test(a_forbidden_write_does_not_stop_the_other_objects),
         release_test(nor_does_a_forbidden_list),
         release_test(nor_does_a_webhook_that_is_down),
+        release_test(a_5xx_for_a_hook_or_an_existing_object_is_shown),
         release_test(objects_of_other_owners_are_not_taken),
         release_test(a_full_disk_is_reported_and_survived),
         release_test(once_ends_when_the_release_runs_or_fails),

@@ -124,6 +124,26 @@ SCENARIO(a_failed_list_of_pvcs_does_not_end_an_expansion)
     assert_string_equal(status_of("conditions.Ready.status"), "False");
 }
 
+SCENARIO(a_write_of_a_resize_that_keeps_getting_a_5xx_is_shown)
+{
+    static const char *const cases[][2] = {
+        {"verb=patch,resource=persistentvolumeclaims",
+         "failing to update PersistentVolumeClaim repo-data-gitlab-gitaly-0: 500"},
+        {"verb=delete,resource=statefulsets", "failing to delete StatefulSet gitlab-gitaly: 500"},
+        {"verb=create,resource=statefulsets", "failing to create StatefulSet gitlab-gitaly: 500"},
+    };
+    run_volumes();
+    install("9.9.1");
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        fault(lab.scene, TEXT("500,times=0,dry=0,%s", cases[i][0]));
+        set_size(TEXT("%zuGi", i + 1), TEXT("%zuGi", i + 2));
+        assert_contains(message_of("Ready"), cases[i][1]);
+        assert_contains(events(), TEXT("Retrying, because the API server keeps %s", cases[i][1]));
+        kubesim_fault_clear(lab.sim);
+        assert_converged();
+    }
+}
+
 static void fail_and_retry(const char *size)
 {
     request("PATCH", CLAIM "/status", KUBE_MERGE,
@@ -638,6 +658,7 @@ int main(int argc, char **argv)
         release_test(a_late_failure_stalls_the_release_until_the_size_is_lowered),
         release_test(the_previous_size_can_be_restored_after_a_late_failure),
         release_test(an_early_failure_needs_no_command_either),
+        release_test(a_write_of_a_resize_that_keeps_getting_a_5xx_is_shown),
         release_test(a_failed_list_of_pvcs_does_not_end_an_expansion),
         release_test(larger_pvcs_are_left_alone_also_by_an_upgrade),
         release_test(the_values_cannot_shrink_a_rendered_pvc),
