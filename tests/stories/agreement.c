@@ -43,10 +43,12 @@ static const char *difference(const struct plan *plan, const struct slot *slot,
         return "whether the partition holds it back";
     /* Until the status shows a selected pod as done, a command may take the more careful answer. */
     bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
-    if (standing->unavailable && slot->available && !is_updating)
+    if (standing->unavailable && slot_is_available(slot) && !is_updating)
         return standing->unavailable;
-    bool is_early = slot->available_boot_us <= plan->snapshot->boot_us + ROUNDING_US && !slot->settled;
-    return slot->is_desired && !standing->unavailable && !slot->available && status_agrees && !is_early
+    bool is_early =
+        slot->available_boot_us <= plan->snapshot->boot_us + ROUNDING_US && !slot_is_settled(slot);
+    return slot->is_desired && !standing->unavailable && !slot_is_available(slot) && status_agrees &&
+                   !is_early
                ? "whether it is available"
                : NULL;
 }

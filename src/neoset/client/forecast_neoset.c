@@ -240,8 +240,8 @@ static void choose_batch(struct updates *updates, const struct slot *slot, bool 
 {
     bool is_canary = preview_add_to_batch(&updates->rehearsal->plan, &updates->batches, slot, takes_room);
     row->batch = updates->batches.number;
-    if (slot->failing || is_canary)
-        forecast_note(row, slot->failing ? "failing" : "canary");
+    if (slot_is_failing(slot) || is_canary)
+        forecast_note(row, slot_is_failing(slot) ? "failing" : "canary");
 }
 
 /* Why the pods' roles keep this one from being taken down, or NULL. */
@@ -264,12 +264,14 @@ static char *node_obstacle(const struct plan *plan, const struct slot *slot, boo
 {
     const struct slot *lost = slot;
     int count = 0;
-    for (int i = 0; !slot->node_lost && i < plan->spec->replicas; i++)
-        if (plan->order[i]->node_lost && count++ == 0)
+    for (int i = 0; !slot_lost_node(slot) && i < plan->spec->replicas; i++)
+        if (slot_lost_node(plan->order[i]) && count++ == 0)
             lost = plan->order[i];
-    if (!slot->node_lost && (!takes_room || slot->failing || count < plan->spec->max_unavailable))
+    if (!slot_lost_node(slot) &&
+        (!takes_room || slot_is_failing(slot) || count < plan->spec->max_unavailable))
         return NULL;
-    return lost->node_lost ? xasprintf("%s is on the lost node %s", lost->pod->name, lost->pod->node) : NULL;
+    return slot_lost_node(lost) ? xasprintf("%s is on the lost node %s", lost->pod->name, lost->pod->node)
+                                : NULL;
 }
 
 /* A pod that is not Ready needs no reservation, and its update gives the later pods more room. */

@@ -7,22 +7,22 @@ static const char *why_unavailable(const struct plan *plan, const struct slot *s
 {
     /* Only the controller knows when it verified an update, so the status must show that pod as done. */
     bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
-    if (slot->available)
+    if (slot_is_available(slot))
         return is_updating ? "is being updated" : NULL;
     if (!slot_is_live(slot))
         return !slot_is_ours(slot)   ? "does not exist"
                : slot->pod->deleting ? "is terminating"
                                      : "has terminated";
-    if (!slot->ready)
+    if (!slot_is_ready(slot))
         return slot->pod->node ? "is not Ready" : "is not scheduled";
     if (plan_owes_after_update(plan, slot))
         return "has not passed its afterUpdate hook";
-    if (slot->settled)
+    if (slot_is_settled(slot))
         return slot->is_reserved ? "still has its entry in the PodDisruptionBudget" : "is being removed";
     if (slot->available_boot_us == INT64_MAX)
         return "has an update that is not finished";
-    return slot->serving ? "has crashed or is the canary, and has not been Ready for long enough"
-                         : "has not been Ready for minReadySeconds";
+    return slot_is_serving(slot) ? "has crashed or is the canary, and has not been Ready for long enough"
+                                 : "has not been Ready for minReadySeconds";
 }
 
 void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, struct standings *ret)

@@ -18,7 +18,7 @@ static const struct {
     {plan_follow_hooks, false},
     {plan_departures, false},
     {plan_progress, false},
-    {plan_phases, true},
+    {plan_member_states, true},
     {plan_observe_first_start, true},
     {plan_deadlines, false},
     {plan_track_resizes, false},

@@ -19,7 +19,7 @@ void preview_begin(struct plan *plan, const struct neoset_snapshot *snapshot, st
     plan_template_revision(plan);
     plan_departures(plan);
     plan_progress(plan);
-    plan_phases(plan);
+    plan_member_states(plan);
     plan_observe_first_start(plan);
     for (int i = 0; i < plan->spec->replicas; i++) {
         plan->retried = 0; /* a pod that only waits for its turn is recreated too */
@@ -71,7 +71,7 @@ bool preview_add_to_batch(const struct plan *plan, struct preview_batches *batch
 {
     const struct neoset_spec *spec = plan->spec;
     bool is_canary = plan->canary_due && batches->number == 0;
-    bool goes_alone = !slot->failing && (is_canary || (slot_goes_last(slot) && takes_room));
+    bool goes_alone = !slot_is_failing(slot) && (is_canary || (slot_goes_last(slot) && takes_room));
     bool is_next = batches->number == 0 || goes_alone || batches->room < (int)takes_room;
     while (!plan_needs_fix(plan, slot) && !plan_partition_allows(plan, batches->partition, slot) &&
            batches->partition > spec->partition) {

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A slot is one ordinal and its pod, as one reconcile sees them. observe.c and phase.c fill it in. */
+ * A slot is one ordinal and its pod, as one reconcile sees them. observe.c and members.c fill it in. */
 #pragma once
 
 #include "neoset/model/rules/change.h"
 #include "neoset/model/rules/completion.h"
 #include "neoset/model/rules/resize.h"
+#include "neoset/plan/member.h"
 #include "neoset/plan/plan.h"
 
 enum presence {
@@ -23,32 +24,23 @@ enum verification {
     VERIFICATION_DONE,      /* also for a live pod that was never updated in place */
 };
 
-/* Where a pod's update stands. It is derived from the pod and the status in each reconcile, so it survives a
- * crash.
- *
- *   OUTDATED -> SELECTED -> RESIZING -> PREPARING -> LEAVING_SERVICE -> VERIFYING -> SETTLING -> FINISHING ->
- * DONE
- *
- * An update skips the phases that it does not need. RECREATING replaces LEAVING_SERVICE and VERIFYING if the
- * pod must be deleted, and follows a missed deadline. From outside the planner, a new template or a lost pod
- * can lead to any phase. */
-enum update_phase {
-    PHASE_NONE,            /* no live pod, or one that had the update revision without our doing */
-    PHASE_OUTDATED,        /* the pod waits for its turn */
-    PHASE_SELECTED,        /* status says that the pod may be updated */
-    PHASE_RESIZING,        /* its CPU or memory changes while it serves */
-    PHASE_PREPARING,       /* it still serves: the reservation, beforeUpdate and the switchover */
-    PHASE_LEAVING_SERVICE, /* the gate is False, or a write that takes the pod down is in flight */
-    PHASE_RECREATING,      /* the pod is terminating, has ended or is missing */
-    PHASE_VERIFYING,       /* the pod is patched */
-    PHASE_SETTLING,        /* the pod runs the update revision, and has yet to stay ready for long enough */
-    PHASE_FINISHING,       /* afterUpdate, and the release of the reservation */
-    PHASE_DONE,            /* the pod has been available on the update revision */
-    PHASE_COUNT,
+/* Each level includes those before it. */
+enum service_level {
+    LEVEL_NOT_READY,
+    LEVEL_READY,     /* by the rule that spec's `readiness` chooses */
+    LEVEL_SERVING,   /* verified, in service, and ready for minReadySeconds */
+    LEVEL_SETTLED,   /* also for the longer time that the canary needs, or a pod that has crashed */
+    LEVEL_AVAILABLE, /* neither a hook nor the release of a reservation is outstanding */
 };
 
-/* Whether the planner may take a pod from one phase to the other. */
-bool phase_may_follow(enum update_phase from, enum update_phase to);
+/* What the planner makes of a pod that is not Ready. */
+enum diagnosis {
+    DIAGNOSIS_NONE,
+    DIAGNOSIS_IN_HOOK,   /* its beforeUpdate runs, so the hook's timeout applies */
+    DIAGNOSIS_HUNG,      /* a container is not ready for some seconds, and the pod predates this rollout */
+    DIAGNOSIS_FAILING,   /* with an error, for too long, or with an unverified patch */
+    DIAGNOSIS_NODE_LOST, /* it is left alone (model/rules/lost_node.h) */
+};
 
 /* The writes of one pod's update, in their order. A deletion replaces the others. */
 enum pod_write { WRITE_NONE, WRITE_ANNOUNCE, WRITE_RESIZE, WRITE_CLOSE_GATE, WRITE_PATCH, WRITE_DELETE };
@@ -82,29 +74,21 @@ struct slot {
     struct resize_progress resize; /* RESIZE_FAILED also after its deadline */
     bool awaits_resize;            /* a resize was sent, and the kubelet may still apply it */
     bool resize_is_late; /* it has missed its deadline, but the container that it restarted is starting */
-    bool ready;          /* by the rule that spec's `readiness` chooses */
-    bool settled;        /* verified, in service, and ready for long enough */
-    bool available;      /* and neither a hook nor the release of a reservation is outstanding */
-    bool serving;        /* settled, without the longer wait for the canary and after crashes */
-    bool has_crashed;    /* a container has restarted since the pod's creation or update, and not for that */
-    bool undisturbed;    /* ready for minReadySeconds, and its last update restarted nothing */
-    int64_t available_boot_us; /* when it will be; INT64_MAX if waiting does not help */
-    bool
-        node_lost; /* then it is neither available nor failing, and is left alone (model/rules/lost_node.h) */
-    bool failing;  /* not Ready: with an error, for too long, or with an unverified patch */
-    bool hung; /* a container has not been ready for some seconds, other than in a new pod of this rollout */
-    int64_t failing_boot_us; /* when it will be, if it stays not Ready; otherwise 0 */
+    enum service_level level;
+    bool has_crashed; /* a container has restarted since the pod's creation or update, and not for that */
+    bool undisturbed; /* ready for minReadySeconds, and its last update restarted nothing */
+    int64_t available_boot_us; /* when it will be settled; INT64_MAX if waiting does not help */
+    enum diagnosis diagnosis;
+    int64_t failing_boot_us; /* when it will be failing, if it stays not Ready; otherwise 0 */
     const struct cached_container *failing_container; /* one that waits with an error, or NULL */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
     bool is_postponed;    /* this rollout has sent the outdated pod to the end of the order */
-    bool is_down_in_hook; /* not Ready while its beforeUpdate runs: the hook's timeout applies */
     bool has_update_hook; /* the stored status has a hook of its update; that of a replacement is none */
-    bool is_under_way;    /* it has such a hook or is resizing, so it goes before other healthy pods */
     bool is_reserved;     /* the PodDisruptionBudget has our entry for it, or has yet to be read */
 
     bool updated; /* the NeoSet's pod has the update revision; it may be unverified or terminating */
-    enum update_phase phase;
+    enum member_state state;
     struct pod_next *next; /* NULL until plan_next_for() has computed it */
 
     /* Decided during this reconcile. */
@@ -130,30 +114,54 @@ static inline bool slot_is_verified(const struct slot *slot)
     return slot->verification == VERIFICATION_DONE;
 }
 
+static inline bool slot_is_ready(const struct slot *slot)
+{
+    return slot->level >= LEVEL_READY;
+}
+
+static inline bool slot_is_serving(const struct slot *slot)
+{
+    return slot->level >= LEVEL_SERVING;
+}
+
+static inline bool slot_is_settled(const struct slot *slot)
+{
+    return slot->level >= LEVEL_SETTLED;
+}
+
+static inline bool slot_is_available(const struct slot *slot)
+{
+    return slot->level >= LEVEL_AVAILABLE;
+}
+
+static inline bool slot_is_failing(const struct slot *slot)
+{
+    return slot->diagnosis == DIAGNOSIS_FAILING;
+}
+
+static inline bool slot_lost_node(const struct slot *slot)
+{
+    return slot->diagnosis == DIAGNOSIS_NODE_LOST;
+}
+
 /* Taking the pod down would be a disruption. Another controller's gate may keep such a pod from being Ready.
  */
 static inline bool slot_is_healthy(const struct slot *slot)
 {
     return slot_is_live(slot) &&
-           (slot->pod->ready == IS_TRUE || (slot->ready && slot->pod->gate != IS_FALSE));
+           (slot->pod->ready == IS_TRUE || (slot_is_ready(slot) && slot->pod->gate != IS_FALSE));
 }
 
 /* The rollout has taken the pod down, patched it or deleted it. */
 static inline bool slot_update_began(const struct slot *slot)
 {
-    return slot->phase >= PHASE_LEAVING_SERVICE;
+    return slot->state >= MEMBER_STOPPING;
 }
 
 /* The pod is selected, and its update has not taken it down yet. */
 static inline bool slot_awaits_downtime(const struct slot *slot)
 {
-    return slot->phase >= PHASE_SELECTED && slot->phase <= PHASE_PREPARING;
-}
-
-/* The pod has the update revision, and has yet to become available on it. */
-static inline bool slot_awaits_availability(const struct slot *slot)
-{
-    return slot->phase >= PHASE_VERIFYING && slot->phase <= PHASE_FINISHING;
+    return slot->state == MEMBER_PREPARING || slot->state == MEMBER_CLEARED;
 }
 
 static inline bool slot_is_being_taken_down(const struct slot *slot)
@@ -165,6 +173,12 @@ static inline bool slot_is_being_taken_down(const struct slot *slot)
 static inline bool slot_is_resizing(const struct slot *slot)
 {
     return slot_is_live(slot) && slot->resize.state != RESIZE_NONE;
+}
+
+/* It goes before other healthy pods. */
+static inline bool slot_is_under_way(const struct slot *slot)
+{
+    return slot->has_update_hook || slot_is_resizing(slot);
 }
 
 /* A resize is restarting a container. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The classification of a template change, the update order, and the phases of a pod's update. */
+ * The classification of a template change, the update order, and the states of a member. */
 #include "neoset/model/rules/change.h"
 #include "neoset/model/rules/order.h"
 #include "neoset/plan/slot.h"
@@ -92,12 +92,11 @@ static void a_partition_holds_back_the_end_of_the_order(void **state)
 static void only_a_selected_pod_is_taken_down(void **state)
 {
     (void)state;
-    for (enum update_phase to = PHASE_LEAVING_SERVICE; to <= PHASE_VERIFYING; to++) {
-        assert_true(phase_may_follow(PHASE_SELECTED, to));
-        assert_false(phase_may_follow(PHASE_NONE, to));
-        assert_false(phase_may_follow(PHASE_OUTDATED, to));
-        assert_false(phase_may_follow(PHASE_DONE, to));
-    }
+    assert_true(member_may_go_down(MEMBER_CLEARED));
+    assert_false(member_may_go_down(MEMBER_IDLE));
+    assert_false(member_may_go_down(MEMBER_WAITING));
+    assert_false(member_may_go_down(MEMBER_PREPARING));
+    assert_false(member_may_go_down(MEMBER_DONE));
 }
 
 int main(void)

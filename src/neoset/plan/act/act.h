@@ -123,9 +123,9 @@ void plan_update_pod(struct plan *plan, const struct slot *slot);
 void plan_recreate_overdue(struct plan *plan);
 
 /* update_request.c */
-/* A write that takes the pod to the phase `to`. Every write of an update is made here. */
+/* Every write of an update is made here. */
 struct step_request *plan_update_request(const struct plan *plan, const struct slot *slot,
-                                         enum update_phase to, enum pod_write write);
+                                         enum pod_write write);
 /* The patch of an in-place update. NULL if its annotation would be too large. */
 cJSON *plan_patch_body(const struct plan *plan, const struct slot *slot, const struct pod_change *change);
 

@@ -208,7 +208,7 @@ bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct p
             json_set_str(images, image->container, image->to);
     }
     /* Selecting the pod need not wait, which saves a status write. Its first write does. */
-    return (slot->phase == PHASE_OUTDATED && admission.state == ADMISSION_UNCHECKED) ||
+    return (slot->state == MEMBER_WAITING && admission.state == ADMISSION_UNCHECKED) ||
            plan_wait_for_result(plan, slot, admission, "patch");
 }
 

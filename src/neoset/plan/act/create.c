@@ -189,13 +189,13 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
     bool lost = plan_had_pod_before(plan, slot);
     bool selected = is_selected(plan, slot);
     for (const struct slot *below = plan->slots; below < slot; below++) {
-        if (!below->is_desired || below->available || (lost && !selected && below->serving))
+        if (!below->is_desired || slot_is_available(below) || (lost && !selected && slot_is_serving(below)))
             continue;
         /* Its hook may need this pod. */
         if (lost && (is_selected(plan, below) || plan_removal_began(plan, below) ||
-                     (below->serving && plan_replacement_hook(plan, below))))
+                     (slot_is_serving(below) && plan_replacement_hook(plan, below))))
             continue;
-        if (selected && (below->failing || below->node_lost || waiting[below - plan->slots]))
+        if (selected && (slot_is_failing(below) || slot_lost_node(below) || waiting[below - plan->slots]))
             continue;
         CLEANUP_FREE char *name = slot_name(plan, slot), *waited = slot_name(plan, below);
         plan_report(plan, MESSAGE_CREATING, "%s will be created once %s is available.", name, waited);
@@ -314,7 +314,7 @@ static void report_foreign(struct plan *plan, const struct slot *slot)
 static void report_terminating(struct plan *plan, const struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
-    if (!slot->node_lost && pod->deletion_us > 0 &&
+    if (!slot_lost_node(slot) && pod->deletion_us > 0 &&
         plan_has_passed(plan, pod->deletion_us + TERMINATING_GRACE_US))
         plan_report(
             plan, MESSAGE_BLOCKED,

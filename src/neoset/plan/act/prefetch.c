@@ -182,7 +182,7 @@ static bool runs_on_node(const struct plan *plan, const char *node)
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         if (slot_is_live(slot) && slot->updated && slot_is_verified(slot) &&
-            (slot->pod->state || slot->ready) && str_equal(slot->pod->node, node))
+            (slot->pod->state || slot_is_ready(slot)) && str_equal(slot->pod->node, node))
             return true;
     }
     return false;
@@ -345,7 +345,7 @@ static bool is_rolling_out(const struct plan *plan)
 /* The pod's update may start now, and has not started. */
 static bool is_candidate(const struct plan *plan, const struct slot *slot)
 {
-    if (!slot_is_live(slot) || slot->updated || slot->failing || slot->node_lost ||
+    if (!slot_is_live(slot) || slot->updated || slot_is_failing(slot) || slot_lost_node(slot) ||
         slot_is_being_taken_down(slot) || plan_holds_pod(plan, slot))
         return false;
     if (slot->pod->has_gate && slot->pod->gate == IS_FALSE &&
@@ -462,7 +462,7 @@ static void pull_for_batch(struct plan *plan, const struct slot *first)
     for (int i = first->position + 1; i < plan->spec->replicas && room > 0; i++) {
         const struct slot *slot = plan->order[i];
         struct need need = {0};
-        if (is_candidate(plan, slot) && slot->available) {
+        if (is_candidate(plan, slot) && slot_is_available(slot)) {
             room--;
             if (need_make(plan, slot, FOR_POD, &need) && !need.pod && !is_pulled(plan, &need)) {
                 CLEANUP_FREE char *why = obstacle(plan, &need);
@@ -516,7 +516,7 @@ static bool is_ready(struct plan *plan, const struct slot *slot, enum purpose pu
 
 bool plan_images_are_ready(struct plan *plan, const struct slot *slot, bool start)
 {
-    if (slot->failing) /* it has no service to protect, and its fix must not wait */
+    if (slot_is_failing(slot)) /* it has no service to protect, and its fix must not wait */
         return true;
     bool ready = true;
     for (enum purpose purpose = 0; purpose < PURPOSE_COUNT; purpose++)

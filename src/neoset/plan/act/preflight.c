@@ -31,7 +31,7 @@ static bool changes_usage(const struct plan *plan, const struct slot *slot)
 static bool is_replacement_pending(const struct plan *plan)
 {
     for (int i = 0; i < plan->spec->replicas; i++)
-        if (plan->order[i]->phase == PHASE_RECREATING)
+        if (plan->order[i]->state == MEMBER_RECREATING)
             return true;
     return plan->recreates_pod;
 }
@@ -64,7 +64,7 @@ bool plan_check_replacement(struct plan *plan, const struct slot *slot)
     if (!plan->snapshot->can_dry_run)
         return true;
     bool resized = changes_usage(plan, slot);
-    if (resized && !slot->failing && is_replacement_pending(plan))
+    if (resized && !slot_is_failing(slot) && is_replacement_pending(plan))
         return false;
     struct dry_run dry_run = observed_dry_run(plan->snapshot->observed, plan->update_revision->name);
     bool answered = dry_run.state == DRY_RUN_ACCEPTED || dry_run.state == DRY_RUN_REJECTED;

@@ -2,7 +2,7 @@
  *
  * What precedes a pod's downtime in an update: the reservation, beforeUpdate and the switchover.
  *
- * rollout.c chooses a pod that is in PHASE_PREPARING anew in each reconcile. So every check is made again
+ * rollout.c chooses a pod that is being prepared anew in each reconcile. So every check is made again
  * after a long hook, in the reconcile that takes the pod down. */
 #include "neoset/plan/act/act.h"
 
@@ -21,7 +21,7 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
     if (!plan_is_downtime_next(plan, slot))
         return true;
     if (!slot_is_healthy(slot)) /* nothing else may keep a fix from it */
-        return !slot->is_down_in_hook && owe_after_update(plan, slot);
+        return slot->diagnosis != DIAGNOSIS_IN_HOOK && owe_after_update(plan, slot);
     const struct hook_run *after = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if ((after && after->state != HOOK_DUE) || plan_hook_backs_off(plan, slot, HOOK_BEFORE_UPDATE) ||
         plan_before_update_is_stuck(plan, slot) || !plan_reserve(plan, slot))

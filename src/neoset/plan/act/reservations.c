@@ -82,7 +82,7 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
 /* A pod keeps its reservation while it is not Ready: the disruption controller may not have seen that yet. */
 static bool is_needed(struct plan *plan, const struct slot *slot)
 {
-    if (slot->wants_reservation || slot->phase == PHASE_LEAVING_SERVICE || plan_holds_evictions(plan, slot))
+    if (slot->wants_reservation || slot->state == MEMBER_STOPPING || plan_holds_evictions(plan, slot))
         return true;
     if (plan_replacement_hook(plan, slot))
         return false;
@@ -93,8 +93,9 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
         !plan_before_update_is_stuck(plan, slot))
         return true;
     if (!slot->updated) /* it may have been patched for an earlier revision */
-        return !slot_is_verified(slot) && !slot->failing && slot->verification != VERIFICATION_TIMED_OUT;
-    if (!slot->settled)
+        return !slot_is_verified(slot) && !slot_is_failing(slot) &&
+               slot->verification != VERIFICATION_TIMED_OUT;
+    if (!slot_is_settled(slot))
         return plan->failure == FAILURE_NONE;
     return plan_awaits_catch_up(plan, slot);
 }
@@ -140,7 +141,7 @@ static const struct slot *find_waiting(const struct plan *plan)
             continue;
         if (slot->wants_reservation)
             return slot;
-        if (is_waiting && !selected && slot_awaits_downtime(slot) && slot->available &&
+        if (is_waiting && !selected && slot_awaits_downtime(slot) && slot_is_available(slot) &&
             !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot))
             selected = slot;
     }

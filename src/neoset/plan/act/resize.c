@@ -9,7 +9,7 @@
  * cgroup at the old limits.
  *
  * The revision label changes last, so a resizing pod counts as being on no revision. Unless a container
- * restarts, it stays available, in PHASE_RESIZING. rollout.c chooses it anew in each reconcile, before any
+ * restarts, it stays available, and is not cleared. rollout.c chooses it anew in each reconcile, before any
  * other healthy pod, which counts it against maxUnavailable. A failed resize is classified as a recreation.
  */
 #include "neoset/plan/act/act.h"
@@ -79,9 +79,7 @@ bool plan_check_announcement(struct plan *plan, const struct slot *slot, const s
 void plan_announce(struct plan *plan, const struct slot *slot)
 {
     const struct pod_change *change = &plan_next_for(plan, slot)->change;
-    enum update_phase to =
-        change->resize_count > 0 ? MAX(slot->phase, (enum update_phase)PHASE_RESIZING) : slot->phase;
-    struct step_request *request = plan_update_request(plan, slot, to, WRITE_ANNOUNCE);
+    struct step_request *request = plan_update_request(plan, slot, WRITE_ANNOUNCE);
     request->lowers_availability = false;
     request->body = announcement_body(plan, slot, change);
     request->reason = xasprintf("%s: annotate it %s", slot->pod->name,
@@ -99,9 +97,7 @@ void plan_send_resize(struct plan *plan, const struct slot *slot)
     bool restarts = plan_next_for(plan, slot)->resize_restarts;
     const char *name = slot->pod->name;
     CLEANUP_FREE char *text = resize_text(change->resizes, change->resize_count);
-    enum update_phase to =
-        restarts ? PHASE_LEAVING_SERVICE : MAX(slot->phase, (enum update_phase)PHASE_RESIZING);
-    struct step_request *request = plan_update_request(plan, slot, to, WRITE_RESIZE);
+    struct step_request *request = plan_update_request(plan, slot, WRITE_RESIZE);
     request->subresource = xstrdup("resize");
     request->body = body_resize(slot->pod, change->resizes, change->resize_count);
     request->reason = xasprintf("%s: %s", name, text);

@@ -26,7 +26,7 @@ static bool is_within_partition(const struct plan *plan, const struct rollout_st
 /* Another pod is the canary, and the stored status does not show it as done yet. */
 static bool is_behind_canary(const struct plan *plan, const struct slot *slot)
 {
-    if (slot->failing || !plan_awaits_canary(plan, &plan->stored))
+    if (slot_is_failing(slot) || !plan_awaits_canary(plan, &plan->stored))
         return false;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *other = plan->order[i];
@@ -74,7 +74,7 @@ static bool must_return_to_service(struct plan *plan, const struct slot *slot)
 {
     /* It has become the primary since, a setting has become invalid, or its node is lost. */
     if (plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
-        plan_primary_skipped_hook(plan, slot) || plan_holds_pod(plan, slot) || slot->node_lost)
+        plan_primary_skipped_hook(plan, slot) || plan_holds_pod(plan, slot) || slot_lost_node(slot))
         return true;
     bool is_for_this_revision = str_equal(slot->pod->gate_closed_for, plan->update_revision->name);
     /* An open step can only be sent again as it was. */
@@ -102,7 +102,7 @@ static void continue_updates(struct plan *plan)
     int down = plan_count_further_along(plan);
     for (int i = 0; i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];
-        int limit = plan->canary_due && !slot->failing ? 1 : plan->spec->max_unavailable;
+        int limit = plan->canary_due && !slot_is_failing(slot) ? 1 : plan->spec->max_unavailable;
         if (!slot_is_leaving_service(slot) || !is_within_partition(plan, &plan->next, slot) ||
             down >= limit || is_backing_off(plan, slot) || must_return_to_service(plan, slot))
             continue;
@@ -145,8 +145,9 @@ static struct slot *find_needing_fix(struct plan *plan, struct search *search)
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];
         if (!slot->updated && !slot->updating_now &&
-            (has_canary ? slot->failing : plan_needs_fix(plan, slot)) && !plan_is_held_back(plan, slot) &&
-            !plan_holds_pod(plan, slot) && roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
+            (has_canary ? slot_is_failing(slot) : plan_needs_fix(plan, slot)) &&
+            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot) &&
+            roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
             return slot;
     }
     return NULL;
@@ -164,7 +165,7 @@ static struct slot *find_prepared(struct plan *plan, struct search *search)
 {
     for (; search->next_prepared < plan->spec->replicas; search->next_prepared++) {
         struct slot *slot = plan->order[search->next_prepared];
-        if (((slot->available && !search->is_calling_off) || plan_is_down_after_hook(plan, slot)) &&
+        if (((slot_is_available(slot) && !search->is_calling_off) || plan_is_down_after_hook(plan, slot)) &&
             !slot->updating_now && plan_is_being_prepared(plan, slot))
             return slot;
     }
@@ -184,7 +185,7 @@ static struct slot *find_available(struct plan *plan, struct search *search)
         struct slot *slot = plan->order[search->next_available++];
         if (!plan_partition_allows(plan, plan->next.current_partition, slot))
             return NULL;
-        if (!slot->available || slot->updating_now || slot->updated)
+        if (!slot_is_available(slot) || slot->updating_now || slot->updated)
             continue;
         if (may_start(plan, slot, search))
             return slot;

@@ -37,12 +37,12 @@ static bool may_delete_in_order(struct plan *plan, const struct slot *victim)
         /* Two failing pods that are scaled away would wait for each other. But a victim that is wanted again
          * may have only such pods beside it. */
         bool counts = slot->is_desired || victim->is_desired;
-        if (counts && slot->available && plan_gate_is_closed(plan, slot)) {
+        if (counts && slot_is_available(slot) && plan_gate_is_closed(plan, slot)) {
             plan_report(plan, MESSAGE_WAITING, "%s waits for %s: " GATE_ADVICE ".", victim_name,
                         slot->pod->name);
             return false;
         }
-        if (counts && !slot->available) {
+        if (counts && !slot_is_available(slot)) {
             CLEANUP_FREE char *name = slot_name(plan, slot);
             plan_report(plan, MESSAGE_CREATING, "scaling down: %s will be deleted once %s is available.",
                         victim_name, name);

@@ -10,8 +10,8 @@
 /* A pod whose update is over is deleted as a repair, and returns like a lost one. */
 static struct step_request *delete_request(const struct plan *plan, const struct slot *slot)
 {
-    if (slot->phase != PHASE_NONE && slot->phase != PHASE_DONE)
-        return plan_update_request(plan, slot, PHASE_RECREATING, WRITE_DELETE);
+    if (slot->state != MEMBER_IDLE && slot->state != MEMBER_DONE)
+        return plan_update_request(plan, slot, WRITE_DELETE);
     struct step_request *request = plan_pod_request(plan, STEP_DELETE, slot->pod, "repair");
     request->fingerprint = xstrdup("repair");
     request->lowers_availability = true;
@@ -40,7 +40,7 @@ static void recreate(struct plan *plan, const struct slot *slot, const char *why
     request->reason = xasprintf("%s: recreate it%s (%s)", name, count, why);
     int step = plan_emit(plan, request);
     plan->recreates_pod |=
-        step >= 0 && attempt == 0 && slot->phase != PHASE_NONE && slot->phase != PHASE_DONE;
+        step >= 0 && attempt == 0 && slot->state != MEMBER_IDLE && slot->state != MEMBER_DONE;
     if (step >= 0)
         plan_event(plan, step, attempt > 0, attempt ? "Retrying" : "Recreating", slot, "Recreating %s%s: %s.",
                    name, count, why);
@@ -61,7 +61,7 @@ void plan_recreate_overdue(struct plan *plan)
 
 static void close_gate(struct plan *plan, const struct slot *slot)
 {
-    struct step_request *request = plan_update_request(plan, slot, PHASE_LEAVING_SERVICE, WRITE_CLOSE_GATE);
+    struct step_request *request = plan_update_request(plan, slot, WRITE_CLOSE_GATE);
     request->subresource = xstrdup("status");
     request->body = body_close_gate(slot->pod, slot_is_verified(slot), plan->update_revision->name,
                                     plan->snapshot->wall_us);
@@ -81,7 +81,7 @@ static void patch(struct plan *plan, const struct slot *slot, const struct pod_c
     bool ends_resize = slot_is_resizing(slot) && diff->image_count == 0;
     CLEANUP_FREE char *text =
         ends_resize ? xstrdup("update its labels after the resize") : template_diff_text(diff);
-    struct step_request *request = plan_update_request(plan, slot, PHASE_VERIFYING, WRITE_PATCH);
+    struct step_request *request = plan_update_request(plan, slot, WRITE_PATCH);
     request->body = body;
     request->reason = xasprintf("%s: %s", slot->pod->name, text);
     request->lowers_availability = change->method > CHANGE_METADATA;

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The request of each write of a pod's update. It checks that the write fits the pod's phase. */
+ * The request of each write of a pod's update. It checks that the write fits the member's state. */
 #include "neoset/plan/act/act.h"
 
 /* Room in the state annotation for the step's key, which the gateway adds. */
 enum { STATE_KEY_ROOM = 256 };
 
 struct step_request *plan_update_request(const struct plan *plan, const struct slot *slot,
-                                         enum update_phase to, enum pod_write write)
+                                         enum pod_write write)
 {
     static const enum step_kind kinds[] = {[WRITE_ANNOUNCE] = STEP_UPDATE_IN_PLACE,
                                            [WRITE_RESIZE] = STEP_RESIZE_POD,
                                            [WRITE_CLOSE_GATE] = STEP_GATE,
                                            [WRITE_PATCH] = STEP_UPDATE_IN_PLACE,
                                            [WRITE_DELETE] = STEP_DELETE};
-    PRE(phase_may_follow(slot->phase, to));
+    PRE(member_may_go_down(slot->state));
     struct step_request *request = plan_pod_request(plan, kinds[write], slot->pod, "rollout");
     request->fingerprint = plan_fingerprint(write, plan->next.update_revision);
     request->lowers_availability = true;

@@ -72,9 +72,9 @@ void plan_forget_next(struct plan *plan);
 /* The pod's update includes downtime. */
 bool plan_takes_down(struct plan *plan, const struct slot *slot);
 
-/* phase.c */
-/* Sets each slot's phase, and the counts. */
-void plan_phases(struct plan *plan);
+/* members.c */
+/* Sets each slot's state, and the counts. */
+void plan_member_states(struct plan *plan);
 
 /* progress.c */
 /* Computes plan->next. */

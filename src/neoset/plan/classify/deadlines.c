@@ -16,7 +16,7 @@ static bool has_wait(const struct plan *plan, const char *action, const char *po
 /* Time in a hook, or on a lost node, does not count. */
 static bool is_suspended(const struct plan *plan, const struct slot *slot)
 {
-    return plan->spec->pause || slot->node_lost || (slot->settled && !slot->available);
+    return plan->spec->pause || slot_lost_node(slot) || (slot_is_settled(slot) && !slot_is_available(slot));
 }
 
 static void keep_ready_wait(struct plan *plan, const struct slot *slot)
@@ -62,7 +62,7 @@ bool plan_is_shown_failed(const struct plan *plan, const char *pod, const char *
 /* The pod only has to stay ready, or wait out its startup probe. That never times out. */
 static bool is_nearly_done(const struct slot *slot)
 {
-    return slot_is_verified(slot) ? slot->ready : slot->completion.waiting == COMPLETION_STARTUP;
+    return slot_is_verified(slot) ? slot_is_ready(slot) : slot->completion.waiting == COMPLETION_STARTUP;
 }
 
 /* The same, but not the ready moment between two crashes. */
@@ -206,21 +206,22 @@ static void track(struct plan *plan, struct slot *slot)
 {
     bool is_done = ordinals_has(&plan->next.done, slot->ordinal);
     bool runs_update = slot_is_live(slot) && slot->updated;
-    if (!slot->available &&
-        (plan->dry_run_pending || plan->refused || (slot->node_lost && slot_is_live(slot)))) {
+    if (!slot_is_available(slot) &&
+        (plan->dry_run_pending || plan->refused || (slot_lost_node(slot) && slot_is_live(slot)))) {
         keep_waits(plan, slot);
-    } else if (slot_awaits_availability(slot)) {
+    } else if (slot->state == MEMBER_VERIFYING) {
         track_updated_pod(plan, slot);
     } else if (!is_done && slot_update_began(slot)) {
         keep_failure(plan, slot);
         if (!slot_is_live(slot) && plan_keep_retries(plan, slot))
             plan_fail(plan, FAILURE_DEADLINE);
-    } else if (!plan->next.current_was_available && slot->phase == PHASE_NONE && runs_update &&
-               !slot->available) {
+    } else if (!plan->next.current_was_available && slot->state == MEMBER_IDLE && runs_update &&
+               !slot_is_available(slot)) {
         track_first_pod(plan, slot); /* even if it is done: a crashing image may be ready for a moment */
     } else if (!str_equal(plan->stored.update_revision, plan->next.update_revision)) {
         keep_failure(plan, slot); /* until the first step of the next rollout has ended the failed one */
-    } else if ((is_done || slot->available) && runs_update && has_wait(plan, WAIT_READY, slot->pod->name)) {
+    } else if ((is_done || slot_is_available(slot)) && runs_update &&
+               has_wait(plan, WAIT_READY, slot->pod->name)) {
         plan_end_wait(plan, WAIT_READY, KUBE_POD, slot->pod->name);
         plan_end_wait(plan, JOURNAL_WAIT_FAILED, KUBE_POD, slot->pod->name);
     }

@@ -8,9 +8,9 @@
  * pods. */
 static bool is_down_for_update(const struct plan *plan, const struct slot *slot)
 {
-    bool awaits_invalid_hook = slot->settled && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
+    bool awaits_invalid_hook = slot_is_settled(slot) && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
                                plan_owes_after_update(plan, slot);
-    return slot_update_began(slot) && !slot->available && !awaits_invalid_hook;
+    return slot_update_began(slot) && !slot_is_available(slot) && !awaits_invalid_hook;
 }
 
 /* A pod that is stuck terminating, as on a lost node, does not hold up a rollout. */
@@ -30,7 +30,8 @@ static bool is_being_removed(const struct plan *plan, const struct slot *slot)
         return false;
     return run->state == HOOK_SUCCEEDED
                ? slot_is_live(slot)
-               : run->state == HOOK_RUNNING || (!slot->available && !plan_removal_awaits_canary(plan, slot));
+               : run->state == HOOK_RUNNING ||
+                     (!slot_is_available(slot) && !plan_removal_awaits_canary(plan, slot));
 }
 
 /* The pod counts as unavailable already, so it needs no further room. */
@@ -43,8 +44,8 @@ bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
 bool plan_is_stuck(struct plan *plan, const struct slot *slot)
 {
     if (slot_is_live(slot))
-        return slot->node_lost || slot->pod->unschedulable || slot->failing_container ||
-               (slot->failing && slot_is_verified(slot));
+        return slot_lost_node(slot) || slot->pod->unschedulable || slot->failing_container ||
+               (slot_is_failing(slot) && slot_is_verified(slot));
     if (slot->pod)
         return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
     CLEANUP_FREE char *name = slot_name(plan, slot);
@@ -55,7 +56,7 @@ bool plan_is_stuck(struct plan *plan, const struct slot *slot)
 
 bool slot_is_leaving_service(const struct slot *slot)
 {
-    return slot->phase == PHASE_LEAVING_SERVICE;
+    return slot->state == MEMBER_STOPPING;
 }
 
 void plan_count_disruptions(struct plan *plan)
@@ -67,9 +68,9 @@ void plan_count_disruptions(struct plan *plan)
             down->departing += is_departing(plan, slot) || is_being_removed(plan, slot);
             continue;
         }
-        plan->available += slot->available || slot->undisturbed;
-        down->unavailable += !slot->available;
-        down->gated += slot->available && plan_gate_is_closed(plan, slot);
+        plan->available += slot_is_available(slot) || slot->undisturbed;
+        down->unavailable += !slot_is_available(slot);
+        down->gated += slot_is_available(slot) && plan_gate_is_closed(plan, slot);
         down->began_unavailable += is_down_for_update(plan, slot);
         down->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
     }
@@ -77,9 +78,9 @@ void plan_count_disruptions(struct plan *plan)
 
 void disruptions_add(struct disruptions *down, const struct slot *slot)
 {
-    down->unavailable += slot->available;
-    down->gated -= down->gated > 0 && slot->available && slot->pod->foreign_gate_down;
-    down->began_unavailable += slot->available || !slot_update_began(slot);
+    down->unavailable += slot_is_available(slot);
+    down->gated -= down->gated > 0 && slot_is_available(slot) && slot->pod->foreign_gate_down;
+    down->began_unavailable += slot_is_available(slot) || !slot_update_began(slot);
     down->in_progress += !slot_update_began(slot);
 }
 
@@ -87,7 +88,7 @@ void disruptions_add(struct disruptions *down, const struct slot *slot)
 int disruptions_besides(const struct disruptions *down, const struct slot *slot)
 {
     bool is_ready = slot->pod && slot->pod->ready == IS_TRUE;
-    return down->unavailable - !slot->available + down->departing + (is_ready ? down->gated : 0);
+    return down->unavailable - !slot_is_available(slot) + down->departing + (is_ready ? down->gated : 0);
 }
 
 /* Every pod that is down counts, whatever the reason. */
@@ -126,9 +127,9 @@ bool plan_has_room_to_scale_down(struct plan *plan)
         bool is_unfinished = slot_is_live(slot) && !slot_is_verified(slot) &&
                              !plan_is_held_back(plan, slot) &&
                              ordinals_has(&plan->next.selected, slot->ordinal);
-        bool has_begun = slot_update_began(slot) || is_unfinished || slot->is_down_in_hook ||
+        bool has_begun = slot_update_began(slot) || is_unfinished || slot->diagnosis == DIAGNOSIS_IN_HOOK ||
                          plan_is_down_after_hook(plan, slot);
-        down += has_begun && !slot->serving && !ordinals_has(&plan->next.done, slot->ordinal) &&
+        down += has_begun && !slot_is_serving(slot) && !ordinals_has(&plan->next.done, slot->ordinal) &&
                 !plan_is_stuck(plan, slot);
     }
     return down < plan->spec->max_unavailable;
@@ -138,8 +139,8 @@ bool plan_has_room_to_scale_down(struct plan *plan)
  * would miss its beforeUpdate, gets readinessTimeoutSeconds to recover. */
 bool plan_needs_fix(const struct plan *plan, const struct slot *slot)
 {
-    if (slot->failing || plan_skips_verification(plan, slot))
+    if (slot_is_failing(slot) || plan_skips_verification(plan, slot))
         return true;
-    return plan->spec->management != NEOSET_ORDERED_READY && slot->hung && !slot->is_primary &&
-           !plan_needs_before_update(plan, slot);
+    return plan->spec->management != NEOSET_ORDERED_READY && slot->diagnosis == DIAGNOSIS_HUNG &&
+           !slot->is_primary && !plan_needs_before_update(plan, slot);
 }

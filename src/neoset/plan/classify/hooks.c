@@ -46,7 +46,7 @@ static bool may_postpone(const struct plan *plan, const struct slot *slot)
         return false;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *other = plan->order[i];
-        if (other != slot && !(other->updated && other->available) && !other->is_postponed)
+        if (other != slot && !(other->updated && slot_is_available(other)) && !other->is_postponed)
             return true;
     }
     return false;

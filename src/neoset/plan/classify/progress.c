@@ -32,8 +32,9 @@ static bool is_untouched(const struct plan *plan, const struct slot *slot)
         slot->updating_now || slot->has_update_hook || slot->is_reserved ||
         plan_awaits_foreign_gate(plan, slot))
         return false;
-    return slot->available || (slot_is_verified(slot) && !slot->ready && slot->pod->gate != IS_FALSE &&
-                               !str_equal(plan->stored.update_revision, current));
+    return slot_is_available(slot) ||
+           (slot_is_verified(slot) && !slot_is_ready(slot) && slot->pod->gate != IS_FALSE &&
+            !str_equal(plan->stored.update_revision, current));
 }
 
 void plan_deselect_untouched(struct plan *plan)
@@ -167,7 +168,8 @@ static void correct_first_current(struct plan *plan)
 static bool is_complete(const struct plan *plan)
 {
     for (int i = 0; i < plan->spec->replicas; i++)
-        if (!plan->order[i]->available || !slot_has_revision(plan->order[i], plan->next.update_revision))
+        if (!slot_is_available(plan->order[i]) ||
+            !slot_has_revision(plan->order[i], plan->next.update_revision))
             return false;
     return plan->spec->replicas > 0;
 }
@@ -208,7 +210,7 @@ static void end_cold_start(struct plan *plan)
         return;
     bool all_are_held = plan_is_held_back(plan, plan->order[0]);
     for (int i = 0; i < plan->spec->replicas; i++)
-        if (!plan->order[i]->available && (all_are_held || !plan_is_held_back(plan, plan->order[i])))
+        if (!slot_is_available(plan->order[i]) && (all_are_held || !plan_is_held_back(plan, plan->order[i])))
             return;
     next->current_was_available = true;
     for (size_t i = 0; i < plan->slot_count; i++)
@@ -257,7 +259,7 @@ static void note_done(struct plan *plan)
             continue;
         if (!slot_has_revision(slot, plan->next.update_revision))
             ordinals_remove(&plan->next.done, slot->ordinal);
-        else if (slot->available)
+        else if (slot_is_available(slot))
             ordinals_add(&plan->next.done, slot->ordinal);
     }
 }
@@ -323,7 +325,7 @@ static bool batch_is_available(const struct plan *plan, int partition)
         return false;
     for (int i = 0; partition_allows(plan->spec, partition, i); i++) {
         const struct slot *slot = plan->order[i];
-        if (!(slot->available && slot_has_revision(slot, plan->next.update_revision)))
+        if (!(slot_is_available(slot) && slot_has_revision(slot, plan->next.update_revision)))
             return false;
     }
     return true;

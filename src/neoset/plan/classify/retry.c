@@ -99,8 +99,8 @@ static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_
 {
     const struct cached_pod *pod = slot->pod;
     if (!pod)
-        return (slot->phase == PHASE_RECREATING || !waits_for_lower_pod) && !plan_is_stuck(plan, slot);
-    if (!slot->updated || slot->serving || slot->presence == PRESENCE_ENDED)
+        return (slot->state == MEMBER_RECREATING || !waits_for_lower_pod) && !plan_is_stuck(plan, slot);
+    if (!slot->updated || slot_is_serving(slot) || slot->presence == PRESENCE_ENDED)
         return false;
     if (pod->deleting)
         return !plan_is_stuck(plan, slot);
@@ -116,11 +116,11 @@ void plan_count_retries(struct plan *plan)
         struct slot *slot = &plan->slots[i];
         slot->is_retried = slot->is_desired && is_returning(plan, slot, waits);
         plan->retried += slot->is_retried;
-        waits |= plan->spec->management == NEOSET_ORDERED_READY && slot->is_desired && !slot->serving;
+        waits |= plan->spec->management == NEOSET_ORDERED_READY && slot->is_desired && !slot_is_serving(slot);
     }
     for (int i = 0; plan->snapshot->has_waits && i < plan->spec->replicas; i++) {
         struct slot *slot = plan->order[i];
-        if (slot_awaits_availability(slot) && retries_used(plan, slot->pod->name) > 0)
+        if (slot->state == MEMBER_VERIFYING && retries_used(plan, slot->pod->name) > 0)
             (void)has_room(plan, slot);
     }
 }
@@ -138,7 +138,7 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
         plan->template_revision != plan->update_revision ||
         !str_equal(plan->stored.update_revision, plan->next.update_revision))
         return;
-    bool is_unfinished = slot_awaits_availability(slot);
+    bool is_unfinished = slot->state == MEMBER_VERIFYING;
     int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
     const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
     /* A pod that has served since can start there, so one exit proves nothing. */

@@ -20,7 +20,7 @@ static bool follow_before(struct plan *plan, const struct slot *slot)
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
     if (!run || run->state == HOOK_POSTPONED) /* that result is stored once, for the history */
         return false;
-    bool has_expired = run->state == HOOK_SUCCEEDED && slot->phase != PHASE_LEAVING_SERVICE &&
+    bool has_expired = run->state == HOOK_SUCCEEDED && slot->state != MEMBER_STOPPING &&
                        plan_hook_state_lasted(plan, run, RESULT_VALID_US);
     if (has_expired || !awaits_update(slot) || !str_equal(run->revision, plan->next.update_revision) ||
         (run->state != HOOK_RUNNING && plan_is_called_off(plan, slot)))
@@ -31,7 +31,7 @@ static bool follow_before(struct plan *plan, const struct slot *slot)
 /* A selected pod that is evicted comes back updated. */
 static bool returns_updated(const struct plan *plan, const struct slot *slot)
 {
-    return slot->phase == PHASE_RECREATING && !ordinals_has(&plan->next.done, slot->ordinal) &&
+    return slot->state == MEMBER_RECREATING && !ordinals_has(&plan->next.done, slot->ordinal) &&
            plan->spec->strategy != NEOSET_ON_DELETE;
 }
 
@@ -54,7 +54,7 @@ static void follow_replacement(struct plan *plan, const struct slot *slot, const
     } else if (plan_has_remedy(plan, slot, run) && !slot->is_reserved) {
         /* The pod gets the new template first, and the hook follows that update. */
         plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
-    } else if (slot->settled) {
+    } else if (slot_is_settled(slot)) {
         plan_start_hook(plan, slot, HOOK_AFTER_UPDATE);
     }
 }
@@ -68,15 +68,16 @@ static bool is_next_update_held(const struct plan *plan)
 
 static bool is_waiting_canary(const struct plan *plan, const struct slot *slot)
 {
-    return plan->canary_due && slot->updated && slot_is_live(slot) && !slot->settled;
+    return plan->canary_due && slot->updated && slot_is_live(slot) && !slot_is_settled(slot);
 }
 
 /* The pod of the first attempt starts during the end of the canary's wait. Any earlier, the hook would check
  * a pod that has had less time to go wrong. minReadySeconds is never shortened. */
 static bool is_ready_for_hook(struct plan *plan, const struct slot *slot, const struct hook_run *run)
 {
-    if (!is_waiting_canary(plan, slot) || !slot->serving || slot->has_crashed || run->state != HOOK_DUE)
-        return slot->settled;
+    if (!is_waiting_canary(plan, slot) || !slot_is_serving(slot) || slot->has_crashed ||
+        run->state != HOOK_DUE)
+        return slot_is_settled(slot);
     int64_t at_us = slot->available_boot_us - POD_START_US;
     plan_requeue_at(plan, at_us);
     return plan->snapshot->boot_us >= at_us;
@@ -89,7 +90,7 @@ static void follow_success(struct plan *plan, const struct slot *slot)
     struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if (!is_waiting_canary(plan, slot) || run->attempt > 1)
         hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    else if (!slot->ready || slot->has_crashed)
+    else if (!slot_is_ready(slot) || slot->has_crashed)
         plan_fail_hook(plan, run, xstrdup("it succeeded, but the canary did not stay ready"));
 }
 

@@ -64,18 +64,18 @@ char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late)
         plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
         return explain_update(plan, slot);
     }
-    if (slot->phase == PHASE_VERIFYING && slot->completion.waiting == COMPLETION_KUBELET)
+    if (!slot_is_verified(slot) && slot->completion.waiting == COMPLETION_KUBELET)
         return xasprintf("%s is patched; its kubelet has not seen it yet", name);
-    if (slot->phase == PHASE_VERIFYING)
+    if (!slot_is_verified(slot))
         return xasprintf("%s is patched; its container %s is not %s", name, slot->completion.container,
                          slot->completion.waiting == COMPLETION_CONTAINER
                              ? "ready on the new image yet"
                              : "yet verified to run the new image");
-    if (!slot->ready && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
+    if (!slot_is_ready(slot) && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
         return xasprintf("%s is updated but not Ready: " GATE_ADVICE, name);
-    if (!slot->ready)
+    if (!slot_is_ready(slot))
         return xasprintf("%s is updated but not ready", name);
-    if (slot->settled)
+    if (slot_is_settled(slot))
         return explain_update(plan, slot);
     return xasprintf("%s is ready, but not yet for long enough to count as available", name);
 }

@@ -102,7 +102,7 @@ bool plan_needs_before_update(const struct plan *plan, const struct slot *slot);
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
 bool plan_is_calling_off(const struct plan *plan);
-/* Sets `available` from `settled` and plan->next. */
+/* Decides by plan->next which settled pods are available. */
 void plan_withhold_availability(struct plan *plan);
 /* beforeUpdate cannot start for now, so the pod needs no reservation. */
 bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot);

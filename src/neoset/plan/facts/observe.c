@@ -36,7 +36,7 @@ static bool was_seen_verified(const struct slot *slot)
 /* If a pod without our gate crashes during its update, nothing may be left that could verify the update. */
 static bool verification_timed_out(struct plan *plan, const struct slot *slot)
 {
-    if (slot_is_verified(slot) || !slot->ready || slot->pod->ready != IS_TRUE || !slot->seen ||
+    if (slot_is_verified(slot) || !slot_is_ready(slot) || slot->pod->ready != IS_TRUE || !slot->seen ||
         slot->seen->ready_boot_us == NEOSET_NEVER || !slot->seen->update ||
         slot->completion.waiting == COMPLETION_STARTUP)
         return false;
@@ -127,8 +127,7 @@ static int64_t ready_since_us(const struct plan *plan, const struct slot *slot, 
 static void observe_availability(struct plan *plan, struct slot *slot)
 {
     slot->available_boot_us = INT64_MAX;
-    if (!slot->ready || slot_is_being_taken_down(slot) ||
-        (slot->resize.restarts && slot->resize.state == RESIZE_PENDING) ||
+    if (!slot_is_ready(slot) || slot_is_being_taken_down(slot) || slot_restarts_for_resize(slot) ||
         (slot->pod->has_gate && slot->pod->gate != IS_TRUE))
         return;
     int64_t restart_us = observed_restart_until(plan->snapshot->observed, slot->pod);
@@ -149,9 +148,11 @@ static void observe_availability(struct plan *plan, struct slot *slot)
     if (slot->seen && slot->seen->ready_boot_us == slot->seen->seen_boot_us &&
         status_shows_available(plan, slot))
         slot->available_boot_us = slot->seen->seen_boot_us;
-    slot->available = slot->settled = plan->snapshot->boot_us >= slot->available_boot_us;
-    slot->serving = slot->available || plan->snapshot->boot_us >= serving_us;
-    plan_requeue_at(plan, slot->serving ? slot->available_boot_us : serving_us);
+    if (plan->snapshot->boot_us >= slot->available_boot_us)
+        slot->level = LEVEL_AVAILABLE;
+    else if (plan->snapshot->boot_us >= serving_us)
+        slot->level = LEVEL_SERVING;
+    plan_requeue_at(plan, slot_is_serving(slot) ? slot->available_boot_us : serving_us);
 }
 
 /* --- failing -------------------------------------------------------------------------------------------- */
@@ -188,7 +189,8 @@ static void observe_hang(struct plan *plan, struct slot *slot)
     if (is_new || cached_pod_probes_ready(pod))
         return;
     int64_t at_us = slot->seen->not_ready_boot_us + HUNG_AFTER_US;
-    slot->hung = plan->snapshot->boot_us >= at_us;
+    if (plan->snapshot->boot_us >= at_us)
+        slot->diagnosis = DIAGNOSIS_HUNG;
     plan_requeue_at(plan, at_us);
 }
 
@@ -196,24 +198,27 @@ static void observe_hang(struct plan *plan, struct slot *slot)
  * abandoned, or after readinessTimeoutSeconds. */
 static void observe_failure(struct plan *plan, struct slot *slot)
 {
-    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE || slot->node_lost)
+    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE || slot_lost_node(slot))
         return;
     for (size_t i = 0; i < slot->pod->container_count; i++) {
         const struct cached_container *container = &slot->pod->containers[i];
         if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
             slot->failing_container = container;
     }
-    slot->is_down_in_hook = !slot->failing_container && is_before_update_running(plan, slot);
-    if (slot->is_down_in_hook)
-        return;
-    slot->failing = slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot);
-    if (slot->failing || !slot->seen || slot->seen->not_ready_boot_us == NEOSET_NEVER)
-        return;
-    int64_t at_us = slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S;
-    slot->failing = plan->snapshot->boot_us >= at_us;
-    slot->failing_boot_us = slot->failing ? 0 : at_us;
-    plan_requeue_at(plan, at_us);
-    observe_hang(plan, slot);
+    bool has_time = slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER;
+    int64_t at_us = has_time
+                        ? slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S
+                        : INT64_MAX;
+    if (!slot->failing_container && is_before_update_running(plan, slot)) {
+        slot->diagnosis = DIAGNOSIS_IN_HOOK;
+    } else if (slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot) ||
+               plan->snapshot->boot_us >= at_us) {
+        slot->diagnosis = DIAGNOSIS_FAILING;
+    } else if (has_time) {
+        slot->failing_boot_us = at_us;
+        plan_requeue_at(plan, at_us);
+        observe_hang(plan, slot);
+    }
 }
 
 /* --- slots ---------------------------------------------------------------------------------------------- */
@@ -258,7 +263,8 @@ static void observe_pod(struct plan *plan, struct slot *slot)
     slot->presence = presence_of(plan, pod);
     plan->has_foreign_pods |= slot->presence == PRESENCE_FOREIGN;
     slot->seen = observed_pod(plan->snapshot->observed, pod->ordinal, pod->uid);
-    slot->node_lost = slot_is_ours(slot) && plan_node_is_lost(plan, pod);
+    if (slot_is_ours(slot) && plan_node_is_lost(plan, pod))
+        slot->diagnosis = DIAGNOSIS_NODE_LOST;
     observe_revision(plan, slot);
     completion_check(pod, slot->seen, plan->snapshot->boot_us, &slot->completion);
     plan_requeue_at(plan, slot->completion.again_boot_us);
@@ -266,8 +272,9 @@ static void observe_pod(struct plan *plan, struct slot *slot)
     if (slot_is_live(slot) && (slot->completion.done || pod->gate_says_verified || was_seen_verified(slot) ||
                                status_shows_available(plan, slot)))
         slot->verification = VERIFICATION_DONE;
-    slot->ready = slot_is_live(slot) && !slot->node_lost && !plan_awaits_foreign_gate(plan, slot) &&
-                  is_ready(plan, pod);
+    if (slot_is_live(slot) && !slot_lost_node(slot) && !plan_awaits_foreign_gate(plan, slot) &&
+        is_ready(plan, pod))
+        slot->level = LEVEL_READY;
     if (verification_timed_out(plan, slot))
         slot->verification = VERIFICATION_TIMED_OUT;
     slot->has_crashed = count_crashes(pod) > 0;
@@ -295,7 +302,6 @@ static void add_slot(struct plan *plan, int ordinal, const struct cached_pod *po
     }
     if (pod)
         observe_pod(plan, slot);
-    slot->is_under_way = slot->has_update_hook || slot_is_resizing(slot);
 }
 
 static int by_ordinal(const void *a, const void *b)

@@ -34,18 +34,18 @@ bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
 bool plan_is_called_off(const struct plan *plan, const struct slot *slot)
 {
     return !slot_update_began(slot) && (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) ||
-                                        plan_holds_pod(plan, slot) || slot->node_lost);
+                                        plan_holds_pod(plan, slot) || slot_lost_node(slot));
 }
 
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)
 {
-    return slot->is_under_way && !slot->updated && !slot_update_began(slot) &&
+    return slot_is_under_way(slot) && !slot->updated && !slot_update_began(slot) &&
            !plan_is_called_off(plan, slot);
 }
 
 bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot)
 {
-    return slot_is_live(slot) && !slot_is_healthy(slot) && !slot->node_lost &&
+    return slot_is_live(slot) && !slot_is_healthy(slot) && !slot_lost_node(slot) &&
            plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
 }
 
@@ -57,7 +57,7 @@ bool plan_is_calling_off(const struct plan *plan)
         const struct slot *slot = plan->order[i];
         /* While the PodDisruptionBudget cannot be read, the next pod reports that. */
         bool awaits_release = slot->is_reserved && !(plan_budget(plan) && plan_budget(plan)->error);
-        if ((slot->has_update_hook || awaits_release) && slot->settled && !slot->updated &&
+        if ((slot->has_update_hook || awaits_release) && slot_is_settled(slot) && !slot->updated &&
             ordinals_has(&plan->next.selected, slot->ordinal) && plan_is_called_off(plan, slot))
             return true;
     }
@@ -84,7 +84,9 @@ void plan_withhold_availability(struct plan *plan)
         struct slot *slot = &plan->slots[i];
         bool awaits_release = slot->is_reserved && (slot_has_revision(slot, plan->next.update_revision) ||
                                                     plan_replacement_hook(plan, slot));
-        slot->available = slot->settled && !awaits_release && !plan_owes_after_update(plan, slot) &&
-                          !(slot->is_desired && plan_removal_began(plan, slot));
+        bool is_available = !awaits_release && !plan_owes_after_update(plan, slot) &&
+                            !(slot->is_desired && plan_removal_began(plan, slot));
+        if (slot_is_settled(slot))
+            slot->level = is_available ? LEVEL_AVAILABLE : LEVEL_SETTLED;
     }
 }

@@ -26,7 +26,7 @@ size_t plan_count_desired(const struct plan *plan, const struct ordinals *list)
 
 bool plan_partition_allows(const struct plan *plan, int current_partition, const struct slot *slot)
 {
-    int partition = slot->is_under_way ? plan->partition : MAX(plan->partition, current_partition);
+    int partition = slot_is_under_way(slot) ? plan->partition : MAX(plan->partition, current_partition);
     return partition_allows(plan->spec, partition, slot->position);
 }
 
@@ -38,7 +38,7 @@ bool plan_is_held_back(const struct plan *plan, const struct slot *slot)
 bool plan_holds_pod(const struct plan *plan, const struct slot *slot)
 {
     return plan->set->bad_setting && slot_is_live(slot) &&
-           (slot_is_healthy(slot) || (!slot->failing && cached_pod_probes_ready(slot->pod)));
+           (slot_is_healthy(slot) || (!slot_is_failing(slot) && cached_pod_probes_ready(slot->pod)));
 }
 
 bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *rollout)

@@ -29,9 +29,9 @@ static struct ordered_pod describe(const struct rollout_status *rollout, const s
     return (struct ordered_pod){
         .is_primary = slot->is_primary,
         .is_postponed = slot->is_postponed && slot_is_live(slot),
-        .is_failing = slot->failing && !slot_is_healthy(slot),
+        .is_failing = slot_is_failing(slot) && !slot_is_healthy(slot),
         .is_updated = is_updated,
-        .is_under_way = is_coming || (is_selected && is_out_of_service) || slot->is_under_way,
+        .is_under_way = is_coming || (is_selected && is_out_of_service) || slot_is_under_way(slot),
         .has_left = is_coming || runs_another ||
                     (is_selected && str_equal(rollout->current_revision, rollout->update_revision)),
     };
@@ -63,9 +63,9 @@ void plan_order(struct plan *plan)
 /* A pod that left service while it was a replica, or as the last one, is not Ready any more. */
 static bool is_acting(const struct slot *slot)
 {
-    return slot_is_live(slot) && !slot->node_lost &&
-           (slot_is_healthy(slot) || !slot->failing ||
-            (slot->phase == PHASE_LEAVING_SERVICE && cached_pod_probes_ready(slot->pod)));
+    return slot_is_live(slot) && !slot_lost_node(slot) &&
+           (slot_is_healthy(slot) || !slot_is_failing(slot) ||
+            (slot->state == MEMBER_STOPPING && cached_pod_probes_ready(slot->pod)));
 }
 
 static bool is_acting_primary(const struct slot *slot)

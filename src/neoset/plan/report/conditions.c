@@ -149,7 +149,7 @@ static const char *pending_reason(const struct plan *plan)
         const struct slot *slot = &plan->slots[i];
         if (slot->is_desired && slot_is_ours(slot) && !slot->updated && !plan_is_held_back(plan, slot))
             return plan->spec->pause ? "Paused" : "RollingOut";
-        if (slot->is_desired && !slot->available)
+        if (slot->is_desired && !slot_is_available(slot))
             reason = slot_update_began(slot) ? "RollingOut" : "PodsUnavailable";
         else if (!slot->is_desired && (slot_is_ours(slot) || !slot->pod) && !reason)
             reason = "ScalingDown";

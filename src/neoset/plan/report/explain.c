@@ -30,7 +30,7 @@ static void explain_on_delete(struct plan *plan)
     for (int i = plan->spec->replicas; i-- > 0;) {
         const struct slot *slot = plan->order[i];
         outdated += slot_is_live(slot) && !slot->updated;
-        if (!slot->updated && slot->failing && !slot->ready)
+        if (!slot->updated && slot_is_failing(slot) && !slot_is_ready(slot))
             failing = slot_to_advise(failing, slot);
     }
     CLEANUP_FREE char *advice = failing ? advise_deletion(plan, failing) : NULL;
@@ -73,9 +73,9 @@ void explain_unavailable_pods(struct plan *plan)
         plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        if (slot->available && plan_gate_is_closed(plan, slot))
+        if (slot_is_available(slot) && plan_gate_is_closed(plan, slot))
             plan_report(plan, MESSAGE_UPDATING, "waiting for %s: " GATE_ADVICE ".", slot->pod->name);
-        if (slot->available || slot->updated || !slot_is_live(slot))
+        if (slot_is_available(slot) || slot->updated || !slot_is_live(slot))
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
         if (slot->verification == VERIFICATION_TIMED_OUT && !plan_skips_verification(plan, slot) &&
@@ -83,7 +83,7 @@ void explain_unavailable_pods(struct plan *plan)
             explain_unverifiable(plan, slot);
             continue;
         }
-        if (slot->failing && plan_is_held_back(plan, slot))
+        if (slot_is_failing(slot) && plan_is_held_back(plan, slot))
             plan_report(plan, MESSAGE_BLOCKED,
                         "%s is not ready%s%s. Partition %d excludes the pod from the update; if the new "
                         "template fixes it, lower %s.",
@@ -101,8 +101,8 @@ void explain_end_of_wait(struct plan *plan)
 {
     for (int i = 0; plan->may_update && plan->message && i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        if (slot->failing_boot_us == 0 || slot->updated || !slot->hung || plan_needs_fix(plan, slot) ||
-            plan_is_held_back(plan, slot) || plan->priority > MESSAGE_BLOCKED)
+        if (slot->failing_boot_us == 0 || slot->updated || slot->diagnosis != DIAGNOSIS_HUNG ||
+            plan_needs_fix(plan, slot) || plan_is_held_back(plan, slot) || plan->priority > MESSAGE_BLOCKED)
             continue;
         char at[TIME_TEXT_SIZE];
         time_format_seconds(plan->snapshot->wall_us + slot->failing_boot_us - plan->snapshot->boot_us, at);
@@ -120,17 +120,17 @@ void explain_failing_pods(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
         const char *crash = NULL;
-        if (slot->is_desired && slot_is_live(slot) && slot->pod->unschedulable && !slot->failing) {
+        if (slot->is_desired && slot_is_live(slot) && slot->pod->unschedulable && !slot_is_failing(slot)) {
             CLEANUP_FREE char *why = slot_trouble(plan, slot);
             plan_report(plan, MESSAGE_RETRYING, "%s is not running: %s.", slot->pod->name, why);
         }
         if (!slot->is_desired || !slot_is_live(slot) ||
             (plan->active && !ordinals_has(&plan->next.done, slot->ordinal)) ||
-            (!slot->failing && !observed_crash(plan->snapshot->observed, slot->pod, &crash)))
+            (!slot_is_failing(slot) && !observed_crash(plan->snapshot->observed, slot->pod, &crash)))
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
         /* The pod may be ready by the readiness setting although a gate keeps it from being Ready. */
-        if ((!slot->failing || slot->ready) && !*trouble)
+        if ((!slot_is_failing(slot) || slot_is_ready(slot)) && !*trouble)
             continue;
         if (!*trouble && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
             plan_report(plan, MESSAGE_BLOCKED, "%s is not ready: " GATE_ADVICE ".", slot->pod->name);

@@ -32,7 +32,7 @@ static const struct slot *find_blocker(const struct plan *plan, const struct hoo
         plan_has_room_to_start(plan, &plan->disruptions, slot))
         return NULL;
     for (int i = 0; i < plan->spec->replicas; i++)
-        if (plan->order[i] != slot && !plan->order[i]->available)
+        if (plan->order[i] != slot && !slot_is_available(plan->order[i]))
             return plan->order[i];
     return NULL;
 }

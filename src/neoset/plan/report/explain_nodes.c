@@ -42,7 +42,7 @@ void explain_lost_nodes(struct plan *plan)
     bool is_blocked = false;
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        if (!slot->node_lost)
+        if (!slot_lost_node(slot))
             continue;
         others += first != NULL;
         first = first ? first : slot;

@@ -46,7 +46,7 @@ static void add_unfinished(struct plan *plan, const char *kind)
 static bool is_scaled(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++)
-        if (plan->slots[i].is_desired && !plan->slots[i].available)
+        if (plan->slots[i].is_desired && !slot_is_available(&plan->slots[i]))
             return false;
     return (plan->next.present || plan->spec->replicas == 0) && !has_extra_pods(plan);
 }
@@ -57,7 +57,7 @@ static bool awaits_repair(const struct plan *plan, const struct slot *slot)
     if (!slot->is_desired || plan_replacement_hook(plan, slot))
         return slot->is_desired;
     bool has_failed_since = slot_is_live(slot) && slot->pod->was_ready;
-    return !slot->available && !has_failed_since &&
+    return !slot_is_available(slot) && !has_failed_since &&
            !(plan->active && rollout_status_is_updating(&plan->stored, slot->ordinal));
 }
 

@@ -28,7 +28,7 @@ static struct counts count(const struct plan *plan)
         counts.ready += ready;
         counts.updated += updated;
         counts.updated_ready += updated && ready;
-        counts.updated_available += updated && slot->available;
+        counts.updated_available += updated && slot_is_available(slot);
     }
     return counts;
 }
