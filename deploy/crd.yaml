@@ -877,10 +877,29 @@ spec:
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
                 scaledAwayOrdinals:
-                  description: Ordinals that this rollout had selected, and that were scaled away and kept a PVC. They return on the update revision.
+                  description: Ordinals that this rollout had selected, and that were scaled away and kept a PVC. They return on the update revision, unless ownRevisions lists them.
                   type: array
                   x-kubernetes-list-type: atomic
                   items: {type: integer, format: int32}
+                ownRevisions:
+                  description: Selected members that are not cleared for the update revision yet, by the revision on which their lost pods return.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    properties:
+                      revision: {description: The name of a ControllerRevision., type: string}
+                      ordinals:
+                        description: The members that last ran it.
+                        type: array
+                        items: {type: integer, format: int32}
+                previousStart:
+                  description: The highest spec.ordinals.start since there last was no pod to remove.
+                  type: integer
+                  format: int32
+                postponedUnder:
+                  description: The partition and the primaries under which pods were postponed. If they change, the hook is asked again.
+                  type: string
                 postponedOrdinals:
                   description: Ordinals that the beforeUpdate hook has sent to the end of this rollout's order.
                   type: array
@@ -903,7 +922,7 @@ spec:
                       state: {description: "Due, Running, Succeeded, Postponed or Failed.", type: string}
                       attempt: {description: "From 1, or 0 while the hook is due.", type: integer, format: int32}
                       since: {description: When the state was entered., type: string, format: date-time}
-                      firstAttempt: {description: "When afterUpdate began, which limits how long drains wait for it.", type: string, format: date-time}
+                      firstAttempt: {description: "When afterUpdate began, which limits how long drains and a rollback wait for it.", type: string, format: date-time}
                       mayPostpone: {description: Whether the latest attempt of beforeUpdate may postpone its pod., type: boolean}
                       started: {description: Whether the container of some attempt has run., type: boolean}
                       replacement: {description: "Whether afterUpdate runs for a replaced pod, and not for an update.", type: boolean}

@@ -25,10 +25,16 @@
     X(ORDINALS, gated, "gatedOrdinals", true)                                                                \
     /* Selected pods that were scaled away and left a PVC. Absent while it is empty. */                      \
     X(ORDINALS, scaled_away, "scaledAwayOrdinals", true)                                                     \
+    /* Members of those two lists that are not cleared (plan/member.h). Absent while it is empty. */         \
+    X(REVISIONS, own, "ownRevisions", true)                                                                  \
+    /* The highest ordinals.start since there last was no pod to remove; -1 if absent. */                    \
+    X(NUMBER, previous_start, "previousStart", true)                                                         \
     /* Absent while it is empty. A CRD that prunes it prunes spec.hooks too. */                              \
     X(HOOKS, hooks, "hooks", false)                                                                          \
     /* Pods that beforeUpdate sent to the end of the order. Likewise, with postponeExitCode. */              \
     X(ORDINALS, postponed, "postponedOrdinals", false)                                                       \
+    /* The partition and the primaries at that time. */                                                      \
+    X(TEXT, postponed_under, "postponedUnder", true)                                                         \
     X(TEXT, current_image, "currentImage", false)                                                            \
     X(TEXT, target_image, "targetImage", false)
 

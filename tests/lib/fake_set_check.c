@@ -126,7 +126,11 @@ void fake_check_create(struct fake *fake, const struct step_request *step)
     bool proven = json_bool_or(json_get(fake->set, "status"), "currentRevisionProven", false);
     bool target = ordinal - start_of(fake) >= fence_of(fake) &&
                   (!proven || list_has(fake, "leftStableOrdinals", ordinal));
+    struct rollout_status stored;
+    rollout_status_read(&stored, json_get(fake->set, "status"));
+    const char *own = target ? own_revision_of(&stored.own, ordinal) : NULL;
     assert_string_equal(fake_label(step->body),
-                        fake_text(fake, target ? "updateRevisionName" : "currentRevisionName"));
+                        own ? own : fake_text(fake, target ? "updateRevisionName" : "currentRevisionName"));
+    rollout_status_done(&stored);
     assert_int_equal(kube_object_condition_is_true(step->body, NEOSET_GATE), 0);
 }

@@ -21,10 +21,11 @@ And the replica has not waited for that reservation to age
     select(.name | contains("-hook-")).creationTimestamp | fromdate) | .[1] - .[0] < 5')"
 When the partition is lifted
 edit db partition=0
-Then the primary goes last, and may not be postponed again
+Then the hook is asked again, and the primary goes last
 wait_until 120 completed db
-check steps_were db beforeUpdate:2 beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:0 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
-check hook_variables_were NEOSET_MAY_POSTPONE true true false false false false false
+check steps_were db beforeUpdate:2 beforeUpdate:1 update:1 afterUpdate:1 beforeUpdate:2 \
+    beforeUpdate:0 update:0 afterUpdate:0 beforeUpdate:2 update:2 afterUpdate:2
+check hook_variables_were NEOSET_MAY_POSTPONE true true false true false false false false
 check primary_is db-0
 check always_ready db 2
 check status_is db postponedOrdinals null

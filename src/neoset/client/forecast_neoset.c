@@ -23,6 +23,18 @@ static bool note_hook(const struct plan *plan, enum hook_kind kind, struct forec
     return plan_has_hook(plan, kind);
 }
 
+/* The other holds pass as the earlier rows are carried out, or have a row's own words. */
+static void note_hold(struct plan *plan, const struct slot *slot, enum stop_cause cause,
+                      struct forecast_row *row)
+{
+    struct hold hold = plan_check_stop(plan, slot, cause, &plan->disruptions);
+    bool lasts = hold.reason == HOLD_GATE || hold.reason == HOLD_STARTING || hold.reason == HOLD_LAST_READY ||
+                 (hold.reason == HOLD_UNAVAILABLE && slot_is_live(hold.other));
+    CLEANUP_FREE char *until = lasts ? plan_hold_text(plan, slot, hold) : NULL;
+    if (until)
+        forecast_note(row, "only %s", until);
+}
+
 /* --- volumes -------------------------------------------------------------------------------------------- */
 
 static void keep_rejection(void *context, const struct kube_answer *response)
@@ -106,6 +118,7 @@ static void add_deletion(struct plan *plan, const struct slot *slot, struct fore
     }
     if (slot->is_primary)
         forecast_note(row, "primary");
+    note_hold(plan, slot, STOP_REMOVAL, row);
     bool has_hook = plan->spec->replicas > 0 && note_hook(plan, HOOK_BEFORE_SCALE_DOWN, row);
     if (!has_hook && plan_must_switch_over(plan, slot))
         forecast_hold(row, AWAITS_SWITCHOVER);
@@ -145,7 +158,9 @@ static void add_scaling(struct rehearsal *rehearsal, struct forecast *forecast)
         const struct slot *slot = &plan->slots[i];
         bool is_removed = slot->is_desired && slot_is_live(slot) && plan_removal_began(plan, slot);
         if (is_removed)
-            forecast_add(forecast, FORECAST_DELETE, slot->pod->name, "its beforeScaleDown hook has started");
+            note_hold(plan, slot, STOP_REMOVAL,
+                      forecast_add(forecast, FORECAST_DELETE, slot->pod->name,
+                                   "its beforeScaleDown hook has started"));
         if (is_removed || (slot->is_desired && !slot_is_live(slot)))
             add_creation(plan, slot, forecast);
     }
@@ -368,6 +383,9 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     if (like && change->method == CHANGE_RECREATE && plan->spec->strategy != NEOSET_ON_DELETE &&
         !must_rerun_init(plan, &change->patch))
         row->hint = plan_advice(plan, like);
+    if (like && change->method == CHANGE_RESTART && like->pod->has_foreign_gate &&
+        plan->spec->readiness != NEOSET_CONTAINERS)
+        forecast_note(row, "another controller's readiness gate keeps its value over the restart");
     bool takes_room = change->method > CHANGE_METADATA || change->leaves_service;
     CLEANUP_FREE char *lost_node = node_obstacle(plan, slot, takes_room);
     const char *obstacle = lost_node ? lost_node : change->leaves_service ? role_obstacle(plan, slot) : NULL;
@@ -385,6 +403,8 @@ static bool add_update(struct updates *updates, const struct slot *slot)
         forecast_hold(row, obstacle);
     else if (row->batch > 0 && change->leaves_service)
         note_preparation(updates, slot, row);
+    if (row->batch > 0 && slot_is_live(slot))
+        note_hold(plan, slot, plan_needs_fix(plan, slot) ? STOP_FIX : STOP_UPDATE, row);
     return true;
 }
 

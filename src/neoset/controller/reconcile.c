@@ -191,7 +191,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     snapshot.prefetches = prefetches;
     snapshot.hook_pods = hook_pods;
     snapshot.revisions = revisions;
-    neoset_observe_generation(group->observed, group->set->generation);
+    neoset_observe_generation(group->observed, group->set->generation, snapshot.boot_us);
     neoset_observe_time(group->observed, pods, group->pod_count, snapshot.wall_us, snapshot.boot_us);
     neoset_plan(&snapshot, ret);
     free(pods);

@@ -131,9 +131,20 @@ bool plan_journal_is_full(struct plan *plan)
     return plan->snapshot->journal_is_full;
 }
 
+static bool stops_unchecked_pod(const struct plan *plan, const struct step_request *request)
+{
+    bool stops =
+        request->resource == KUBE_POD && (request->lowers_availability || request->kind == STEP_DELETE);
+    for (size_t i = 0; stops && i < plan->slot_count; i++)
+        if (slot_is_live(&plan->slots[i]) && str_equal(plan->slots[i].pod->name, request->name))
+            return !plan->slots[i].may_stop;
+    return false;
+}
+
 static int emit(struct plan *plan, struct step_request *request, enum message_priority if_rejected)
 {
     PRE(request->fingerprint && request->reason);
+    PRE(!stops_unchecked_pod(plan, request));
     struct neoset_open_step open = {0};
     bool is_open =
         plan->snapshot->open_step(plan->snapshot->context, request->resource, request->name, &open);
@@ -226,6 +237,14 @@ void plan_report_as(struct plan *plan, enum message_priority priority, const cha
     va_start(args, format);
     report(plan, priority, reason, format, args);
     va_end(args);
+}
+
+void plan_report_too(struct plan *plan, enum message_priority priority, const char *reason, const char *text)
+{
+    CLEANUP_FREE char *other = plan->priority >= priority ? plan->message : NULL;
+    if (other)
+        plan->message = xasprintf("%s Also: %s", other, text);
+    plan_report_as(plan, priority, reason, "%s", text);
 }
 
 void plan_fail(struct plan *plan, enum failure failure)

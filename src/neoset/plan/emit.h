@@ -30,6 +30,8 @@ void plan_report(struct plan *plan, enum message_priority priority, const char *
 /* The same, with the static reason that the conditions show if this message wins. */
 void plan_report_as(struct plan *plan, enum message_priority priority, const char *reason, const char *format,
                     ...) __attribute__((format(printf, 4, 5)));
+/* The same, but it is added to a message that outranks it. */
+void plan_report_too(struct plan *plan, enum message_priority priority, const char *reason, const char *text);
 void plan_requeue_at(struct plan *plan, int64_t boot_us);
 /* Whether the wall clock has reached this time. If not, requeues for it. */
 bool plan_has_passed(struct plan *plan, int64_t wall_us);

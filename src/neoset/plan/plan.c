@@ -39,8 +39,10 @@ static const struct {
     {plan_reservations, false},
     {plan_hook_pods, false},
     {explain_hooks, false},
+    {explain_hold, false},
     {plan_open_gates, true},
     {plan_restore_labels, false},
+    {plan_follow_clearances, false},
     {plan_trim_history, false},
     {plan_advance, false},
     {plan_protect_claims, false}, /* last, because a reconcile makes a limited number of steps */

@@ -93,6 +93,7 @@ struct slot {
 
     /* Decided during this reconcile. */
     bool updating_now;      /* the update starts or continues, so the readiness gate is left alone */
+    bool may_stop;          /* it has passed plan_check_stop() */
     bool wants_reservation; /* in order to be taken down */
     char *recreate_because; /* why the updated pod is due for recreation, or NULL */
     int recreate_attempt;   /* from 1 after a missed deadline; otherwise 0 */

@@ -547,7 +547,7 @@ static void a_broken_pod_is_not_waited_for(void **state)
     (void)state;
     CLEANUP_FAKE struct fake *fake = make_running(2, "Required");
     fake_set_image(fake, "db:unready");
-    fake_run(fake, 30);
+    fake_run(fake, 340); /* past its deadline */
     assert_int_equal(fake->counts.prefetches, 1);
     assert_int_equal(fake->counts.patches, 1);
     fake_set_image(fake, "db:3");

@@ -96,6 +96,7 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
 #define CONDITION(type, reason) "'set.status.conditions':[{'type':'" type "','reason':'" reason "'}]"
 #define CRASHED(n) "'pods." n ".status.containerStatuses.0.restartCount':3"
 #define LEADER_GATE(n) FAILING(n) ",'pods." n ".spec.readinessGates':[{'conditionType':'leader'}]"
+#define IGNORES_GATES ",'set.spec.updateStrategy.inPlaceUpdateStrategy':{'readiness':'Containers'}"
 /* db-2 and db-3 of five are down. */
 #define TWO_DOWN                                                                                             \
     "'set.spec.replicas':5,'pods':[" PODS                                                                    \
@@ -159,8 +160,9 @@ static void each_refusal_names_its_cause(void **state)
         {CRASHED("1"), "db-1 has crashed"},
         {"'set.status.availableReplicas':2", "counts only 2"},
         {"'set.status.availableReplicas':2," FAILING("2"), NULL},
-        {LEADER_GATE("1") ",'set.spec.minReadySeconds':30", NULL},
-        {LEADER_GATE("1") ",'set.status.availableReplicas':2", "counts only 2"},
+        {LEADER_GATE("1"), "readiness: Containers"},
+        {LEADER_GATE("1") IGNORES_GATES ",'set.spec.minReadySeconds':30", NULL},
+        {LEADER_GATE("1") IGNORES_GATES ",'set.status.availableReplicas':2", "counts only 2"},
 
         {TWO_DOWN, "--others-have-data"},
         {TWO_DOWN "," CONFIRMED, NULL},

@@ -15,7 +15,7 @@ const char *hook_kind_text(enum hook_kind kind);
  *                |
  *   Due ----> Running --> Succeeded
  *              ^   |          |
- *     back-off |   v          | the pod is still the primary, or a canary went down
+ *     back-off |   v          | the pod is still the primary
  *              Failed <-------+
  *
  * An edit of the hook, a new template or a new pod leads back to Due. A run is removed once its pod's update
@@ -41,7 +41,7 @@ struct hook_run {
     enum hook_state state;
     int attempt;              /* from 1; 0 while it is due */
     int64_t since_us;         /* when the state was entered, in whole seconds of the wall clock */
-    int64_t first_attempt_us; /* likewise, when an afterUpdate under a PodDisruptionBudget began; or 0 */
+    int64_t first_attempt_us; /* likewise, when an afterUpdate began; or 0 */
     bool may_postpone;        /* what the latest attempt was told in NEOSET_MAY_POSTPONE */
     bool has_started;         /* the container of some attempt has run */
     bool is_replacement;      /* an afterUpdate for a pod that replaces a lost one, and not for an update */

@@ -72,7 +72,6 @@ struct cached_claim *cached_claim_make(struct intern *pool, const cJSON *object)
     cached->uid = xstrdup_or_null(json_str(metadata, "uid"));
     cached->version = xstrdup_or_null(json_str(metadata, "resourceVersion"));
     cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
-    cached->created_us = object_read_time(json_str(metadata, "creationTimestamp"));
     cached->controller_uid = intern_get(pool, kube_object_controller_uid(object));
     const cJSON *owners = json_get(metadata, "ownerReferences");
     cached->set_owner_uid = intern_get(pool, json_str(object_find_item(owners, "kind", "NeoSet"), "uid"));

@@ -211,7 +211,7 @@ struct pod_trouble {
 struct cached_pod {
     struct intern *pool;
     const char *namespace;         /* pool */
-    const char *name;              /* inline, and followed by its two addresses */
+    const char *name;              /* inline, and followed by its two addresses and its subdomain */
     const char *uid;               /* inline */
     const char *version;           /* resourceVersion; inline */
     const char *step;              /* the annotation apps.neo.io/step; inline */
@@ -246,6 +246,7 @@ struct cached_pod {
     bool initialized : 1;       /* its init containers have finished */
     bool runs_init : 1;         /* an ordinary init container is running */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
+    bool has_foreign_gate : 1;  /* so is another controller's */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
     bool deleting : 1;
     bool is_told_to_stop : 1;          /* its activeDeadlineSeconds is 1 */
@@ -302,6 +303,9 @@ char *cached_pod_labels(const struct cached_pod *pod);
 /* The pod matches updateStrategy.primary.selector. */
 bool cached_set_is_primary(const struct cached_set *set, const struct cached_pod *pod);
 bool cached_pod_has_claim(const struct cached_pod *pod, const char *template_name);
+/* Its subdomain is not the NeoSet's serviceName. */
+bool cached_pod_has_other_service(const struct cached_pod *pod, const struct cached_set *set);
+bool cached_pod_has_ready_container(const struct cached_pod *pod);
 /* Every container and sidecar is ready. */
 bool cached_pod_probes_ready(const struct cached_pod *pod);
 /* The sum of the containers' restart counts. */
@@ -317,7 +321,6 @@ struct cached_claim {
     char *name;
     char *uid;
     char *version;
-    int64_t created_us;
     bool deleting;
     const char *controller_uid;    /* the owner with controller: true; pool */
     const char *set_owner_uid;     /* an owner of kind NeoSet; pool */

@@ -277,6 +277,7 @@ static void read_conditions(struct cached_pod *cached, const cJSON *object)
             cached->has_gate = true;
         else if (type && condition_status(object_find_item(conditions, "type", type)) != IS_TRUE)
             cached->foreign_gate_down = true;
+        cached->has_foreign_gate |= type && !str_equal(type, NEOSET_GATE);
     }
 }
 
@@ -370,6 +371,8 @@ static void read_metadata(struct cached_pod *cached, struct block *block, const 
     const char *host_ip = json_path_str(object, "status", "hostIP", NULL);
     (void)block_add(block, ip ? ip : "");
     (void)block_add(block, host_ip ? host_ip : "");
+    const char *subdomain = json_path_str(object, "spec", "subdomain", NULL);
+    (void)block_add(block, subdomain ? subdomain : "");
     cached->uid = block_add(block, json_str(metadata, "uid"));
     cached->version = block_add(block, json_str(metadata, "resourceVersion"));
     cached->step = block_add(block, json_str(annotations, NEOSET_STEP_ANNOTATION));
@@ -575,4 +578,18 @@ int cached_pod_restarts(const struct cached_pod *pod)
     for (size_t i = 0; i < pod->container_count; i++)
         sum += pod->containers[i].restart_count;
     return (int)MIN(sum, (int64_t)INT32_MAX);
+}
+
+bool cached_pod_has_other_service(const struct cached_pod *pod, const struct cached_set *set)
+{
+    const char *host_ip = cached_pod_host_ip(pod), *subdomain = host_ip + strlen(host_ip) + 1;
+    return !str_equal(subdomain, set->service_name);
+}
+
+bool cached_pod_has_ready_container(const struct cached_pod *pod)
+{
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].ready)
+            return true;
+    return false;
 }

@@ -69,10 +69,116 @@ void ordinals_done(struct ordinals *list)
     *list = (struct ordinals){0};
 }
 
+static void read_ordinals(struct ordinals *list, const cJSON *array)
+{
+    const cJSON *item = NULL;
+    if (!cJSON_IsArray(array))
+        return;
+    cJSON_ArrayForEach (item, array) {
+        int64_t number = -1;
+        if (json_node_int64(item, &number) && number >= 0 && number <= INT32_MAX)
+            ordinals_add(list, (int)number);
+    }
+}
+
+static void write_ordinals(cJSON *array, const struct ordinals *list, const struct ordinals *among)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (!among || ordinals_has(among, list->items[i]))
+            json_append_int64(array, list->items[i]);
+}
+
+/* --- own revisions -------------------------------------------------------------------------------------- */
+
+const char *own_revision_of(const struct own_revisions *own, int ordinal)
+{
+    for (size_t i = 0; i < own->count; i++)
+        if (ordinals_has(&own->items[i].ordinals, ordinal))
+            return own->items[i].name;
+    return NULL;
+}
+
+static struct ordinals *find_own(const struct own_revisions *own, const char *name)
+{
+    for (size_t i = 0; i < own->count; i++)
+        if (str_equal(own->items[i].name, name))
+            return &own->items[i].ordinals;
+    return NULL;
+}
+
+static struct ordinals *need_own(struct own_revisions *own, const char *name)
+{
+    struct ordinals *known = find_own(own, name);
+    return known ? known
+                 : &APPEND(own->items, own->count, (struct own_revision){.name = xstrdup(name)})->ordinals;
+}
+
+void own_revision_set(struct own_revisions *own, int ordinal, const char *name)
+{
+    for (size_t i = 0; i < own->count; i++)
+        if (!str_equal(own->items[i].name, name))
+            ordinals_remove(&own->items[i].ordinals, ordinal);
+    if (name)
+        ordinals_add(need_own(own, name), ordinal);
+}
+
+bool own_revisions_name(const struct own_revisions *own, const char *name)
+{
+    const struct ordinals *ordinals = find_own(own, name);
+    return ordinals && ordinals->count > 0;
+}
+
+static void read_own(struct own_revisions *own, const cJSON *array)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, array)
+        if (json_str(item, "revision"))
+            read_ordinals(need_own(own, json_str(item, "revision")), json_get(item, "ordinals"));
+}
+
+static void write_own(cJSON *status, const char *key, const struct own_revisions *own)
+{
+    cJSON *array = NULL;
+    for (size_t i = 0; i < own->count; i++) {
+        if (own->items[i].ordinals.count == 0)
+            continue;
+        cJSON *item = json_new_object();
+        write_ordinals(json_add_array(item, "ordinals"), &own->items[i].ordinals, NULL);
+        json_add_str(item, "revision", own->items[i].name);
+        array = array ? array : json_add_array(status, key);
+        json_append_item(array, item);
+    }
+}
+
+static void copy_own(struct own_revisions *to, const struct own_revisions *from)
+{
+    *to = (struct own_revisions){0};
+    for (size_t i = 0; i < from->count; i++)
+        ordinals_copy(need_own(to, from->items[i].name), &from->items[i].ordinals);
+}
+
+static bool keeps_own(const struct own_revisions *a, const struct own_revisions *b)
+{
+    for (size_t i = 0; i < a->count; i++)
+        for (size_t k = 0; k < a->items[i].ordinals.count; k++)
+            if (!str_equal(a->items[i].name, own_revision_of(b, a->items[i].ordinals.items[k])))
+                return false;
+    return true;
+}
+
+static void free_own(struct own_revisions *own)
+{
+    for (size_t i = 0; i < own->count; i++) {
+        free(own->items[i].name);
+        ordinals_done(&own->items[i].ordinals);
+    }
+    free(own->items);
+}
+
 /* --- the fields ----------------------------------------------------------------------------------------- */
 
 static const struct field {
-    enum { FIELD_TEXT, FIELD_FLAG, FIELD_NUMBER, FIELD_ORDINALS, FIELD_HOOKS } type;
+    enum { FIELD_TEXT, FIELD_FLAG, FIELD_NUMBER, FIELD_ORDINALS, FIELD_REVISIONS, FIELD_HOOKS } type;
     size_t offset;
     const char *key;
     bool is_optional;
@@ -87,18 +193,6 @@ static const struct field {
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
 #define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
 
-static void read_ordinals(struct ordinals *list, const cJSON *array)
-{
-    const cJSON *item = NULL;
-    if (!cJSON_IsArray(array))
-        return;
-    cJSON_ArrayForEach (item, array) {
-        int64_t number = -1;
-        if (json_node_int64(item, &number) && number >= 0 && number <= INT32_MAX)
-            ordinals_add(list, (int)number);
-    }
-}
-
 void rollout_status_read(struct rollout_status *ret, const cJSON *status)
 {
     *ret = (struct rollout_status){0};
@@ -109,7 +203,9 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
         else if (field->type == FIELD_FLAG)
             VALUE(FLAG, ret, field) = json_bool_or(status, field->key, false);
         else if (field->type == FIELD_NUMBER)
-            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, 0);
+            VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, field->is_optional ? -1 : 0);
+        else if (field->type == FIELD_REVISIONS)
+            read_own(&VALUE(REVISIONS, ret, field), json_get(status, field->key));
         else if (field->type == FIELD_HOOKS)
             hook_runs_read(&VALUE(HOOKS, ret, field), json_get(status, field->key));
         else
@@ -131,6 +227,8 @@ void rollout_status_copy(struct rollout_status *to, const struct rollout_status 
             VALUE(TEXT, to, field) = xstrdup_or_null(VALUE(TEXT, from, field));
         else if (field->type == FIELD_ORDINALS)
             ordinals_copy(&VALUE(ORDINALS, to, field), &VALUE(ORDINALS, from, field));
+        else if (field->type == FIELD_REVISIONS)
+            copy_own(&VALUE(REVISIONS, to, field), &VALUE(REVISIONS, from, field));
         else if (field->type == FIELD_HOOKS)
             hook_runs_copy(&VALUE(HOOKS, to, field), &VALUE(HOOKS, from, field));
     }
@@ -155,6 +253,10 @@ const char *rollout_status_difference(const struct rollout_status *a, const stru
     FOR_EACH_FIELD (field)
         if (!field->is_optional && !is_equal(field, a, b))
             return field->key;
+    if (!keeps_own(&a->own, &b->own))
+        return "ownRevisions";
+    if (a->previous_start >= 0 && a->previous_start != b->previous_start)
+        return "previousStart";
     return a->scaled_away.count > b->scaled_away.count ? "scaledAwayOrdinals" : NULL;
 }
 
@@ -168,16 +270,22 @@ static void add_ordinals(cJSON *status, const struct rollout_status *rollout, co
     const struct ordinals *list = &VALUE(ORDINALS, rollout, field);
     if ((list == &rollout->scaled_away || list == &rollout->postponed) && list->count == 0)
         return;
-    cJSON *array = json_add_array(status, field->key);
-    for (size_t i = 0; i < list->count; i++)
-        if (list != &rollout->gated || ordinals_has(&rollout->selected, list->items[i]))
-            json_append_int64(array, list->items[i]);
+    write_ordinals(json_add_array(status, field->key), list,
+                   list == &rollout->gated ? &rollout->selected : NULL);
+}
+
+static bool is_absent(const struct rollout_status *rollout, const struct field *field)
+{
+    return field->is_optional && ((field->type == FIELD_TEXT && !VALUE(TEXT, rollout, field)) ||
+                                  (field->type == FIELD_NUMBER && VALUE(NUMBER, rollout, field) < 0));
 }
 
 cJSON *rollout_status_json(const struct rollout_status *rollout)
 {
     cJSON *status = json_new_object();
     FOR_EACH_FIELD (field) {
+        if (is_absent(rollout, field))
+            continue;
         if (field->type == FIELD_TEXT)
             json_add_str(status, field->key, VALUE(TEXT, rollout, field) ? VALUE(TEXT, rollout, field) : "");
         else if (field->type == FIELD_FLAG)
@@ -186,10 +294,24 @@ cJSON *rollout_status_json(const struct rollout_status *rollout)
             json_add_int64(status, field->key, VALUE(NUMBER, rollout, field));
         else if (field->type == FIELD_ORDINALS)
             add_ordinals(status, rollout, field);
+        else if (field->type == FIELD_REVISIONS)
+            write_own(status, field->key, &VALUE(REVISIONS, rollout, field));
         else if (VALUE(HOOKS, rollout, field).count > 0)
             json_add_item(status, field->key, hook_runs_json(&VALUE(HOOKS, rollout, field)));
     }
     return status;
+}
+
+void rollout_status_add_removals(cJSON *status, const struct rollout_status *stored)
+{
+    /* These lists are long, and never absent. */
+    struct rollout_status rest = *stored;
+    rest.done = rest.selected = rest.gated = (struct ordinals){0};
+    CLEANUP_JSON cJSON *old = rollout_status_json(&rest);
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, old)
+        if (!json_get(status, member->string))
+            json_add_item(status, member->string, cJSON_CreateNull());
 }
 
 void rollout_status_done(struct rollout_status *rollout)
@@ -199,6 +321,8 @@ void rollout_status_done(struct rollout_status *rollout)
             free(VALUE(TEXT, rollout, field));
         else if (field->type == FIELD_ORDINALS)
             ordinals_done(&VALUE(ORDINALS, rollout, field));
+        else if (field->type == FIELD_REVISIONS)
+            free_own(&VALUE(REVISIONS, rollout, field));
         else if (field->type == FIELD_HOOKS)
             hook_runs_done(&VALUE(HOOKS, rollout, field));
     }

@@ -22,10 +22,25 @@ void ordinals_copy(struct ordinals *to, const struct ordinals *from);
 bool ordinals_equal(const struct ordinals *a, const struct ordinals *b);
 void ordinals_done(struct ordinals *list);
 
+/* A revision for each of some ordinals. */
+struct own_revisions {
+    struct own_revision {
+        char *name;
+        struct ordinals ordinals; /* may be empty */
+    } * items;
+    size_t count;
+};
+/* NULL if the ordinal has none. */
+const char *own_revision_of(const struct own_revisions *own, int ordinal);
+/* A NULL name removes the ordinal. */
+void own_revision_set(struct own_revisions *own, int ordinal, const char *name);
+bool own_revisions_name(const struct own_revisions *own, const char *name);
+
 #define ROLLOUT_TYPE_TEXT char * /* NULL if absent or empty */
 #define ROLLOUT_TYPE_FLAG bool
 #define ROLLOUT_TYPE_NUMBER int
 #define ROLLOUT_TYPE_ORDINALS struct ordinals
+#define ROLLOUT_TYPE_REVISIONS struct own_revisions
 #define ROLLOUT_TYPE_HOOKS struct hook_runs
 
 struct rollout_status {
@@ -41,12 +56,21 @@ static inline bool rollout_status_is_updating(const struct rollout_status *rollo
     return ordinals_has(&rollout->selected, ordinal) && !ordinals_has(&rollout->done, ordinal);
 }
 
+/* The member may have run the update revision, or is about to. */
+static inline bool rollout_status_is_cleared(const struct rollout_status *rollout, int ordinal)
+{
+    return (ordinals_has(&rollout->selected, ordinal) || ordinals_has(&rollout->scaled_away, ordinal)) &&
+           !own_revision_of(&rollout->own, ordinal);
+}
+
 void rollout_status_read(struct rollout_status *ret, const cJSON *status);
 void rollout_status_copy(struct rollout_status *to, const struct rollout_status *from);
-/* The key of the first field that b changes, or NULL. Of the optional fields, only an ordinal that leaves
- * scaledAwayOrdinals counts, because any CRD can store that. */
+/* The key of the first field that b changes, or NULL. An optional field counts only if b changes a value that
+ * a has, because then the CRD can store that. */
 const char *rollout_status_difference(const struct rollout_status *a, const struct rollout_status *b);
 bool rollout_status_equal(const struct rollout_status *a, const struct rollout_status *b);
 /* The members of status for an `advance` step. The caller frees them. */
 cJSON *rollout_status_json(const struct rollout_status *rollout);
+/* Adds a null for each field that a merge patch with these members must remove from `stored`. */
+void rollout_status_add_removals(cJSON *status, const struct rollout_status *stored);
 void rollout_status_done(struct rollout_status *rollout);

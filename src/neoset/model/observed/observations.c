@@ -215,13 +215,22 @@ void neoset_note_dry_run(struct observations *observed, const char *revision, en
         boot_us + refusals_backoff_us(DRY_RUN_FIRST_US, DRY_RUN_MOST_US, observed->dry_run_rejections);
 }
 
-void neoset_observe_generation(struct observations *observed, int64_t generation)
+void neoset_observe_generation(struct observations *observed, int64_t generation, int64_t boot_us)
 {
-    if (observed->generation != generation && observed->dry_run_state == DRY_RUN_ACCEPTED)
+    if (observed->generation == generation)
+        return;
+    if (observed->dry_run_state == DRY_RUN_ACCEPTED)
         str_replace(&observed->dry_run_revision, NULL);
-    if (observed->generation != generation)
-        json_delete(STEAL(observed->admissions));
+    json_delete(STEAL(observed->admissions));
+    observed->dry_run_again_boot_us = boot_us;
+    refusals_end_backoffs(observed->refusals, boot_us);
+    observed->edited_boot_us = observed->generation ? boot_us : NEOSET_NEVER;
     observed->generation = generation;
+}
+
+bool observed_edit_within(const struct observations *observed, int64_t boot_us, int64_t duration_us)
+{
+    return observed->generation && observed->edited_boot_us >= boot_us - duration_us;
 }
 
 void neoset_note_admission(struct observations *observed, const char *key, struct admission admission)

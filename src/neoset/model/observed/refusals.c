@@ -88,6 +88,13 @@ const struct refusal *refusals_find(const struct refusals *refusals, enum kube_r
     return find(refusals, resource, name, kind);
 }
 
+void refusals_end_backoffs(struct refusals *refusals, int64_t boot_us)
+{
+    struct refusal *refusal = NULL;
+    LL_FOREACH (refusals->refusals, refusal)
+        refusal->again_boot_us = MIN(refusal->again_boot_us, boot_us);
+}
+
 static void drop(struct refusals *refusals, struct refusal *refusal)
 {
     LL_DELETE(refusals->refusals, refusal);

@@ -41,6 +41,7 @@ void refusals_free(struct refusals *refusals);
  * object whose history is stored here. */
 void refusals_note(struct refusals *refusals, const struct step_outcome *outcome,
                    struct write_history *of_pod, int64_t boot_us);
+void refusals_end_backoffs(struct refusals *refusals, int64_t boot_us);
 /* NULL if no such step was rejected, or if one has succeeded since. */
 const struct refusal *refusals_find(const struct refusals *refusals, enum kube_resource resource,
                                     const char *name, enum step_kind kind);

@@ -246,6 +246,17 @@ static void check_pre_stop(struct pod_change *change, const struct change_input 
                                 with_hook);
 }
 
+/* --- what a new pod would shed -------------------------------------------------------------------------- */
+
+static void check_restarted_pod(struct pod_change *change, const struct change_input *input)
+{
+    if (input->has_other_service)
+        change_recreate_because(change, "its subdomain is not spec.serviceName");
+    if (input->relies_on_foreign_gate && input->strategy == NEOSET_ROLLING_UPDATE)
+        change_recreate_because(change,
+                                "another controller's readiness gate would keep its value over a restart");
+}
+
 /* --- the result ----------------------------------------------------------------------------------------- */
 
 static enum change_method patch_method(const struct template_diff *patch)
@@ -299,7 +310,10 @@ struct pod_change pod_change_classify(const struct change_input *input)
         check_injection(&change, input);
         check_pre_stop(&change, input);
     }
-    change.method = change.reason_count > 0 ? CHANGE_RECREATE : MAX(method, resize_method(&change));
+    method = MAX(method, resize_method(&change));
+    if (method == CHANGE_RESTART && change.reason_count == 0)
+        check_restarted_pod(&change, input);
+    change.method = change.reason_count > 0 ? CHANGE_RECREATE : method;
     change.leaves_service = change.method >= CHANGE_RESTART || input->is_unverified;
     return change;
 }

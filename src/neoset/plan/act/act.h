@@ -35,8 +35,6 @@ void plan_await_switchover(struct plan *plan, const struct slot *slot, const cha
 
 /* create.c */
 void plan_create(struct plan *plan);
-/* The status lists the ordinal, or a higher ordinal has an older pod. */
-bool plan_had_pod_before(const struct plan *plan, const struct slot *slot);
 /* The operation that creating this pod belongs to; static. */
 const char *plan_operation_of(const struct plan *plan, const struct slot *slot);
 

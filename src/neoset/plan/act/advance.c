@@ -56,6 +56,10 @@ static char *describe(const struct plan *plan)
         return xasprintf("%zu hooks remain", next->hooks.count);
     if (!ordinals_equal(&stored->postponed, &next->postponed))
         return xasprintf("%zu pods remain postponed", next->postponed.count);
+    if (stored->collision_count == next->collision_count)
+        return xstrdup(stored->previous_start != next->previous_start
+                           ? "record ordinals.start"
+                           : "record which members are cleared for their update");
     return xasprintf("collision count %d -> %d", stored->collision_count, next->collision_count);
 }
 
@@ -191,12 +195,7 @@ void plan_advance(struct plan *plan)
     cJSON *status = rollout_status_json(&plan->next);
     json_add_item(request->body, "status", status);
     request->fingerprint = fingerprint_of(status);
-    if (plan->next.hooks.count == 0 && plan->stored.hooks.count > 0)
-        json_add_item(status, "hooks", cJSON_CreateNull());
-    if (plan->next.scaled_away.count == 0 && plan->stored.scaled_away.count > 0)
-        json_add_item(status, "scaledAwayOrdinals", cJSON_CreateNull());
-    if (plan->next.postponed.count == 0 && plan->stored.postponed.count > 0)
-        json_add_item(status, "postponedOrdinals", cJSON_CreateNull());
+    rollout_status_add_removals(status, &plan->stored);
     request->reason = describe(plan);
     report_pruned_field(plan, request, changed);
     int step = plan_emit(plan, request);

@@ -60,18 +60,6 @@ static bool revisions_are_settled(const struct plan *plan)
 
 /* --- creating ------------------------------------------------------------------------------------------- */
 
-bool plan_had_pod_before(const struct plan *plan, const struct slot *slot)
-{
-    if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
-        ordinals_has(&plan->stored.done, slot->ordinal) || plan_replacement_hook(plan, slot))
-        return true;
-    for (const struct slot *above = slot + 1; above < plan->slots + plan->slot_count; above++)
-        if (above->is_desired && slot_is_live(above) &&
-            (!slot->pod || above->pod->created_us < slot->pod->created_us))
-            return true;
-    return false;
-}
-
 static bool is_selected(const struct plan *plan, const struct slot *slot)
 {
     return plan->active && ordinals_has(&plan->stored.selected, slot->ordinal);
@@ -124,9 +112,9 @@ static void check_first_pod(struct plan *plan, const struct slot *slot)
                     name, refusal->message);
 }
 
-/* The API server no longer accepts the current revision, perhaps because something that it refers to was
- * renamed. If it accepts the update revision, the lost pod is selected, like a failing pod. */
-static void select_if_rejected(struct plan *plan, const struct slot *slot, const struct step_request *request)
+/* The API server no longer accepts the member's own revision, perhaps because something that it refers to was
+ * renamed. If it accepts the update revision, the member is cleared, like a failing one. */
+static void clear_if_rejected(struct plan *plan, const struct slot *slot, const struct step_request *request)
 {
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, request->name, STEP_CREATE_POD);
@@ -137,9 +125,7 @@ static void select_if_rejected(struct plan *plan, const struct slot *slot, const
     const struct neoset_spec *spec = plan->spec;
     CLEANUP_FREE char *remedy = spec->pause                     ? xstrdup("unset spec.updateStrategy.pause")
                                 : plan_is_held_back(plan, slot) ? xasprintf("lower %s", spec->partition_path)
-                                : !plan_has_room_to_fix(plan, &plan->disruptions)
-                                    ? xstrdup("wait for the updated pods, or raise maxUnavailable")
-                                    : NULL;
+                                                                : NULL;
     if (remedy)
         plan_report(
             plan, MESSAGE_REFUSED,
@@ -147,7 +133,7 @@ static void select_if_rejected(struct plan *plan, const struct slot *slot, const
             request->name, refusal->message, remedy);
     if (remedy || !plan_new_pod_fits(plan))
         return;
-    plan_select(plan, slot);
+    (void)plan_clear(plan, slot);
     plan->disruptions.began_unavailable++;
 }
 
@@ -167,10 +153,10 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     request->reason =
         xasprintf("create %s with %s", name, revision->first_image ? revision->first_image : "its image");
     if (!slot->open_step)
-        select_if_rejected(plan, slot, request);
-    if (ordinals_has(&plan->next.selected, slot->ordinal) && revision != plan->update_revision &&
+        clear_if_rejected(plan, slot, request);
+    if (rollout_status_is_cleared(&plan->next, slot->ordinal) && revision != plan->update_revision &&
         !plan_is_held_back(plan, slot) && !slot->open_step) {
-        step_request_free(request); /* until the selection is stored */
+        step_request_free(request); /* until that is stored */
         return;
     }
     int step = plan_emit(plan, request);

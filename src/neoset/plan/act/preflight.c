@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The checks that a pod's update must pass while the pod is still in service. A new reason to wait goes into
- * plan_preflight(), at the end of this file.
+ * The checks that a pod's update must pass while the pod is still in service. They need requests;
+ * classify/check.c has the others.
  *
  * Every update passes it before its first write. It does not run again once the pod has left service for this
  * revision, nor when an updated pod is recreated (plan_recreate_overdue()), nor for scale-down and repair. */

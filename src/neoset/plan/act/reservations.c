@@ -53,7 +53,9 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
     const char *pod = slot->pod->name, *version = json_str(metadata, "resourceVersion");
     struct step_request *request =
         plan_request(plan, kind, KUBE_BUDGET, budget->name, json_str(metadata, "uid"), version,
-                     plan_replacement_hook(plan, slot) ? "repair" : "rollout");
+                     plan_replacement_hook(plan, slot) ? "repair"
+                     : plan_removal_began(plan, slot)  ? "scale"
+                                                       : "rollout");
     request->subresource = xstrdup("status");
     bool is_hold = !slot->wants_reservation && plan_holds_evictions(plan, slot);
     request->body = kind == STEP_UNRESERVE ? budget_unreserve_body(pod)
@@ -86,6 +88,8 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
         return true;
     if (plan_replacement_hook(plan, slot))
         return false;
+    if (plan_removal_began(plan, slot))
+        return plan_stored_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN)->state == HOOK_RUNNING;
     const struct hook_run *before = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
     if (before && (before->state == HOOK_RUNNING || before->state == HOOK_SUCCEEDED) && !slot->updated)
         return !plan->spec->pause && !plan_before_update_is_stuck(plan, slot);
@@ -106,7 +110,7 @@ static bool is_ours(const struct plan *plan, const struct slot *slot)
 {
     if (plan_replacement_hook(plan, slot))
         return plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE);
-    return slot->updated ||
+    return (slot->updated && !plan_removal_began(plan, slot)) ||
            (slot->is_postponed && plan_primary_is_early(plan, slot) && !plan_owes_after_update(plan, slot));
 }
 

@@ -68,7 +68,8 @@ static void create_revision(struct plan *plan)
 
 static bool is_needed(const struct plan *plan, const char *name)
 {
-    if (str_equal(name, plan->stored.current_revision) || str_equal(name, plan->stored.update_revision))
+    if (str_equal(name, plan->stored.current_revision) || str_equal(name, plan->stored.update_revision) ||
+        own_revisions_name(&plan->stored.own, name))
         return true;
     for (size_t i = 0; i < plan->slot_count; i++)
         if (slot_is_ours(&plan->slots[i]) && str_equal(plan->slots[i].pod->revision, name))
@@ -151,6 +152,7 @@ static bool is_used(void *context, const char *name)
     const struct plan *plan = context;
     if (str_equal(name, plan->stored.current_revision) || str_equal(name, plan->stored.update_revision) ||
         str_equal(name, plan->next.current_revision) || str_equal(name, plan->next.update_revision) ||
+        own_revisions_name(&plan->stored.own, name) ||
         (plan->template_revision && str_equal(name, plan->template_revision->name)))
         return true;
     for (size_t i = 0; i < plan->slot_count; i++)

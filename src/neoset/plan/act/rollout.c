@@ -41,8 +41,10 @@ static bool stored_status_allows(const struct plan *plan, const struct slot *slo
 {
     const struct rollout_status *stored = &plan->stored;
     return stored->present && str_equal(stored->update_revision, plan->next.update_revision) &&
-           ordinals_has(&stored->selected, slot->ordinal) && !is_behind_canary(plan, slot) &&
-           is_within_partition(plan, stored, slot);
+           ordinals_has(&stored->selected, slot->ordinal) &&
+           (rollout_status_is_cleared(stored, slot->ordinal) ||
+            !rollout_status_is_cleared(&plan->next, slot->ordinal)) &&
+           !is_behind_canary(plan, slot) && is_within_partition(plan, stored, slot);
 }
 
 /* The API server recently rejected a write of this update, so the pod stays in service. An invalid patch
@@ -72,9 +74,7 @@ static bool is_backing_off(struct plan *plan, const struct slot *slot)
  * the checks pass. */
 static bool must_return_to_service(struct plan *plan, const struct slot *slot)
 {
-    /* It has become the primary since, a setting has become invalid, or its node is lost. */
-    if (plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
-        plan_primary_skipped_hook(plan, slot) || plan_holds_pod(plan, slot) || slot_lost_node(slot))
+    if (!plan_permit_stop(plan, slot, STOP_CONTINUE, &plan->disruptions))
         return true;
     bool is_for_this_revision = str_equal(slot->pod->gate_closed_for, plan->update_revision->name);
     /* An open step can only be sent again as it was. */
@@ -126,28 +126,20 @@ struct search {
 static void choose(struct plan *plan, struct slot *slot, struct search *search)
 {
     slot->updating_now = true;
-    plan_select(plan, slot);
+    plan_begin_turn(plan, slot);
     disruptions_add(&search->down, slot);
-}
-
-static bool roles_allow(struct plan *plan, const struct slot *slot, const struct search *search)
-{
-    return plan_roles_allow(plan, slot, disruptions_besides(&search->down, slot)) ||
-           !plan_takes_down(plan, slot);
 }
 
 static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 {
-    if (!plan_has_room_to_fix(plan, &search->down))
-        return NULL;
     /* A pod that is only unverified or hung may still serve or recover, so it waits for the canary. */
     bool has_canary = plan->canary_due && search->down.in_progress > 0;
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];
         if (!slot->updated && !slot->updating_now &&
             (has_canary ? slot_is_failing(slot) : plan_needs_fix(plan, slot)) &&
-            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot) &&
-            roles_allow(plan, slot, search) && !is_backing_off(plan, slot))
+            !plan_is_held_back(plan, slot) && plan_permit_stop(plan, slot, STOP_FIX, &search->down) &&
+            !is_backing_off(plan, slot))
             return slot;
     }
     return NULL;
@@ -155,9 +147,7 @@ static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 
 static bool may_start(struct plan *plan, const struct slot *slot, const struct search *search)
 {
-    bool has_room = plan_has_room_to_start(plan, &search->down, slot);
-    return !plan_holds_pod(plan, slot) && !is_backing_off(plan, slot) &&
-           (has_room || !plan_next_for(plan, slot)->needs_room) && roles_allow(plan, slot, search);
+    return !is_backing_off(plan, slot) && plan_permit_stop(plan, slot, STOP_UPDATE, &search->down);
 }
 
 /* The next pod that is being prepared. If it must wait, so do all others. */

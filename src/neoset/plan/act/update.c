@@ -51,7 +51,7 @@ void plan_recreate_overdue(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count && !plan->pod_write_open && !plan->refused; i++) {
         struct slot *slot = &plan->slots[i];
         /* Only a pod that still serves is worth keeping when its replacement would be rejected. */
-        if (slot->recreate_because && !plan_holds_pod(plan, slot) &&
+        if (slot->recreate_because && plan_permit_stop(plan, slot, STOP_RETRY, &plan->disruptions) &&
             (slot->recreate_attempt > 0 || plan_check_replacement(plan, slot)) && plan_prepare(plan, slot))
             recreate(plan, slot, slot->recreate_because);
     }
@@ -100,6 +100,8 @@ static void patch(struct plan *plan, const struct slot *slot, const struct pod_c
 void plan_update_pod(struct plan *plan, const struct slot *slot)
 {
     const struct pod_next *next = plan_next_for(plan, slot);
+    if (!next->stays_in_service && !plan_clear(plan, slot))
+        return;
     switch (next->write) {
     case WRITE_NONE:
         plan_requeue_at(plan, next->again_boot_us);

@@ -5,6 +5,40 @@
 
 #include "neoset/plan/facts/facts.h"
 
+/* check.c */
+enum stop_cause {
+    STOP_UPDATE,   /* of a pod that serves, or did until its beforeUpdate */
+    STOP_FIX,      /* see plan_needs_fix() */
+    STOP_CONTINUE, /* the pod has left service for its update */
+    STOP_RETRY,    /* it has recreate_because */
+    STOP_REMOVAL,
+};
+struct hold {
+    enum hold_reason {
+        HOLD_NONE,
+        HOLD_SETTING, /* a setting is invalid */
+        HOLD_NODE,
+        HOLD_ROLE,
+        HOLD_STARTING, /* after its previous update */
+        HOLD_ROOM,     /* under maxUnavailable */
+        HOLD_CANARY,
+        HOLD_LAST_READY,
+        HOLD_GATE, /* from here on, `other` is the pod that it waits for */
+        HOLD_UNAVAILABLE,
+        HOLD_TERMINATING,
+        HOLD_MISSING,
+    } reason;
+    const struct slot *other;
+};
+/* Why the pod's containers may not be stopped now. down includes the pods that this reconcile has chosen. */
+struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
+                            const struct disruptions *down);
+/* The same as a permission, without which plan_emit() refuses such a write. */
+bool plan_permit_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
+                      const struct disruptions *down);
+/* When the hold ends, and what a person can do about it: "once db-0 is available". */
+char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct hold hold);
+
 /* deadlines.c */
 void plan_deadlines(struct plan *plan);
 /* Status shows Failed because of this pod. A new leader keeps that until its own deadline has passed. Without
@@ -22,7 +56,6 @@ void disruptions_add(struct disruptions *down, const struct slot *slot);
 /* The other pods that are down. */
 int disruptions_besides(const struct disruptions *down, const struct slot *slot);
 bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *down, const struct slot *slot);
-bool plan_has_room_to_fix(const struct plan *plan, const struct disruptions *down);
 bool plan_has_room_to_scale_down(struct plan *plan);
 bool slot_is_leaving_service(const struct slot *slot);
 /* The pods that are down for their update, other than those that are still leaving service. */
@@ -75,15 +108,23 @@ bool plan_takes_down(struct plan *plan, const struct slot *slot);
 /* members.c */
 /* Sets each slot's state, and the counts. */
 void plan_member_states(struct plan *plan);
-
-/* progress.c */
-/* Computes plan->next. */
-void plan_progress(struct plan *plan);
 void plan_select(struct plan *plan, const struct slot *slot);
 /* Deselects the pods that are still untouched, so that a lost one comes back on the current revision. */
 void plan_deselect_untouched(struct plan *plan);
 /* The same for the pods that a change of roles has moved to the end of the order, or behind the partition. */
 void plan_deselect_out_of_turn(struct plan *plan);
+/* Selects the live pod, and clears it if nothing must be prepared. */
+void plan_begin_turn(struct plan *plan, const struct slot *slot);
+/* True once that is stored. */
+bool plan_clear(struct plan *plan, const struct slot *slot);
+/* Call before the template revision becomes the update revision. */
+void plan_withdraw_clearances(struct plan *plan);
+/* Clears the failing members, and takes back the clearances that were not used. */
+void plan_follow_clearances(struct plan *plan);
+
+/* progress.c */
+/* Computes plan->next. */
+void plan_progress(struct plan *plan);
 
 /* resize_deadlines.c */
 void plan_track_resizes(struct plan *plan);

@@ -125,7 +125,8 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
         plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot) || completion_is_starting(pod))
         return false;
     /* The pod counts as unavailable, but it serves. Another pod may have gone down since its patch. */
-    if (pod->ready == IS_TRUE && plan->disruptions.unavailable > plan->spec->max_unavailable) {
+    if (pod->ready == IS_TRUE &&
+        plan->disruptions.unavailable + plan->disruptions.gated > plan->spec->max_unavailable) {
         explain_unverifiable(plan, slot);
         return true;
     }

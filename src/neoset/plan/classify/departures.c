@@ -34,8 +34,19 @@ static bool is_over(const struct plan *plan, const struct slot *slot)
     return plan_departure_hook_succeeded(plan, slot) && !slot_is_ours(slot) && !slot->open_step;
 }
 
+static void follow_start(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    /* Outside a rollout, an older controller's status lists every member as done. */
+    if (next->previous_start < 0 && next->done.count > 0 && next->selected.count == 0)
+        next->previous_start = next->done.items[0];
+    if (next->previous_start < plan->spec->start || !plan_has_extra_pods(plan))
+        next->previous_start = plan->spec->start;
+}
+
 void plan_departures(struct plan *plan)
 {
+    follow_start(plan);
     if (plan_runs_departure_hook(plan))
         enter_all(plan);
     for (size_t i = 0; i < plan->stored.hooks.count; i++) {

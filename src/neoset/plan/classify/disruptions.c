@@ -4,13 +4,14 @@
  * continuing one and scaling down count differently on purpose; each rule gives its reason. */
 #include "neoset/plan/classify/classify.h"
 
-/* A pod that serves and only awaits an invalid hook does not count: it must not keep a fix from the failing
- * pods. */
+/* A pod that serves and only awaits an invalid hook does not count, nor one that a rollback found untouched.
+ * They must not keep a fix from the failing pods. */
 static bool is_down_for_update(const struct plan *plan, const struct slot *slot)
 {
     bool awaits_invalid_hook = slot_is_settled(slot) && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
                                plan_owes_after_update(plan, slot);
-    return slot_update_began(slot) && !slot_is_available(slot) && !awaits_invalid_hook;
+    return slot_update_began(slot) && !slot_is_available(slot) && !awaits_invalid_hook &&
+           !(slot->updated && plan_was_never_cleared(plan, slot));
 }
 
 /* A pod that is stuck terminating, as on a lost node, does not hold up a rollout. */
@@ -38,7 +39,7 @@ static bool is_being_removed(const struct plan *plan, const struct slot *slot)
 bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
 {
     return slot->verification == VERIFICATION_TIMED_OUT &&
-           plan->disruptions.unavailable <= plan->spec->max_unavailable;
+           plan->disruptions.unavailable + plan->disruptions.gated <= plan->spec->max_unavailable;
 }
 
 bool plan_is_stuck(struct plan *plan, const struct slot *slot)
@@ -69,8 +70,9 @@ void plan_count_disruptions(struct plan *plan)
             continue;
         }
         plan->available += slot_is_available(slot) || slot->undisturbed;
-        down->unavailable += !slot_is_available(slot);
-        down->gated += slot_is_available(slot) && plan_gate_is_closed(plan, slot);
+        bool is_up = slot_is_available(slot) || plan_rollback_passes(plan, slot);
+        down->unavailable += !is_up;
+        down->gated += is_up && plan_gate_is_closed(plan, slot);
         down->began_unavailable += is_down_for_update(plan, slot);
         down->in_progress += slot_update_began(slot) && !ordinals_has(&plan->next.done, slot->ordinal);
     }
@@ -95,12 +97,6 @@ int disruptions_besides(const struct disruptions *down, const struct slot *slot)
 bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *down, const struct slot *slot)
 {
     return MAX(disruptions_besides(down, slot), down->began_unavailable) < plan->spec->max_unavailable;
-}
-
-/* The pod is down already, so only updates count. They do, so that a bad revision cannot spread. */
-bool plan_has_room_to_fix(const struct plan *plan, const struct disruptions *down)
-{
-    return down->began_unavailable < plan->spec->max_unavailable;
 }
 
 /* A pod that is out of service had its room when it left. Only the updates that are further along count

@@ -62,7 +62,7 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
         return;
     enter(plan, run, HOOK_RUNNING);
     run->attempt++;
-    if (run->attempt == 1 && kind == HOOK_AFTER_UPDATE && plan->set->budget)
+    if (run->attempt == 1 && kind == HOOK_AFTER_UPDATE)
         run->first_attempt_us = run->since_us;
     run->may_postpone = kind == HOOK_BEFORE_UPDATE && may_postpone(plan, slot);
     /* An attempt for an earlier template may have left something to undo. */

@@ -77,6 +77,8 @@ static struct change_input change_input_of(struct plan *plan, const struct slot 
         .diff = diff_from(plan, slot->revision),
         .pod = slot->pod,
         .lacks_gate = !slot->pod->has_gate && !plan->spec->no_gate,
+        .has_other_service = cached_pod_has_other_service(slot->pod, plan->set),
+        .relies_on_foreign_gate = slot->pod->has_foreign_gate && plan->spec->readiness != NEOSET_CONTAINERS,
         .is_unverified = !slot_is_verified(slot),
         .resize = slot->resize,
     };

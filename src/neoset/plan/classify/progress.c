@@ -14,46 +14,6 @@ static const struct cached_revision *find_revision(const struct plan *plan, cons
     return revision_find(plan->snapshot->revisions, plan->snapshot->revision_count, name);
 }
 
-/* --- selecting pods ------------------------------------------------------------------------------------- */
-
-void plan_select(struct plan *plan, const struct slot *slot)
-{
-    if (slot->pod && slot->pod->foreign_gate_down && !ordinals_has(&plan->stored.selected, slot->ordinal))
-        ordinals_add(&plan->next.gated, slot->ordinal);
-    ordinals_add(&plan->next.selected, slot->ordinal);
-}
-
-/* The pod runs the current revision, and no update of it is under way. A pod that is being rolled back, or
- * that is ready but not available yet, stays selected so that the rollout waits for it. */
-static bool is_untouched(const struct plan *plan, const struct slot *slot)
-{
-    const char *current = plan->next.current_revision;
-    if (!plan->next.current_was_available || !slot_has_revision(slot, current) || slot->open_step ||
-        slot->updating_now || slot->has_update_hook || slot->is_reserved ||
-        plan_awaits_foreign_gate(plan, slot))
-        return false;
-    return slot_is_available(slot) ||
-           (slot_is_verified(slot) && !slot_is_ready(slot) && slot->pod->gate != IS_FALSE &&
-            !str_equal(plan->stored.update_revision, current));
-}
-
-void plan_deselect_untouched(struct plan *plan)
-{
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (is_untouched(plan, &plan->slots[i]))
-            ordinals_remove(&plan->next.selected, plan->slots[i].ordinal);
-}
-
-void plan_deselect_out_of_turn(struct plan *plan)
-{
-    for (size_t i = 0; order_uses_roles(plan->spec) && i < plan->slot_count; i++) {
-        const struct slot *slot = &plan->slots[i];
-        if (ordinals_has(&plan->next.selected, slot->ordinal) && !slot->updated && is_untouched(plan, slot) &&
-            (plan_primary_is_early(plan, slot) || plan_is_held_back(plan, slot)))
-            ordinals_remove(&plan->next.selected, slot->ordinal);
-    }
-}
-
 /* --- the current revision ------------------------------------------------------------------------------- */
 
 /* The API server cannot update every revision, so the current one may have to stay an orphan. */
@@ -242,6 +202,7 @@ static void start_if_template_changed(struct plan *plan)
     if (is_stopped(plan))
         next->current_was_available = false; /* it starts like a new NeoSet */
     next->current_partition = first_partition(plan, plan->template_revision->name);
+    plan_withdraw_clearances(plan);
     ordinals_done(&next->done);
     ordinals_done(&next->postponed);
     str_replace(&next->update_revision, plan->template_revision->name);
@@ -318,13 +279,16 @@ static void delay_done(struct plan *plan)
 
 /* --- currentPartition ----------------------------------------------------------------------------------- */
 
-/* At least one pod is done, and every pod that this partition allows is available on the update revision. */
+/* The canary is done, and every pod that this partition allows is available on the update revision. */
 static bool batch_is_available(const struct plan *plan, int partition)
 {
-    if (plan->spec->replicas == 0 || plan_count_desired(plan, &plan->next.done) == 0)
+    if (plan->spec->replicas == 0 ||
+        (plan_count_desired(plan, &plan->next.done) == 0 && !plan_is_rolling_back(plan)))
         return false;
     for (int i = 0; partition_allows(plan->spec, partition, i); i++) {
         const struct slot *slot = plan->order[i];
+        if (plan_rollback_passes(plan, slot))
+            continue;
         if (!(slot_is_available(slot) && slot_has_revision(slot, plan->next.update_revision)))
             return false;
     }
@@ -364,6 +328,21 @@ static void set_image(char **field, const struct cached_revision *revision)
         str_replace(field, *revision->first_image ? revision->first_image : NULL);
 }
 
+/* The roles may be other ones by the time that a person lowers the partition. */
+static void follow_postponed(struct plan *plan)
+{
+    struct rollout_status *next = &plan->next;
+    CLEANUP_BUF struct buf under = BUF_INIT(SIZE_MAX);
+    buf_addf(&under, "partition %d", plan->spec->partition);
+    for (size_t i = 0; next->postponed.count > 0 && i < plan->slot_count; i++)
+        if (plan->slots[i].is_primary)
+            buf_addf(&under, ", primary %d", plan->slots[i].ordinal);
+    if (plan->stored.postponed.count > 0 && next->postponed_under &&
+        !str_equal(next->postponed_under, buf_text(&under)))
+        ordinals_done(&next->postponed);
+    str_replace(&next->postponed_under, next->postponed.count > 0 ? buf_text(&under) : NULL);
+}
+
 static bool is_active(const struct plan *plan)
 {
     const struct rollout_status *next = &plan->next;
@@ -387,6 +366,7 @@ void plan_progress(struct plan *plan)
     finish_if_complete(plan);
     end_cold_start(plan);
     start_if_template_changed(plan);
+    follow_postponed(plan);
     /* Both depend on the revisions. */
     plan_order(plan);
     plan_withhold_availability(plan);

@@ -81,6 +81,8 @@ const char *plan_why_not_retried(const struct plan *plan, const struct slot *slo
 {
     if (plan->retries_suspended || !plan_current_was_ever_available(plan))
         return "the NeoSet has never been fully available";
+    if (!slot->pod->state && cached_pod_has_ready_container(slot->pod))
+        return "it is a new pod already, and one of its containers is ready";
     CLEANUP_FREE char *unmounted = plan_unmounted_claim(plan, slot);
     return unmounted ? "it does not keep its data on its PVC" : NULL;
 }
@@ -204,8 +206,9 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     }
     plan_report(
         plan, MESSAGE_FAILED,
-        "%s. The pod will be recreated after %lld s (attempt %d of %d); no other pod is updated meanwhile.",
-        failure, (long long)(backoff_us(used) / US_PER_S), used + 1, RETRIES_MAX);
+        "%s. The pod will be recreated after %lld s (attempt %d of %d); no other pod is updated meanwhile.%s",
+        failure, (long long)(backoff_us(used) / US_PER_S), used + 1, RETRIES_MAX,
+        slot->pod->state ? " If the new pod works, set spec.updateStrategy.type to Recreate." : "");
     struct neoset_wait_view view;
     if (!plan_find_wait(plan, WAIT_RETRY, KUBE_POD, name, backoff_us(used), &view))
         plan_keep_pod_wait(plan, WAIT_RETRY, name, backoff_us(used), backoff_reason);

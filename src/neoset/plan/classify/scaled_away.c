@@ -40,7 +40,8 @@ void plan_follow_scaled_away(struct plan *plan)
         if (!is_gone(plan, ordinal))
             continue;
         ordinals_remove(&next->selected, ordinal);
-        if (!str_equal(next->current_revision, next->update_revision))
+        if (!str_equal(next->current_revision, next->update_revision) &&
+            !str_equal(own_revision_of(&next->own, ordinal), next->current_revision))
             ordinals_add(&next->scaled_away, ordinal);
     }
     for (size_t i = next->scaled_away.count; i-- > 0;)

@@ -6,8 +6,6 @@
 
 /* What beforeUpdate has found or done is trusted this long. */
 #define RESULT_VALID_US (300 * US_PER_S)
-/* About the time that a hook's pod needs to start, and its kubelet to report the result. */
-#define POD_START_US (2 * US_PER_S)
 
 static bool awaits_update(const struct slot *slot)
 {
@@ -66,34 +64,6 @@ static bool is_next_update_held(const struct plan *plan)
     return plan->spec->pause || (plan_budget(plan) && budget_is_exceeded(plan_budget(plan)));
 }
 
-static bool is_waiting_canary(const struct plan *plan, const struct slot *slot)
-{
-    return plan->canary_due && slot->updated && slot_is_live(slot) && !slot_is_settled(slot);
-}
-
-/* The pod of the first attempt starts during the end of the canary's wait. Any earlier, the hook would check
- * a pod that has had less time to go wrong. minReadySeconds is never shortened. */
-static bool is_ready_for_hook(struct plan *plan, const struct slot *slot, const struct hook_run *run)
-{
-    if (!is_waiting_canary(plan, slot) || !slot_is_serving(slot) || slot->has_crashed ||
-        run->state != HOOK_DUE)
-        return slot_is_settled(slot);
-    int64_t at_us = slot->available_boot_us - POD_START_US;
-    plan_requeue_at(plan, at_us);
-    return plan->snapshot->boot_us >= at_us;
-}
-
-/* An attempt that may have begun early counts only if the canary lasts to the end of its wait. A retry always
- * counts, so a hook that restarts the pod itself cannot loop. */
-static void follow_success(struct plan *plan, const struct slot *slot)
-{
-    struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    if (!is_waiting_canary(plan, slot) || run->attempt > 1)
-        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
-    else if (!slot_is_ready(slot) || slot->has_crashed)
-        plan_fail_hook(plan, run, xstrdup("it succeeded, but the canary did not stay ready"));
-}
-
 static void follow_after(struct plan *plan, const struct slot *slot, bool before_has_expired)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -102,7 +72,7 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
     } else if (run && run->is_replacement) {
         follow_replacement(plan, slot, run);
     } else if (plan_hook_succeeded(plan, slot, HOOK_AFTER_UPDATE)) {
-        follow_success(plan, slot);
+        hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (!run) {
         if (returns_updated(plan, slot))
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -112,7 +82,7 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
         else
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
-    } else if (is_ready_for_hook(plan, slot, run) &&
+    } else if (slot_is_settled(slot) &&
                !hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE) &&
                (run->state != HOOK_DUE || !awaits_update(slot) || before_has_expired ||
                 plan_is_called_off(plan, slot) ||

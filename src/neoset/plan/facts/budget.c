@@ -23,9 +23,9 @@ bool plan_may_be_reserved(const struct plan *plan, const struct slot *slot)
 {
     if (!plan->set->budget || !slot->is_desired || !slot_is_live(slot))
         return false;
-    bool is_updating = ordinals_has(&plan->stored.selected, slot->ordinal) &&
-                       !ordinals_has(&plan->stored.done, slot->ordinal);
-    return (is_updating || plan_replacement_hook(plan, slot) || plan_holds_evictions(plan, slot)) &&
+    bool is_updating = rollout_status_is_updating(&plan->stored, slot->ordinal);
+    return (is_updating || plan_removal_began(plan, slot) || plan_replacement_hook(plan, slot) ||
+            plan_holds_evictions(plan, slot)) &&
            (budget_is_unknown(plan_budget(plan)) || budget_lists(plan_budget(plan), slot->pod->name, NULL) ||
             plan_budget_is_being_written(plan));
 }

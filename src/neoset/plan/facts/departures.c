@@ -50,25 +50,21 @@ const struct slot *plan_next_departure(const struct plan *plan)
     return next;
 }
 
-/* When the member joined: its first PVC is as old as that, even if its pod was replaced since. */
-static int64_t joined_us(const struct plan *plan, const struct slot *slot)
-{
-    CLEANUP_FREE char *name = plan->set->claim_template_count > 0
-                                  ? body_claim_name(plan->set, &plan->set->claim_templates[0], slot->ordinal)
-                                  : NULL;
-    const struct cached_claim *claim = name ? plan->snapshot->claim(plan->snapshot->context, name) : NULL;
-    return claim ? claim->created_us : slot->pod ? slot->pod->created_us : INT64_MAX;
-}
-
 /* A StatefulSet starts its new members on the new template, so a bad one keeps the old members. Ours start on
- * the current revision, which says nothing about that template. A start that was lowered shows only in a
- * first member that is newer than the one to remove. */
+ * the current revision, which says nothing about that template. */
 bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot)
 {
     const struct neoset_spec *spec = plan->spec;
     if (spec->management != NEOSET_ORDERED_READY || !(plan->canary_due || plan_template_is_new(plan)) ||
         spec->replicas == 0 || slot->is_desired || plan_is_held_back(plan, plan->order[0]))
         return false;
-    return slot->ordinal < spec->start ||
-           joined_us(plan, plan_find_slot(plan, spec->start)) > joined_us(plan, slot);
+    return slot->ordinal < spec->start || plan->next.previous_start > spec->start;
+}
+
+bool plan_has_extra_pods(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (!plan->slots[i].is_desired && (slot_is_ours(&plan->slots[i]) || !plan->slots[i].pod))
+            return true;
+    return false;
 }

@@ -35,6 +35,7 @@ bool plan_keeps_pod(const struct plan *plan, const struct slot *slot);
 bool plan_removal_began(const struct plan *plan, const struct slot *slot);
 /* The pod whose turn it is under beforeScaleDown, or NULL. */
 const struct slot *plan_next_departure(const struct plan *plan);
+bool plan_has_extra_pods(const struct plan *plan);
 bool plan_runs_departure_hook(const struct plan *plan);
 bool plan_departure_hook_succeeded(const struct plan *plan, const struct slot *slot);
 /* ordinals.start has moved away from this pod, and no pod is available on the new template yet. */
@@ -46,6 +47,9 @@ char *revision_text(const struct cached_revision *revision, const struct cached_
 #define GATE_ADVICE                                                                                          \
     "another controller's readiness gate is not True. If that is normal (a gate for the leader only), set "  \
     "spec.updateStrategy.inPlaceUpdateStrategy.readiness to Containers"
+#define KEEP_ADVICE                                                                                          \
+    "To keep the pod, check that it is still a member of the database, remove "                              \
+    "spec.hooks.beforeScaleDown until this message is gone, and add it back."
 /* "db-1 is being updated", with a warning if the pod still gets traffic. */
 char *explain_update(const struct plan *plan, const struct slot *slot);
 /* The command that deletes the pod, with a warning if it is the primary. */
@@ -74,6 +78,9 @@ const struct hook_run *plan_stored_hook(const struct plan *plan, const struct sl
 /* The success is stored, and still holds. */
 bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum hook_kind kind);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
+/* The untouched member's afterUpdate keeps failing, perhaps because of the members that await the rollback.
+ */
+bool plan_rollback_passes(const struct plan *plan, const struct slot *slot);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Also true if the clock was set back past the start of that state. */
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us);
@@ -142,10 +149,16 @@ bool plan_template_is_new(const struct plan *plan);
 bool plan_update_revision_is_outdated(const struct plan *plan);
 /* A rollout is in progress, and its revision is that of the template. */
 bool plan_is_rolling_out(const struct plan *plan);
+/* The update revision is the current one. */
+bool plan_is_rolling_back(const struct plan *plan);
+/* The member was selected, but has not left the current revision. */
+bool plan_was_never_cleared(const struct plan *plan, const struct slot *slot);
 /* The revision that a missing pod is created with. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot);
 
 /* replacements.c */
+/* The status lists the ordinal, or a higher ordinal has an older pod. */
+bool plan_had_pod_before(const struct plan *plan, const struct slot *slot);
 /* Under afterReplacement: the ordinal has lost its pod, or is losing it. */
 bool plan_is_being_replaced(const struct plan *plan, const struct slot *slot);
 /* The stored afterUpdate, if it is for a replacement. */

@@ -28,6 +28,17 @@ bool plan_owes_after_update(const struct plan *plan, const struct slot *slot)
             slot_has_revision(slot, plan->next.update_revision));
 }
 
+bool plan_rollback_passes(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
+    if (!hook_run_is_for_update(run) || hook_run_failures(run) == 0 || !slot_is_settled(slot) ||
+        !plan_is_rolling_back(plan) || !plan_was_never_cleared(plan, slot))
+        return false;
+    int64_t spent_us = run->first_attempt_us ? run->since_us - run->first_attempt_us : 0;
+    return hook_run_failures(run) >= HOOK_FAILURES_REPORTED ||
+           spent_us >= plan->set->hooks[HOOK_AFTER_UPDATE].timeout_seconds * US_PER_S;
+}
+
 bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64_t duration_us)
 {
     return run->since_us > plan->snapshot->wall_us + CLOCK_SKEW_US ||
@@ -37,6 +48,12 @@ bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
+    /* An edit that takes a scale-down back does not ask to hurry the removal. */
+    if (run &&
+        observed_edit_within(plan->snapshot->observed, plan->snapshot->boot_us,
+                             plan->snapshot->wall_us - run->since_us - US_PER_S) &&
+        !(kind == HOOK_BEFORE_SCALE_DOWN && slot->is_desired))
+        return false;
     return run && run->state == HOOK_FAILED &&
            !plan_hook_state_lasted(plan, run,
                                    refusals_backoff_us(RETRY_FIRST_US, RETRY_MOST_US, run->attempt));

@@ -164,7 +164,8 @@ static bool has_abandoned_revision(const struct plan *plan, const struct slot *s
     bool started_without_pods = !stored->current_was_available && plan_current_was_ever_available(plan);
     if (!stored->present || !(started_without_pods || ordinals_has(&stored->selected, slot->ordinal)) ||
         str_equal(slot->revision_name, stored->update_revision) ||
-        str_equal(slot->revision_name, stored->current_revision))
+        str_equal(slot->revision_name, stored->current_revision) ||
+        own_revision_of(&stored->own, slot->ordinal))
         return false;
     if (plan_awaits_foreign_gate(plan, slot) && slot->pod->gate != IS_FALSE)
         return true;
@@ -205,7 +206,7 @@ static void observe_failure(struct plan *plan, struct slot *slot)
         if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
             slot->failing_container = container;
     }
-    bool has_time = slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER;
+    bool has_time = !slot_is_healthy(slot) && slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER;
     int64_t at_us = has_time
                         ? slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S
                         : INT64_MAX;

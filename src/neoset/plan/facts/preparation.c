@@ -69,7 +69,7 @@ bool plan_hooks_hold_rollout(const struct plan *plan)
     for (size_t i = 0; i < plan->next.hooks.count; i++) {
         const struct hook_run *run = &plan->next.hooks.items[i];
         const struct slot *slot = plan_find_slot(plan, run->ordinal);
-        if (run->kind == HOOK_BEFORE_SCALE_DOWN || !slot)
+        if (run->kind == HOOK_BEFORE_SCALE_DOWN || !slot || plan_rollback_passes(plan, slot))
             continue;
         if (hook_run_failures(run) >= HOOK_FAILURES_REPORTED ||
             (run->kind == HOOK_BEFORE_UPDATE && run->state == HOOK_RUNNING && !slot->updating_now))

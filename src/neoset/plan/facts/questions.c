@@ -102,8 +102,7 @@ bool plan_is_rolling_out(const struct plan *plan)
     return plan->active && plan->update_revision && plan->template_revision == plan->update_revision;
 }
 
-/* A pod gets the update revision if it was selected, also before it was scaled away, or if the current
- * revision was never fully available. The partition overrides both. */
+/* member.h has the table. A current revision that was never fully available is nobody's own. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot)
 {
     if (plan->spec->strategy == NEOSET_ON_DELETE)
@@ -113,10 +112,25 @@ const struct cached_revision *plan_revision_for(const struct plan *plan, const s
     bool is_updated = !plan->stored.current_was_available ||
                       ordinals_has(&plan->stored.selected, slot->ordinal) ||
                       ordinals_has(&plan->stored.scaled_away, slot->ordinal);
-    return is_updated ? plan->update_revision : plan->current_revision;
+    const struct cached_revision *own =
+        revision_find(plan->snapshot->revisions, plan->snapshot->revision_count,
+                      own_revision_of(&plan->stored.own, slot->ordinal));
+    return own ? own : is_updated ? plan->update_revision : plan->current_revision;
 }
 
 bool plan_has_hook(const struct plan *plan, enum hook_kind kind)
 {
     return plan->set->hooks[kind].digest != NULL;
+}
+
+bool plan_is_rolling_back(const struct plan *plan)
+{
+    return plan->next.current_was_available &&
+           str_equal(plan->next.current_revision, plan->next.update_revision);
+}
+
+bool plan_was_never_cleared(const struct plan *plan, const struct slot *slot)
+{
+    const char *own = own_revision_of(&plan->next.own, slot->ordinal);
+    return own && str_equal(own, plan->next.current_revision);
 }

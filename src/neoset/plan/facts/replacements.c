@@ -58,7 +58,8 @@ bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const str
 bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
-    if (!plan_owes_after_update(plan, slot) || plan_has_remedy(plan, slot, run))
+    if (!plan_owes_after_update(plan, slot) || plan_has_remedy(plan, slot, run) ||
+        plan_rollback_passes(plan, slot))
         return false;
     int64_t spent_us = plan->snapshot->wall_us - run->first_attempt_us;
     if (!run->first_attempt_us || spent_us < 0)
@@ -71,4 +72,16 @@ bool plan_holds_evictions(const struct plan *plan, const struct slot *slot)
 {
     return plan->set->after_replacement && slot->is_desired && slot_is_live(slot) &&
            slot->verification != VERIFICATION_TIMED_OUT && plan_awaits_catch_up(plan, slot);
+}
+
+bool plan_had_pod_before(const struct plan *plan, const struct slot *slot)
+{
+    if (!slot->is_desired || ordinals_has(&plan->stored.selected, slot->ordinal) ||
+        ordinals_has(&plan->stored.done, slot->ordinal) || plan_replacement_hook(plan, slot))
+        return true;
+    for (const struct slot *above = slot + 1; above < plan->slots + plan->slot_count; above++)
+        if (above->is_desired && slot_is_live(above) &&
+            (!slot->pod || above->pod->created_us < slot->pod->created_us))
+            return true;
+    return false;
 }

@@ -19,8 +19,8 @@ static struct ordered_pod describe(const struct rollout_status *rollout, const s
 {
     bool is_selected = ordinals_has(&rollout->selected, slot->ordinal);
     bool is_updated = slot_has_revision(slot, rollout->update_revision);
-    bool is_coming =
-        (is_selected || ordinals_has(&rollout->scaled_away, slot->ordinal)) && !slot_is_live(slot);
+    bool is_coming = rollout_status_is_cleared(rollout, slot->ordinal) && !slot_is_live(slot);
+    const char *own = own_revision_of(&rollout->own, slot->ordinal);
     bool is_out_of_service =
         slot_is_live(slot) && (slot->pod->gate == IS_FALSE || slot_is_being_taken_down(slot));
     /* A pod whose revision was deleted may never have left the current one. */
@@ -32,7 +32,7 @@ static struct ordered_pod describe(const struct rollout_status *rollout, const s
         .is_failing = slot_is_failing(slot) && !slot_is_healthy(slot),
         .is_updated = is_updated,
         .is_under_way = is_coming || (is_selected && is_out_of_service) || slot_is_under_way(slot),
-        .has_left = is_coming || runs_another ||
+        .has_left = (own ? !str_equal(own, rollout->current_revision) : is_coming || runs_another) ||
                     (is_selected && str_equal(rollout->current_revision, rollout->update_revision)),
     };
 }

@@ -16,8 +16,19 @@ static const struct slot *find_edited(const struct plan *plan, const cJSON *imag
     return found;
 }
 
+static void report_other_service(struct plan *plan)
+{
+    for (int i = 0; !plan->active && plan->complete && i < plan->spec->replicas; i++)
+        if (cached_pod_has_other_service(plan->order[i]->pod, plan->set))
+            plan_report(plan, MESSAGE_HELD,
+                        "the subdomain of %s is not spec.serviceName, so the pod has no DNS name under that "
+                        "Service. To recreate the pods: neosetctl restart %s -n %s.",
+                        plan->order[i]->pod->name, plan->set->name, plan->set->namespace);
+}
+
 void plan_report_edited_pods(struct plan *plan)
 {
+    report_other_service(plan);
     if (!plan->update_revision || plan->template_revision != plan->update_revision)
         return;
     const cJSON *images = plan->update_revision->images;

@@ -73,8 +73,6 @@ void explain_unavailable_pods(struct plan *plan)
         plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        if (slot_is_available(slot) && plan_gate_is_closed(plan, slot))
-            plan_report(plan, MESSAGE_UPDATING, "waiting for %s: " GATE_ADVICE ".", slot->pod->name);
         if (slot_is_available(slot) || slot->updated || !slot_is_live(slot))
             continue;
         CLEANUP_FREE char *trouble = slot_trouble(plan, slot);
@@ -112,6 +110,47 @@ void explain_end_of_wait(struct plan *plan)
             slot->pod->name, at, plan_needs_before_update(plan, slot) ? ", without beforeUpdate" : "");
         return;
     }
+}
+
+/* What holds the next update, unless it passes by itself or has its own message; or NULL. */
+static char *describe_hold(struct plan *plan, const struct slot *slot, enum message_priority *ret_priority)
+{
+    struct hold hold =
+        plan_check_stop(plan, slot, plan_needs_fix(plan, slot) ? STOP_FIX : STOP_UPDATE, &plan->disruptions);
+    if (hold.reason == HOLD_GATE &&
+        plan_has_passed(plan,
+                        hold.other->pod->ready_changed_us + plan->spec->readiness_timeout_seconds * US_PER_S))
+        *ret_priority = MESSAGE_BLOCKED;
+    if (hold.reason == HOLD_GATE || hold.reason == HOLD_STARTING) {
+        CLEANUP_FREE char *until = plan_hold_text(plan, slot, hold);
+        return xasprintf("%s will be updated %s.", slot->pod->name, until);
+    }
+    if (hold.reason == HOLD_ROOM && !slot_is_healthy(slot) && slot->state == MEMBER_CLEARED &&
+        plan->failure != FAILURE_NONE) {
+        CLEANUP_FREE char *advice = advise_deletion(plan, slot);
+        return xasprintf("%s is failing on an earlier template. If the updated pods need it, as for a "
+                         "majority, raise maxUnavailable or run %s.",
+                         slot->pod->name, advice);
+    }
+    bool awaits_hook =
+        hold.reason == HOLD_ROOM && plan_is_rolling_back(plan) &&
+        (str_equal(plan->reason, NEOSET_RUNNING_HOOK) || str_equal(plan->reason, NEOSET_HOOK_FAILED));
+    return awaits_hook ? xasprintf("the rollback of %s waits for that hook.", slot->pod->name) : NULL;
+}
+
+void explain_hold(struct plan *plan)
+{
+    const struct slot *next = NULL;
+    for (int i = 0; plan->may_update && i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (slot_is_live(slot) && !slot->updated && !plan_is_held_back(plan, slot) &&
+            (!next || (slot_is_healthy(next) && !slot_is_healthy(slot))))
+            next = slot;
+    }
+    enum message_priority priority = MESSAGE_WAITING;
+    CLEANUP_FREE char *text = next && !next->updating_now ? describe_hold(plan, next, &priority) : NULL;
+    if (text)
+        plan_report_too(plan, priority, NULL, text);
 }
 
 /* Pods that fail outside a rollout, or after they were done. */

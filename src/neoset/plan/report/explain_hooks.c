@@ -48,8 +48,7 @@ static char *advise_on_failure(const struct plan *plan, const struct hook_run *r
                          hook_kind_text(run->kind));
     return xasprintf(
         "%s-%d is wanted again, but the hook has started, so it is retried; if it succeeds, the pod "
-        "is removed and created again. To keep the pod, check that it is still a member of the "
-        "database, remove spec.hooks.beforeScaleDown until this message is gone, and add it back.",
+        "is removed and created again. " KEEP_ADVICE,
         plan->set->name, run->ordinal);
 }
 

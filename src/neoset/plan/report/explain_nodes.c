@@ -25,13 +25,7 @@ static void explain(struct plan *plan, const char *subject, const struct cached_
                   "Kubernetes removes its pods in about a minute. Otherwise bring it back; or, once it "
                   "is certainly powered off, %s",
                   subject, pod->node, remedy);
-    enum message_priority priority = is_blocked ? MESSAGE_BLOCKED : MESSAGE_RETRYING;
-    if (plan->priority < priority) {
-        plan_report_as(plan, priority, NEOSET_NODE_LOST, "%s", text);
-    } else {
-        CLEANUP_FREE char *other = plan->message;
-        plan->message = xasprintf("%s Also: %s", other, text);
-    }
+    plan_report_too(plan, is_blocked ? MESSAGE_BLOCKED : MESSAGE_RETRYING, NEOSET_NODE_LOST, text);
     plan_event(plan, -1, true, NEOSET_NODE_LOST, NULL, "%s", text);
 }
 

@@ -14,14 +14,6 @@ static void end_operation(struct plan *plan, const char *kind, const char *outco
            (struct neoset_operation_end){.kind = kind, .outcome = outcome, .reason = xstrdup(reason)});
 }
 
-static bool has_extra_pods(const struct plan *plan)
-{
-    for (size_t i = 0; i < plan->slot_count; i++)
-        if (!plan->slots[i].is_desired && (slot_is_ours(&plan->slots[i]) || !plan->slots[i].pod))
-            return true;
-    return false;
-}
-
 static void end_rollout(struct plan *plan)
 {
     /* While the template's revision is being created and checked, its rollout is only beginning. */
@@ -48,7 +40,7 @@ static bool is_scaled(const struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++)
         if (plan->slots[i].is_desired && !slot_is_available(&plan->slots[i]))
             return false;
-    return (plan->next.present || plan->spec->replicas == 0) && !has_extra_pods(plan);
+    return (plan->next.present || plan->spec->replicas == 0) && !plan_has_extra_pods(plan);
 }
 
 /* A pod that the rollout is updating, or that has failed since it started, is not waiting for a repair. */

@@ -19,6 +19,8 @@ void explain_held_pods(struct plan *plan);
 void explain_unavailable_pods(struct plan *plan);
 /* Says until when the rollout waits for a hung pod. */
 void explain_end_of_wait(struct plan *plan);
+/* Says what plan_check_stop() has against the next update. */
+void explain_hold(struct plan *plan);
 void explain_failing_pods(struct plan *plan);
 
 /* explain_hooks.c */

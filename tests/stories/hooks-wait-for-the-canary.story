@@ -1,4 +1,4 @@
-# The pod of the canary's afterUpdate starts in the last 2 s of its 10 s. Neither that wait nor minReadySeconds gets shorter.
+# The canary's afterUpdate starts after its whole wait. Its success counts even if it leaves the pod unready for a while.
 needs behaviours
 
 # Seconds from when db-2 became Ready until the first hook pod was created, and until db-1 left service.
@@ -18,23 +18,24 @@ When the image changes
 from_now
 set_image db app:v2
 wait_until 120 completed db
-Then the hook starts 8 s after the canary was Ready, and the next pod waits for the whole 10 s
-check is_at_least 8 hook
-[[ $SERVER_HAS = *clock* ]] || check not is_at_least 10 hook
+Then the hook and the next pod wait for the whole 10 s
+check is_at_least 10 hook
 check is_at_least 10 next-pod
 check steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
 
-When a canary crashes between its hook and the end of its 10 s, and recovers
+When the hook succeeds while the canary is not Ready
 from_now
-set_image db app:v3
-soon_seconds=0.05 poll_seconds=0.05 wait_until 120 steps_match db afterUpdate:2
-soon_seconds=0.05 poll_seconds=0.05 wait_until not hooks_are db afterUpdate:2:Running
-behave db-2 crash,never-ready
+edit db image=app:v3 'hooks.afterUpdate.template.metadata={"annotations":{"kubesim.neo.io/behaviour":"pending"}}'
+wait_until 120 steps_match db afterUpdate:2
+behave db-2 never-ready
 wait_until pod_ready db-2 False
+behave "$(status db 'hooks[0].pod')" ok
+wait_until not hooks_are db afterUpdate:2:Running
+edit db "$(hook afterUpdate done)"
 behave db-2 ''
-Then the hook runs again before the next pod goes down
+Then it does not run again
 wait_until 300 completed db
-[[ $SERVER_HAS = *clock* ]] || check steps_were db update:2 afterUpdate:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
+check steps_were db update:2 afterUpdate:2 update:1 afterUpdate:1 update:0 afterUpdate:0
 
 When the next release comes with a longer minReadySeconds
 edit db minReadySeconds=11

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The one check before a running container is stopped: by a patch, a resize, a recreation, a retry or a
+ * removal. Only a Ready pod is a reason to stop another. A wanted pod that serves needs room under
+ * maxUnavailable and its turn by role, and act/ then gets its reservation. An ordinary scale-down has a
+ * StatefulSet's rules. */
+#include "neoset/plan/classify/classify.h"
+
+static struct hold hold_if(bool condition, enum hold_reason reason)
+{
+    return (struct hold){.reason = condition ? reason : HOLD_NONE};
+}
+
+static struct hold hold_by(const struct plan *plan, const struct slot *other)
+{
+    if (!slot_is_available(other))
+        return (struct hold){HOLD_UNAVAILABLE, other};
+    return (struct hold){plan_gate_is_closed(plan, other) ? HOLD_GATE : HOLD_NONE, other};
+}
+
+/* --- removals ------------------------------------------------------------------------------------------- */
+
+/* The scale-down was taken back after the victim's hook began. The victim is not available until it has been
+ * replaced, and new members above it are not created before that. */
+static bool waits_for_removal(const struct plan *plan, const struct slot *slot, const struct slot *victim)
+{
+    bool is_new = slot > victim && !slot->pod && !plan_had_pod_before(plan, slot);
+    return victim->is_desired && (slot == victim || is_new);
+}
+
+/* Under OrderedReady, no pod may be terminating, and every pod that stays must be available. Under Parallel,
+ * those need only exist. */
+static struct hold check_scale_down(struct plan *plan, const struct slot *victim)
+{
+    bool is_ordered = plan->spec->management == NEOSET_ORDERED_READY;
+    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++) {
+        if (is_ordered && slot_is_ours(slot) && slot->pod->deleting)
+            return (struct hold){HOLD_TERMINATING, slot};
+        if (!is_ordered && slot->is_desired && !slot_is_ours(slot))
+            return (struct hold){HOLD_MISSING, slot};
+        /* Two failing pods that are scaled away would wait for each other. But a victim that is wanted again
+         * may have only such pods beside it. */
+        bool counts =
+            is_ordered && (slot->is_desired || victim->is_desired) && !waits_for_removal(plan, slot, victim);
+        if (counts && hold_by(plan, slot).reason)
+            return hold_by(plan, slot);
+    }
+    if (plan_removal_awaits_canary(plan, victim))
+        return (struct hold){.reason = HOLD_CANARY};
+    return hold_if(victim->pod && victim->pod->ready == IS_TRUE && !plan_has_room_to_scale_down(plan),
+                   HOLD_ROOM);
+}
+
+static struct hold check_taken_back(const struct plan *plan, const struct slot *victim)
+{
+    int room = victim->is_primary ? 1 : plan->spec->max_unavailable, ready = 0;
+    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++) {
+        if (waits_for_removal(plan, slot, victim))
+            continue;
+        struct hold hold = hold_by(plan, slot);
+        if (hold.reason && --room == 0)
+            return hold;
+        ready += !hold.reason;
+    }
+    return ready == 0 ? (struct hold){.reason = HOLD_LAST_READY}
+                      : hold_if(plan_role_problem(plan), HOLD_ROLE);
+}
+
+/* Once the hook has succeeded, an unwanted pod is no member any more, and nothing is gained by waiting. */
+static struct hold check_removal(struct plan *plan, const struct slot *slot)
+{
+    struct hold hold = {0};
+    if (!plan_departure_hook_succeeded(plan, slot))
+        hold = plan->set->bad_setting ? (struct hold){.reason = HOLD_SETTING} : check_scale_down(plan, slot);
+    return !hold.reason && slot->is_desired && slot_is_healthy(slot) ? check_taken_back(plan, slot) : hold;
+}
+
+/* --- updates -------------------------------------------------------------------------------------------- */
+
+/* The previous update has restarted a container, which may be upgrading its files. */
+static bool is_starting(struct plan *plan, const struct slot *slot)
+{
+    const struct cached_pod *pod = slot->pod;
+    bool is_restarted = pod->state ? !slot_is_verified(slot)
+                                   : !pod->was_ready && !slot_has_revision(slot, plan->next.current_revision);
+    if (plan->spec->management != NEOSET_ORDERED_READY || slot->state == MEMBER_WAITING || !is_restarted ||
+        slot->has_crashed || !completion_is_starting(pod) ||
+        cached_set_was_available_on(plan->set, plan->next.update_revision))
+        return false;
+    for (size_t i = 0; i < pod->container_count; i++)
+        if (pod->containers[i].state == CONTAINER_RUNNING && pod->containers[i].startup_period_s > 0 &&
+            !pod->containers[i].started)
+            return true;
+    return !plan_has_passed(plan, slot_updated_at_us(slot) + wait_ready_limit_us(plan->spec, pod));
+}
+
+static struct hold check_room(struct plan *plan, const struct slot *slot, const struct disruptions *down)
+{
+    if (plan_has_room_to_start(plan, down, slot) || !plan_next_for(plan, slot)->needs_room)
+        return (struct hold){0};
+    for (int i = 0; down->gated > 0 && down->unavailable == 0 && i < plan->spec->replicas; i++)
+        if (hold_by(plan, plan->order[i]).reason == HOLD_GATE)
+            return hold_by(plan, plan->order[i]);
+    return (struct hold){.reason = HOLD_ROOM};
+}
+
+struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
+                            const struct disruptions *down)
+{
+    if (cause == STOP_REMOVAL)
+        return check_removal(plan, slot);
+    if (slot_lost_node(slot) || plan_holds_pod(plan, slot))
+        return (struct hold){.reason = slot_lost_node(slot) ? HOLD_NODE : HOLD_SETTING};
+    if (cause == STOP_RETRY && !slot_is_healthy(slot)) /* retry.c limits these */
+        return (struct hold){0};
+    if (cause == STOP_RETRY)
+        return hold_if(disruptions_besides(down, slot) >= plan->spec->max_unavailable, HOLD_ROOM);
+    if (is_starting(plan, slot))
+        return (struct hold){.reason = HOLD_STARTING};
+    if (cause == STOP_CONTINUE) /* it had its room when it left, but may have become the primary since */
+        return hold_if(plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
+                           plan_primary_skipped_hook(plan, slot),
+                       HOLD_ROLE);
+    /* A failing pod is down already, so only updates count. They do, so that a bad revision cannot spread. */
+    struct hold hold = cause == STOP_FIX
+                           ? hold_if(down->began_unavailable >= plan->spec->max_unavailable, HOLD_ROOM)
+                           : check_room(plan, slot, down);
+    if (hold.reason)
+        return hold;
+    return hold_if(!plan_roles_allow(plan, slot, disruptions_besides(down, slot)) &&
+                       plan_takes_down(plan, slot),
+                   HOLD_ROLE);
+}
+
+bool plan_permit_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
+                      const struct disruptions *down)
+{
+    return plan->slots[slot - plan->slots].may_stop = !plan_check_stop(plan, slot, cause, down).reason;
+}
+
+char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct hold hold)
+{
+    static const char *const ends[] = {
+        [HOLD_SETTING] = "the spec is valid",
+        [HOLD_NODE] = "its node is back",
+        [HOLD_ROLE] = "the primary's label allows it",
+        [HOLD_STARTING] =
+            "it has started, because it may be upgrading its data. To stop it now, roll back or run ",
+        [HOLD_ROOM] = "the updated pods are ready",
+        [HOLD_CANARY] = "a pod is available on the new template",
+        [HOLD_LAST_READY] = "another pod is Ready",
+        [HOLD_GATE] = (" is Ready: " GATE_ADVICE),
+        [HOLD_UNAVAILABLE] = " is available",
+        [HOLD_TERMINATING] = " is gone",
+        [HOLD_MISSING] = " is created",
+    };
+    CLEANUP_FREE char *other = hold.other ? slot_name(plan, hold.other) : NULL;
+    CLEANUP_FREE char *advice = hold.reason == HOLD_STARTING ? advise_deletion(plan, slot) : NULL;
+    return xasprintf("once %s%s%s", other ? other : "", ends[hold.reason], advice ? advice : "");
+}
