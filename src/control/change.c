@@ -139,6 +139,7 @@ struct change *change_observe(struct change_observer *observer, const cJSON *obj
     change->generation = observer->generation;
     change->spec = json_get(object, "spec") ? json_copy(json_get(object, "spec")) : json_new_object();
     change->seen_us = is_next && change->generation == last.generation + 1 ? wall_us : 0;
+    change->chart = xstrdup_or_null(kube_object_label(object, "helm.sh/chart"));
     take_managers(change, object, last.written_us);
     if (is_new_cause && !change->seen_us)
         change->cause_us = time_of(cause_entry(object));
@@ -162,6 +163,7 @@ void change_free(struct change *change)
     json_delete(change->spec);
     json_delete(change->managers);
     free(change->cause);
+    free(change->chart);
     free(change);
 }
 
@@ -270,6 +272,7 @@ static cJSON *finish(struct description *description)
         buf_addf(&names, "%s%s", names.length ? ", " : "", actor->valuestring);
     json_delete(description->actors);
     add_text(description->detail, HISTORY_ACTOR, buf_text(&names));
+    add_text(description->detail, HISTORY_CHART, change->chart);
     int64_t at_us = description->changed_us ? description->changed_us : change->seen_us / US_PER_S * US_PER_S;
     if (at_us)
         json_add_int64(description->detail, HISTORY_CHANGED_US, at_us);

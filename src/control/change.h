@@ -28,6 +28,7 @@ struct change {
     int64_t seen_us;     /* when a watch delivered the write; 0: it was found later */
     char *cause;         /* NULL: none, or that of an earlier edit */
     int64_t cause_us;    /* not 0: the cause applies only to fields written shortly after this time */
+    char *chart;         /* the label helm.sh/chart, or NULL */
     struct change *next; /* for the caller's lists */
 };
 

@@ -20,6 +20,9 @@
 #define HISTORY_IDENTITY "identity"
 /* Of neosetctl: {namespace, uid} of a Namespace that identifies the cluster, and its URL as "server". */
 #define HISTORY_CLUSTER "cluster"
+/* In neosetctl's journal: the identity of the generation that its edit creates. */
+#define HISTORY_CREATES "creates"
+#define HISTORY_CHART "chart" /* the object's label helm.sh/chart after the edit */
 /* In an `edit` of HISTORY_CAUSE_PATH alone: the identity of a recent edit that had no cause. */
 #define HISTORY_FOLLOWS "follows"
 #define HISTORY_CAUSE_PATH "metadata.annotations[kubernetes.io/change-cause]"

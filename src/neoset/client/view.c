@@ -5,6 +5,7 @@
 #include "kube/object.h"
 #include "neoset/client/standing.h"
 #include "neoset/client/view_database.h"
+#include "neoset/model/observed/outage.h"
 #include "neoset/model/observed/waits.h"
 #include "neoset/model/rules/selector.h"
 #include "volume/backup.h"
@@ -267,8 +268,25 @@ static bool is_done(const struct set_view *set, int64_t pod_ordinal)
     return false;
 }
 
+static bool phrase_of_stopping(const cJSON *object, struct buf *text)
+{
+    struct intern *pool = intern_make();
+    struct cached_pod *pod = cached_pod_make(pool, object);
+    bool is_stopping = false;
+    for (size_t i = 0; pod && !is_stopping && i < pod->container_count; i++) {
+        is_stopping = outage_container_is_stopping(pod, &pod->containers[i]);
+        if (is_stopping)
+            buf_addf(text, "its container %s is being stopped for the update", pod->containers[i].name);
+    }
+    cached_pod_free(pod);
+    intern_free(pool);
+    return is_stopping;
+}
+
 static void phrase_of_new(const struct set_view *set, const struct pod_view *pod, struct buf *text)
 {
+    if (!is_done(set, pod->ordinal) && phrase_of_stopping(pod->object, text))
+        return;
     if (!is_done(set, pod->ordinal) || (!pod->is_available && set->available < set->ready))
         buf_add_text(text, "ready, but not yet for long enough to count as available");
 }

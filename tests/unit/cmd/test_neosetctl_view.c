@@ -149,6 +149,30 @@ static void a_pod_that_is_ready_and_not_proven_is_waited_for(void **state)
     }
 }
 
+static void a_pod_whose_old_container_shuts_down_is_not_called_ready(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *object = set_of("'partition':0", ROLLING ",'doneOrdinals':[]");
+    CLEANUP_JSON cJSON *pods = json_new_array();
+    json_append_item(
+        pods,
+        pod_of(
+            2, "new", "mysql:8.1", "",
+            "'phase':'Running','conditions':[{'type':'Ready','status':'True'}],"
+            "'containerStatuses':[{'name':'mysql','containerID':'c1','ready':true,'state':{'running':{}}}]"));
+    json_set_str(json_ensure_object(json_get(pods->child, "metadata"), "annotations"),
+                 "apps.neo.io/in-place-state",
+                 "{\"target\":\"mysql-new\",\"containers\":{\"mysql\":{\"image\":\"mysql:8.0\","
+                 "\"containerID\":\"c1\"}}}");
+    json_set_str(json_get(pods->child, "metadata"), "namespace", "prod");
+    struct set_view set;
+    struct pod_views views;
+    set_view_make(object, &set);
+    pod_views_make(&set, pods, NOW_US, &views);
+    assert_string_equal(views.items[0].waits_for, "its container mysql is being stopped for the update");
+    pod_views_done(&views);
+}
+
 static void a_pod_beyond_the_wanted_ones_is_to_be_deleted(void **state)
 {
     (void)state;
@@ -321,8 +345,9 @@ static void reports_are_as_agreed(void **state)
                 "{'metadata':{'name':'mysql-%s','creationTimestamp':'2026-11-30T0%d:00:00Z',%s,"
                 "'annotations':{'apps.neo.io/changed-by':'helm','kubernetes.io/change-cause':'release %d'}},"
                 "'revision':%d,'data':{'spec':{'template':{'spec':{'containers':["
-                "{'name':'mysql','image':'mysql:8.%d'},{'name':'exporter','image':'exporter:2'}]}}}}}",
-                i == 1 ? "old" : "new", 4 + i, owner, i, i, i - 1));
+                "{'name':'mysql','image':'mysql:8.%d'},{'name':'exporter','image':'exporter:2'}]%s}}}}",
+                i == 1 ? "old" : "new", 4 + i, owner, i, i, i - 1,
+                i == 1 ? ",'dnsPolicy':'ClusterFirst'" : "" /* a default is no change */));
     struct set_view set;
     struct pod_views views;
     struct revision_views revisions;
@@ -388,6 +413,7 @@ int main(void)
         cmocka_unit_test(only_an_unpatched_pod_is_returned_to_service_by_hand),
         cmocka_unit_test(says_why_an_old_pod_is_still_old),
         cmocka_unit_test(a_pod_that_is_ready_and_not_proven_is_waited_for),
+        cmocka_unit_test(a_pod_whose_old_container_shuts_down_is_not_called_ready),
         cmocka_unit_test(a_pod_beyond_the_wanted_ones_is_to_be_deleted),
         cmocka_unit_test(pods_of_others_are_not_shown),
         cmocka_unit_test(names_the_command_that_helps),

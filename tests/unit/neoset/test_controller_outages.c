@@ -422,6 +422,59 @@ static void a_full_disk_delays_the_notes(void **state)
     assert_first_lasted(scene->files.path, watched_us);
 }
 
+/* Returns 10 s into a shutdown that takes the whole grace period of 30 s. */
+static struct scene *stopping_without_gate(void **state)
+{
+    struct scene *scene = *state;
+    create_set(scene, 3, 1, "mysql:8.0");
+    patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"terminationGracePeriodSeconds\":30}},"
+                     "\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"readinessGate\":\"Never\"}}}}");
+    start(scene);
+    pass(scene, 60 * US_PER_S);
+    behave(scene, POD, "slow-stop");
+    set_image(scene, "mysql:8.1");
+    pass(scene, 10 * US_PER_S);
+    assert_true(is_up(scene));
+    return scene;
+}
+
+static void assert_shutdown_counted(struct scene *scene, const char *bounds)
+{
+    pass(scene, 120 * US_PER_S);
+    assert_string_equal(notes(scene, "up", "name"), "mysql-2,mysql-1,mysql-0");
+    assert_string_equal(notes(scene, "down", OPERATION_KIND), "rollout,rollout,rollout");
+    assert_string_equal(notes(scene, "up", "detail ->> 'bound'"), bounds);
+    assert_in_range(strtoll(notes(scene, "up", DURATION), NULL, 10), 30 * US_PER_S, 40 * US_PER_S);
+}
+
+static void without_the_gate_an_outage_includes_the_shutdown(void **state)
+{
+    assert_shutdown_counted(stopping_without_gate(state), "-,-,-");
+}
+
+static void a_shutdown_that_ends_unseen_is_counted(void **state)
+{
+    struct scene *scene = stopping_without_gate(state);
+    kill_program(&scene->program);
+    pass(scene, 60 * US_PER_S);
+    start(scene);
+    assert_shutdown_counted(scene, "at_most,-,-");
+}
+
+static void an_operation_records_the_chart(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(scene, "{\"metadata\":{\"labels\":{\"helm.sh/"
+                     "chart\":\"mysql-1.2.3\"}},\"spec\":{\"replicas\":4,\"template\":{\"spec\":{"
+                     "\"enableServiceLinks\":false}}}}");
+    pass(scene, 90 * US_PER_S);
+    assert_string_equal(
+        journal_fixture_sql(
+            scene->files.path,
+            "SELECT min(action) || ' ' || max(action) FROM entry WHERE detail ->> 'chart' = 'mysql-1.2.3'"),
+        "rollout scale");
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -445,6 +498,9 @@ int main(void)
         scene_test(a_new_leader_blames_no_later_rollout),
         scene_test(notes_share_one_commit),
         scene_test(a_full_disk_delays_the_notes),
+        scene_test(without_the_gate_an_outage_includes_the_shutdown),
+        scene_test(a_shutdown_that_ends_unseen_is_counted),
+        scene_test(an_operation_records_the_chart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "journal/history.h"
 #include "kube/diff.h"
 #include "kube/object.h"
+#include "neoset/model/bodies/edit.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -312,6 +313,18 @@ static void add_changed_path(void *context, const struct kube_difference *differ
              difference->path + (str_starts_with(difference->path, pod_spec) ? strlen(pod_spec) : 0));
 }
 
+/* A StatefulSet's revision has the API server's defaults, and a NeoSet's lacks them. */
+static void add_changed_paths(struct buf *text, const cJSON *previous, const cJSON *revision)
+{
+    const cJSON *old_template = json_path(previous, "data", "spec", "template", NULL);
+    const cJSON *template = json_path(revision, "data", "spec", "template", NULL);
+    if (!cJSON_IsObject(old_template) || !cJSON_IsObject(template))
+        return;
+    CLEANUP_JSON cJSON *before = edit_comparable_spec(old_template);
+    CLEANUP_JSON cJSON *after = edit_comparable_spec(template);
+    kube_diff_specs(before, after, add_changed_path, text);
+}
+
 /* The IS column of a revision, or NULL if unknown. A status without provenRevisionNames says nothing about
  * older revisions, and the list omits those from before the controller began to keep it. */
 static const char *standing_of(const struct set_view *set, const char *revision)
@@ -339,8 +352,7 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
         const cJSON *previous = i + 1 < revisions->count ? find_revision(objects, revision[1].name) : NULL;
         CLEANUP_BUF struct buf changes = BUF_INIT(FINDING_BYTES_MAX);
         if (previous)
-            kube_diff_specs(json_path(previous, "data", "spec", NULL),
-                            json_path(object, "data", "spec", NULL), add_changed_path, &changes);
+            add_changed_paths(&changes, previous, object);
         struct sheet_cell cells[REVISION_COLUMNS] = {
             [REVISION_ACTOR] = cell_text(kube_object_annotation(object, HISTORY_ACTOR_ANNOTATION)),
             [REVISION_CAUSE] = cell_text(kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION)),

@@ -265,7 +265,7 @@ static void spell_resources(cJSON *containers)
     }
 }
 
-static cJSON *spec_with(const cJSON *template)
+cJSON *edit_comparable_spec(const cJSON *template)
 {
     cJSON *normalised = defaults_normalise_template(template);
     spell_resources(json_path(normalised, "spec", "containers", NULL));
@@ -277,8 +277,8 @@ cJSON *edit_describe_template(const struct change *change, const cJSON *before)
 {
     cJSON *detail = NULL;
     if (before) {
-        CLEANUP_JSON cJSON *old_spec = spec_with(before);
-        CLEANUP_JSON cJSON *new_spec = spec_with(json_get(change->spec, "template"));
+        CLEANUP_JSON cJSON *old_spec = edit_comparable_spec(before);
+        CLEANUP_JSON cJSON *new_spec = edit_comparable_spec(json_get(change->spec, "template"));
         detail = change_describe(change, old_spec, new_spec);
     }
     if (!detail) {

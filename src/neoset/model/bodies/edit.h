@@ -10,6 +10,8 @@ cJSON *edit_settings(const cJSON *spec);
 /* Both are results of edit_settings(). Returns operation details by kind: scale, resize, pause, resume,
  * partition and edit. The caller frees it. */
 cJSON *edit_describe_settings(const struct change *change, const cJSON *before, const cJSON *after);
+/* A spec with only this template, without the API server's defaults. The caller frees it. */
+cJSON *edit_comparable_spec(const cJSON *template);
 /* The detail of a rollout from the template `before`, which is NULL if unknown. The caller frees it. */
 cJSON *edit_describe_template(const struct change *change, const cJSON *before);
 /* Sets "to" to the first changed path, which is all that a list has room for. */

@@ -8,6 +8,39 @@
 /* Timestamps in objects are whole seconds, and come from other clocks. */
 #define TOLERANCE_US (2 * US_PER_S)
 
+bool outage_container_is_stopping(const struct cached_pod *pod, const struct cached_container *container)
+{
+    const struct container_baseline *baseline =
+        pod->state ? in_place_state_container(pod->state, container->name) : NULL;
+    return baseline && container->state == CONTAINER_RUNNING &&
+           str_equal(baseline->container_id, container->container_id) &&
+           !str_equal(baseline->image, container->spec_image);
+}
+
+/* The pod still serves while another container, such as an exporter, shuts down. */
+static bool is_stopping(const struct cached_pod *pod)
+{
+    for (size_t i = 0; pod->state && i < pod->container_count; i++)
+        if (pod->containers[i].is_default)
+            return outage_container_is_stopping(pod, &pod->containers[i]);
+    return false;
+}
+
+bool outage_pod_is_up(const struct cached_pod *pod)
+{
+    return pod && pod->ready == IS_TRUE && !pod->deleting && !is_stopping(pod);
+}
+
+/* Without a readiness probe, Ready can stay True while a container is replaced. */
+static int64_t up_since(const struct cached_pod *pod)
+{
+    int64_t since_us = pod->ready_changed_us;
+    for (size_t i = 0; pod->state && i < pod->container_count; i++)
+        if (pod->containers[i].is_default)
+            since_us = MAX(since_us, pod->containers[i].started_us);
+    return since_us;
+}
+
 static bool is_desired(const struct cached_set *set, int ordinal)
 {
     return set && !set->deleting && ordinal >= set->spec.start &&
@@ -25,6 +58,8 @@ static int64_t refine(int64_t stamp_us, int64_t now_us)
 static int64_t down_since(const struct cached_pod *pod, int64_t now_us)
 {
     int64_t since_us = pod->ready == IS_TRUE ? now_us : refine(pod->ready_changed_us, now_us);
+    if (is_stopping(pod))
+        since_us = MIN(since_us, refine(pod->state->at_us, now_us));
     if (pod->deleting)
         return MIN(since_us, refine(pod->deletion_us - pod->deletion_grace_seconds * US_PER_S, now_us));
     return since_us;
@@ -110,8 +145,8 @@ static void take_reason(struct outage *outage, const struct cached_set *set, con
         outage->has_exit_code = pod->trouble->has_exit_code;
         outage->exit_code = pod->trouble->exit_code;
     } else if (!outage->reason && !outage->down_recorded) {
-        bool is_updating =
-            (pod && pod->gate == IS_FALSE) || rollout_status_is_updating(&set->rollout, outage->ordinal);
+        bool is_updating = (pod && (pod->gate == IS_FALSE || is_stopping(pod))) ||
+                           rollout_status_is_updating(&set->rollout, outage->ordinal);
         outage->reason = is_updating             ? HISTORY_REASON_UPDATING
                          : !pod || pod->deleting ? HISTORY_REASON_DELETED
                                                  : HISTORY_REASON_NOT_READY;
@@ -262,7 +297,7 @@ static void resync_open(struct outages *outages, struct outage *outage, const st
     outage->bound = OUTAGE_AT_MOST;
     if (!outage_pod_is_up(pod))
         return;
-    set_up(outages, outage, pod->ready_changed_us + US_PER_S); /* rounded up */
+    set_up(outages, outage, up_since(pod) + US_PER_S); /* rounded up */
     if (!outage->is_flapping)
         outages_end(outages, outage);
 }
@@ -289,7 +324,8 @@ static void resync_pod(struct outages *outages, const struct cached_pod *pod, bo
         set_up(outages, outage, pod->ready_changed_us);
         outages_end(outages, outage);
     }
-    if (!outage_pod_is_up(pod) && pod->was_ready && !outages_find(outages, pod->ordinal))
+    if (!outage_pod_is_up(pod) && (pod->was_ready || pod->ready == IS_TRUE) &&
+        !outages_find(outages, pod->ordinal))
         outages_begin(outages, pod->ordinal, down_since(pod, now_us), OUTAGE_EXACT, now_us)->node =
             xstrdup_or_null(pod->node);
 }

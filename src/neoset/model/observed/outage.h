@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The outages of one NeoSet's pods. An outage begins when a Ready pod turns not Ready or is deleted, and ends
- * when a pod of that name is Ready. A Ready pod takes no memory here. No I/O; all times are wall times. */
+ * The outages of one NeoSet's pods. An outage begins when a Ready pod turns not Ready, is deleted, or has its
+ * default container stopped for an update. It ends when a pod of that name is Ready. A Ready pod takes no
+ * memory here. No I/O; all times are wall times. */
 #pragma once
 
 #include "base/time_text.h"
@@ -12,10 +13,11 @@
 /* After this many outages without recovery, further ones are merged into one. */
 enum { OUTAGES_BEFORE_FLAPPING = 10 };
 
-static inline bool outage_pod_is_up(const struct cached_pod *pod)
-{
-    return pod && pod->ready == IS_TRUE && !pod->deleting;
-}
+/* An in-place update has changed this container's image, and the status still shows the old container. The
+ * kubelet posts no status while that shuts down, so without the readiness gate the pod stays Ready. */
+bool outage_container_is_stopping(const struct cached_pod *pod, const struct cached_container *container);
+/* pod may be NULL. */
+bool outage_pod_is_up(const struct cached_pod *pod);
 
 enum outage_bound { OUTAGE_EXACT, OUTAGE_AT_LEAST, OUTAGE_AT_MOST };
 
