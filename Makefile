@@ -426,7 +426,7 @@ LIBEXEC := '$(DESTDIR)$(PREFIX)/libexec/neoset'
 SCRIPTS := neoset-history neoset-sandbox
 # Debian's zsh reads site-functions only below /usr/local.
 ZSH_COMPLETIONS := zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
-COMPLETED_PROGRAMS := neosetctl neoset-audit
+COMPLETED_PROGRAMS := neosetctl neoset-audit neoset-history
 completion_files = bash:bash-completion/completions/$(1) zsh:$(ZSH_COMPLETIONS)/_$(1) fish:fish/vendor_completions.d/$(1).fish
 COMPLETIONS := $(foreach program,$(COMPLETED_PROGRAMS),$(addprefix $(program):,$(call completion_files,$(program))))
 install_output = install -D -m 0644 /dev/stdin $(SHARE)/$(1)
@@ -443,7 +443,7 @@ install: $(PROGRAM_FILES) ## (install) install under PREFIX (default /usr/local)
 	@for program in $(PROGRAMS); do $(BUILD)/$$program --help-man | $(call install_output,man/man1/$$program.1); done
 	@for script in $(SCRIPTS); do tools/package/script-man $$script '$(VERSION)' | $(call install_output,man/man1/$$script.1); done
 	@printf '%s\n' $(COMPLETIONS) | while IFS=: read -r program shell file; do \
-	    PATH=$(BUILD) $$program completion $$shell | $(call install_output,$$file); done
+	    PATH="$(BUILD):tools:$$PATH" $$program completion $$shell | $(call install_output,$$file); done
 	@echo "installed below $(DESTDIR)$(PREFIX)"
 uninstall: ## (install) remove the installed files
 	@for program in $(PROGRAMS) $(SCRIPTS); do rm -f $(BIN)/$$program $(SHARE)/man/man1/$$program.1; done

@@ -31,6 +31,10 @@ struct audit {
     audit_notice *notice;
     void *context;
     struct note_cache *notes; /* NULL until needed */
+    struct joins *joins;
+    /* Signs that neosetctl's journal should be read too. */
+    bool found_nothing;
+    bool lacks_user; /* an operation names only neosetctl as its actor */
 };
 
 /* Opens the files; a journal that is given twice (the same file, or an older copy) is read once, the longer
@@ -106,6 +110,20 @@ int audit_export_waits(struct audit *audit, const struct audit_filter *filter, s
 int audit_export_outages(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_failovers(struct audit *audit, const struct audit_filter *filter, struct error **err);
 int audit_export_overlaps(struct audit *audit, const struct audit_filter *filter, struct error **err);
+/* Each of these is also a table of audit_sql(). */
+struct audit_export {
+    const char *name;
+    const struct audit_sheet *sheet;
+    int (*run)(struct audit *audit, const struct audit_filter *filter, struct error **err);
+};
+extern const struct audit_export audit_exports[];
+extern const size_t audit_export_count;
+/* "entries, operations, ...". The caller frees it. */
+char *audit_export_names(void);
+/* Prints the result of query, and writes all tables to a new file at save_path. If both are NULL, it prints
+ * the schema. */
+int audit_sql(struct audit *audit, const char *query, const char *save_path,
+              const struct audit_filter *filter, struct error **err);
 /* Grouped by kind of operation, and by object or week. */
 int audit_stats(struct audit *audit, const struct audit_filter *filter, bool by_week, struct error **err);
 /* *ret_found: in-doubt steps of at least older_than_us (those under way are shown and not counted). */

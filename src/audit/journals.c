@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
+#include "audit/model/joins.h"
 #include "audit/model/note_cache.h"
 #include "audit/report/rows.h"
 #include "journal/history.h"
@@ -157,6 +158,8 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
             return r;
     }
     set_prefixes(audit);
+    audit->joins = xcalloc(1, sizeof *audit->joins);
+    audit->joins->audit = audit;
     return 0;
 }
 
@@ -176,6 +179,9 @@ void audit_close(struct audit *audit)
         journal_reader_close(audit->journals[i].reader);
     audit->count = 0;
     note_cache_free(STEAL(audit->notes));
+    if (audit->joins)
+        joins_done(audit->joins);
+    free(STEAL(audit->joins));
 }
 
 /* --- ids -------------------------------------------------------------------------------------------- */
@@ -196,6 +202,13 @@ struct sheet_cell audit_id_cell(const struct audit *audit, const struct audit_jo
         return cell_number_or_null(seq);
     audit_id_text(audit, journal, seq, memory);
     return cell_text(memory->text);
+}
+
+struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit_journal *journal,
+                                   int64_t operation, struct id_text *memory)
+{
+    struct model_part first = joins_first_part(audit->joins, (struct model_part){journal, operation});
+    return audit_id_cell(audit, first.journal, first.id, memory);
 }
 
 static bool note_found(void *context, const struct journal_operation_record *operation)

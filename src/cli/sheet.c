@@ -181,6 +181,7 @@ void sheet_add_shown(struct buf *out, struct sheet *sheet, const struct sheet_co
         }
         __attribute__((fallthrough));
     case SHEET_TEXT:
+    case SHEET_DECIMAL:
     case SHEET_DETAIL:
         escape_plain(out, *cell->text ? cell->text : "-");
         break;
@@ -195,6 +196,9 @@ static void add_value(struct buf *out, struct sheet *sheet, enum sheet_type type
     case SHEET_ID:
     case SHEET_NUMBER:
         add_number(out, cell->number);
+        break;
+    case SHEET_DECIMAL:
+        buf_add_text(out, cell->text);
         break;
     case SHEET_DURATION:
         add_seconds(out, cell->number);
@@ -221,6 +225,19 @@ static void add_value(struct buf *out, struct sheet *sheet, enum sheet_type type
 static bool is_text(enum sheet_type type, const struct sheet_cell *cell)
 {
     return type == SHEET_TEXT || type == SHEET_DETAIL || (type == SHEET_ID && cell->text);
+}
+
+const char *sheet_cell_text(struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell,
+                            struct buf *memory)
+{
+    if (!cell->is_set || (type != SHEET_TIME && type != SHEET_BYTES))
+        return cell->text;
+    buf_clear(memory);
+    if (type == SHEET_TIME)
+        add_time(memory, sheet, cell->number);
+    else
+        add_hex(memory, cell->bytes, cell->length);
+    return buf_text(memory);
 }
 
 /* --- JSON and YAML ---------------------------------------------------------------------------------- */
@@ -278,12 +295,21 @@ static void add_yaml_row(struct buf *out, struct sheet *sheet, const struct shee
 
 /* --- CSV -------------------------------------------------------------------------------------------- */
 
+/* A spreadsheet reads an id such as 0319:25 as hours and minutes. */
+static bool looks_like_time(const char *text)
+{
+    size_t hours = strspn(text, "0123456789");
+    return hours > 2 && text[hours] == ':' && text[strspn(text, "0123456789:")] == '\0';
+}
+
 /* Null is nothing, an empty text is "". Numbers stay bare, so that a negative one is no formula. */
 static void add_csv(struct buf *out, struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell)
 {
     if (!cell->is_set)
         return;
-    if (is_text(type, cell)) {
+    if (sheet->look.csv_for_spreadsheet && is_text(type, cell) && looks_like_time(cell->text)) {
+        buf_addf(out, "\"'%s\"", cell->text);
+    } else if (is_text(type, cell)) {
         escape_csv(out, cell->text, sheet->look.csv_raw);
     } else if (type == SHEET_TIME && sheet->look.csv_for_spreadsheet) {
         char text[40] = "";
@@ -363,6 +389,9 @@ bool sheet_row(struct sheet *sheet, const struct sheet_cell *cells)
     case SHEET_YAML:
         add_yaml_row(text, sheet, cells);
         break;
+    case SHEET_CALLBACK:
+        sheet->rows++;
+        return sheet->look.take_row(sheet->look.context, sheet, cells);
     case SHEET_NAME:
         buf_add_text(text, sheet->name_prefix ? sheet->name_prefix : "");
         sheet_add_shown(text, sheet, &sheet->columns[0], &cells[0]);

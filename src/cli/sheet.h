@@ -14,11 +14,17 @@ enum sheet_format {
     SHEET_JSONL,
     SHEET_CSV,
     SHEET_YAML,
-    SHEET_NAME, /* the first column only, one a line */
+    SHEET_NAME,     /* the first column only, one a line */
+    SHEET_CALLBACK, /* nothing is printed: the rows go to take_row */
 };
 #define SHEET_FORMATS "table|wide|json|jsonl|csv|yaml|name"
 /* text is one of SHEET_FORMATS (an assertion). */
 enum sheet_format sheet_format_of_text(const char *text);
+
+enum { SHEET_COLUMNS_MAX = 128 };
+
+struct sheet;
+struct sheet_cell;
 
 /* How things are shown, chosen by the program. */
 struct sheet_look {
@@ -31,6 +37,9 @@ struct sheet_look {
     bool csv_for_spreadsheet; /* a byte order mark, and times without T, fraction and zone */
     /* Seconds east of UTC at a time; NULL: times are shown in UTC. */
     int64_t (*local_offset_s)(int64_t at_s);
+    /* Of SHEET_CALLBACK. Returns false to stop. */
+    bool (*take_row)(void *context, struct sheet *sheet, const struct sheet_cell *cells);
+    void *context;
 };
 
 enum sheet_type {
@@ -42,6 +51,7 @@ enum sheet_type {
     SHEET_BYTES,    /* hexadecimal digits */
     SHEET_DETAIL,   /* JSON text: part of the document in JSON and YAML, text elsewhere */
     SHEET_BOOL,
+    SHEET_DECIMAL, /* a JSON number, given as text */
 };
 
 /* Where a column is shown. */
@@ -90,8 +100,6 @@ struct sheet_cell cell_null(void);
 /* Null when number is 0. */
 struct sheet_cell cell_number_or_null(int64_t number);
 
-struct sheet;
-
 /* columns must outlive the sheet. */
 struct sheet *sheet_begin(struct out *out, const struct sheet_look *look, const struct sheet_column *columns,
                           size_t count);
@@ -106,6 +114,10 @@ void sheet_rule(struct sheet *sheet, const char *text, enum sheet_tone tone);
 void sheet_release(struct sheet *sheet);
 /* Ends the document and frees the sheet; the caller flushes out. Returns the number of rows. */
 int64_t sheet_end(struct sheet *sheet);
+
+/* The unescaped text of a cell, which may be in memory. NULL for a number, a duration, a Boolean or null. */
+const char *sheet_cell_text(struct sheet *sheet, enum sheet_type type, const struct sheet_cell *cell,
+                            struct buf *memory);
 
 /* For texts that are not sheets. */
 /* "2026-11-30T07:38:15.123456Z", or with an offset when look asks for local time. Fixed width in UTC. */

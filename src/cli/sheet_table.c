@@ -10,7 +10,6 @@
 enum {
     ROWS_HELD_MAX = 10000,
     HELD_BYTES_MAX = 32 * 1024 * 1024,
-    COLUMNS_MAX = 40,
     GAP = 2,
     SHRUNK_WIDTH_MIN = 8,
     SHRUNK_WIDTH_FAIR = 10, /* no column is dropped to make another one wider than this */
@@ -25,17 +24,17 @@ enum {
 };
 
 struct sheet_table {
-    const struct sheet_column *shown[COLUMNS_MAX];
-    size_t index[COLUMNS_MAX]; /* of shown[i] in the sheet's columns */
-    size_t width[COLUMNS_MAX];
+    const struct sheet_column *shown[SHEET_COLUMNS_MAX];
+    size_t index[SHEET_COLUMNS_MAX]; /* of shown[i] in the sheet's columns */
+    size_t width[SHEET_COLUMNS_MAX];
     size_t count;
     struct buf held;  /* cell texts, each ended by NUL; rows behind each other */
     struct buf tones; /* a byte a cell; RULE and the tone for a row that is one text */
     size_t rows_held;
-    size_t last;                    /* the last one that is shown */
-    size_t time_bytes[COLUMNS_MAX]; /* of a time's text that are shown, before its zone */
-    bool hides_year;                /* of the times with NARROW_MINUTES */
-    bool is_streaming;              /* widths are fixed, the header is out */
+    size_t last;                          /* the last one that is shown */
+    size_t time_bytes[SHEET_COLUMNS_MAX]; /* of a time's text that are shown, before its zone */
+    bool hides_year;                      /* of the times with NARROW_MINUTES */
+    bool is_streaming;                    /* widths are fixed, the header is out */
 };
 
 static bool is_before(const struct sheet_table *table, size_t a, size_t b)
@@ -64,7 +63,7 @@ struct sheet_table *sheet_table_make(const struct sheet *sheet)
     for (size_t i = 0; i < sheet->count; i++) {
         if (!(sheet->columns[i].where & bit))
             continue;
-        ENSURE(table->count < COLUMNS_MAX);
+        ENSURE(table->count < SHEET_COLUMNS_MAX);
         table->shown[table->count] = &sheet->columns[i];
         table->index[table->count++] = i;
     }
@@ -224,7 +223,8 @@ static void add_cell(const struct sheet *sheet, size_t i, const char *text, enum
         return;
     struct shown shown = shown_of(sheet, i, text);
     size_t pad = room > shown.width ? room - shown.width : 0;
-    bool is_right = table->shown[i]->type == SHEET_NUMBER || table->shown[i]->type == SHEET_DURATION;
+    enum sheet_type type = table->shown[i]->type;
+    bool is_right = type == SHEET_NUMBER || type == SHEET_DURATION || type == SHEET_DECIMAL;
     if (i > 0)
         add_spaces(out, GAP);
     if (is_right)

@@ -2,8 +2,11 @@
 #include "cmd/audit_options.h"
 #include "audit/query/time_arg.h"
 #include "base/time_text.h"
+#include "cmd/audit_complete.h"
 #include "cmd/library_text.h"
 #include "cmd/state_path.h"
+
+#include <unistd.h>
 
 #define COMMANDS(X)                                                                                          \
     X(LIST)                                                                                                  \
@@ -11,6 +14,7 @@
     X(TIMELINE)                                                                                              \
     X(POSTMORTEM)                                                                                            \
     X(EXPORT)                                                                                                \
+    X(SQL)                                                                                                   \
     X(STATS)                                                                                                 \
     X(IN_DOUBT)                                                                                              \
     X(RUNS)                                                                                                  \
@@ -61,23 +65,16 @@ static const struct option_command commands[] = {
          .help = "export the history as CSV or JSON lines, oldest first",
          .more = "Text that a spreadsheet could run as a formula gets a leading ' (not with --csv-raw); "
                  "control characters are escaped. Times are RFC 3339, durations are seconds, and missing "
-                 "values are empty or null.\nColumns are stable, new ones are added at the end:\nentries: "
-                 "seq, at, kind, run, epoch, mono_us, operation, step, attempt, action, object, namespace, "
-                 "name, uid, version, http, audit_id, reason, detail, digest, hash, form, "
-                 "journal\noperations: id, begun, ended, kind, object, namespace, name, from, to, outcome, "
-                 "duration_s, steps, attempts, retries, journal, actor, cause, changes, reason, failures, "
-                 "recreations, outage_s, outage_bound, changed, undo, parts\nsteps: step, key, state, "
-                 "operation, run, "
-                 "action, object, namespace, name, uid, version, begun, ended, duration_s, outcome, http, "
-                 "attempts, reason, outcome_reason, version_after, digest, age_s, journal\noutages: pod, "
-                 "namespace, owner, down, up, duration_s, bound, end, ready, replicas, operation, "
-                 "journal, reason, exit_code, node\nfailovers: id, owner, namespace, kind, from, to, down, "
-                 "up, duration_s, bound, end, reason, exit_code, node, operation, journal\noverlaps: id, "
-                 "owner, namespace, primaries, begun, ended, duration_s, bound, journal\nwaits: wait, "
-                 "operation, for, object, namespace, name, begun, "
-                 "ended, duration_s, "
-                 "outcome, budget_s, spent_s, held, reason, journal",
+                 "values are empty or null.\nColumns are stable, and new ones are added at the end. "
+                 "`neoset-audit sql` lists them.",
          .arguments_max = 1},
+    [INDEX_SQL] = {.name = "sql",
+                   .arguments = "[QUERY]",
+                   .help = "query the exports with SQL",
+                   .more = "Each export is a table with the same columns. Join them on whole_operation. "
+                           "QUERY is one SELECT statement in SQLite's dialect, and runs on a temporary copy. "
+                           "Without QUERY or --save, prints the schema.",
+                   .arguments_max = 1},
     [INDEX_STATS] = {.name = "stats",
                      .help = "summarize success, duration and outage by object or week",
                      .more =
@@ -140,21 +137,26 @@ static const struct option_spec specs[] = {
      .help = "also write the report's tables as CSV files in DIR",
      .commands = OF(POSTMORTEM),
      .is_file = true},
+    {.name = "save",
+     .value = "FILE",
+     .help = "write all tables to a new SQLite database",
+     .commands = OF(SQL),
+     .is_file = true},
     {.name = "for",
      .value = "KIND/NAME",
      .help = "only the history of this object, such as NeoSet/mysql or pod/mysql-3; takes what kubectl get "
              "-o name prints",
      .repeats = true,
-     .commands = ROWS | OF(POSTMORTEM)},
+     .commands = ROWS | OF(POSTMORTEM) | OF(SQL)},
     {.name = "namespace",
      .letter = 'n',
      .value = "NS",
      .help = "only this namespace",
-     .commands = ROWS | OF(POSTMORTEM)},
+     .commands = ROWS | OF(POSTMORTEM) | OF(SQL)},
     {.name = "all-namespaces",
      .letter = 'A',
      .help = "all namespaces (the default)",
-     .commands = ROWS | OF(POSTMORTEM)},
+     .commands = ROWS | OF(POSTMORTEM) | OF(SQL)},
     {.name = "kind",
      .value = "KIND",
      .help = "operations (rollout, scale ...), steps (update-in-place ...) or entries (intent,applied ...) "
@@ -191,11 +193,11 @@ static const struct option_spec specs[] = {
      .value = "TIME",
      .help = "at or after this time: 2h, 07:05, 2026-11-30, 2026-11-30T07:38+01:00, today or yesterday; UTC "
              "without a zone",
-     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM)},
+     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM) | OF(SQL)},
     {.name = "until",
      .value = "TIME",
      .help = "before this time",
-     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM)},
+     .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM) | OF(SQL)},
     {.name = "limit",
      .value = "N",
      .help = "print at most N rows; 0 prints all",
@@ -269,6 +271,9 @@ static const struct option_example examples[] = {
     {"export", "Export operations for a spreadsheet",
      "neoset-audit export operations --since 2026-11-01 > november.csv"},
     {"export", "Export all entries as JSON lines", "neoset-audit export entries -o jsonl > history.jsonl"},
+    {"sql", "Downtime by pod",
+     "neoset-audit sql 'SELECT pod, sum(duration_s) FROM outages GROUP BY pod' --since 30d"},
+    {"sql", "Save all tables for another tool", "neoset-audit sql --save history.db"},
     {"in-doubt", "Alert when a step has been in doubt for over a minute",
      "neoset-audit in-doubt --check --older-than 1m"},
     {"verify", "Check for tampering and truncation", "neoset-audit verify --head ID:SEQ:HASH"},
@@ -302,6 +307,7 @@ const struct option_program audit_program = {
     .usage_exit = AUDIT_EXIT_USAGE,
     .details = library_text,
     .files = state_path_files,
+    .complete = audit_complete,
     .see_also = "neoset-controller(1), neosetctl(1)",
 };
 
@@ -407,6 +413,25 @@ int audit_options_filter(const struct options *options, int64_t now_us, struct a
     if (objects->count == 1)
         *ret = audit_filter_at(ret, 0);
     return r;
+}
+
+int audit_options_open(const struct options *options, struct audit *audit, struct error **err)
+{
+    const char *paths[AUDIT_JOURNALS_MAX];
+    int count = option_count(options, "journal");
+    if (count > AUDIT_JOURNALS_MAX)
+        return error_set(err, ERROR_USAGE, "too many journals (%d): at most %d at a time", count,
+                         AUDIT_JOURNALS_MAX);
+    for (int i = 0; i < count; i++)
+        paths[i] = option_text_at(options, "journal", i);
+    if (count > 0)
+        return audit_open(audit, paths, (size_t)count, err);
+    CLEANUP_FREE char *path = state_path_controller(NULL, geteuid() == 0);
+    if (!path)
+        return error_set(err, ERROR_USAGE, "no journal specified: use --journal FILE or set NEOSET_JOURNAL");
+    paths[0] = path;
+    int r = audit_open(audit, paths, 1, err);
+    return r < 0 ? error_wrap(err, r, "neither --journal nor NEOSET_JOURNAL is set") : 0;
 }
 
 int audit_exit_of(int result)

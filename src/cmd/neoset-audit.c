@@ -3,7 +3,7 @@
  * neoset-audit: what the controller did, when, why and how long it took. Reads journals, writes nothing but
  * its output, a cursor and a backup. */
 #include "audit/audit.h"
-#include "audit/events/export.h"
+#include "audit/model/joins.h"
 #include "audit/postmortem/postmortem.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
@@ -48,9 +48,12 @@ static void say(const char *sentence)
     fprintf(stderr, "%s: %s\n", audit_program.name, buf_text(&text));
 }
 
-static void notice(void *context, const char *sentence)
+/* Says each sentence once, because several tables of a query can have the same gap. */
+static void notice(void *said, const char *sentence)
 {
-    (void)context;
+    if (json_has_str(said, sentence))
+        return;
+    json_append_str(said, sentence);
     say(sentence);
 }
 
@@ -87,23 +90,20 @@ static int look_of(const struct options *options, struct sheet_look *ret, struct
 
 /* --- the journals ----------------------------------------------------------------------------------- */
 
-static int open_journals(const struct options *options, struct audit *audit, struct error **err)
+static void suggest_neosetctl_journal(const struct options *options, const struct audit *audit)
 {
-    const char *paths[AUDIT_JOURNALS_MAX];
-    int count = option_count(options, "journal");
-    if (count > AUDIT_JOURNALS_MAX)
-        return error_set(err, ERROR_USAGE, "too many journals (%d): at most %d at a time", count,
-                         AUDIT_JOURNALS_MAX);
-    for (int i = 0; i < count; i++)
-        paths[i] = option_text_at(options, "journal", i);
-    if (count > 0)
-        return audit_open(audit, paths, (size_t)count, err);
-    CLEANUP_FREE char *path = state_path_controller(NULL, geteuid() == 0);
-    if (!path)
-        return error_set(err, ERROR_USAGE, "no journal specified: use --journal FILE or set NEOSET_JOURNAL");
-    paths[0] = path;
-    int r = audit_open(audit, paths, 1, err);
-    return r < 0 ? error_wrap(err, r, "neither --journal nor NEOSET_JOURNAL is set") : 0;
+    for (size_t i = 0; i < audit->count; i++)
+        if (str_ends_with(audit->journals[i].meta->path, "neosetctl.db"))
+            return;
+    CLEANUP_FREE char *own = state_path_user(NULL, "neosetctl.db");
+    /* --journal replaces the default journal, so that must then be named too. */
+    bool is_default = option_count(options, "journal") == 0 ||
+                      str_equal(option_text(options, "journal"), getenv("NEOSET_JOURNAL"));
+    audit_say(audit,
+              "neosetctl records its writes and their user in its own journal, on the machine where it ran: "
+              "add --journal %s%s%s",
+              own ? own : "~/.local/state/neoset/neosetctl.db", is_default ? " --journal " : "",
+              is_default ? audit->journals[0].meta->path : "");
 }
 
 /* --- commands --------------------------------------------------------------------------------------- */
@@ -111,31 +111,15 @@ static int open_journals(const struct options *options, struct audit *audit, str
 static int run_export(struct audit *audit, const struct options *options, const struct audit_filter *filter,
                       struct error **err)
 {
-    const char *what = option_argument(options, 0);
-    if (str_equal(what, "operations"))
-        return audit_export_operations(audit, filter, err);
-    if (filter->is_troubled || filter->reason || filter->actor)
+    const char *what = option_argument_count(options) > 0 ? option_argument(options, 0) : "entries";
+    if (!str_equal(what, "operations") && (filter->is_troubled || filter->reason || filter->actor))
         return error_set(err, ERROR_USAGE,
                          "--troubled, --reason and --actor select operations: use `export operations`");
-    if (!what || str_equal(what, "entries"))
-        return audit_export_entries(audit, filter, err);
-    if (str_equal(what, "events"))
-        return audit_export_events(audit, filter, err);
-    if (str_equal(what, "hooks"))
-        return audit_export_hooks(audit, filter, err);
-    if (str_equal(what, "steps"))
-        return audit_export_steps(audit, filter, err);
-    if (str_equal(what, "outages"))
-        return audit_export_outages(audit, filter, err);
-    if (str_equal(what, "failovers"))
-        return audit_export_failovers(audit, filter, err);
-    if (str_equal(what, "overlaps"))
-        return audit_export_overlaps(audit, filter, err);
-    if (str_equal(what, "waits"))
-        return audit_export_waits(audit, filter, err);
-    return error_set(err, ERROR_USAGE,
-                     "export takes entries, operations, steps, outages, failovers, overlaps or waits, not %s",
-                     what);
+    for (size_t i = 0; i < audit_export_count; i++)
+        if (str_equal(what, audit_exports[i].name))
+            return audit_exports[i].run(audit, filter, err);
+    CLEANUP_FREE char *names = audit_export_names();
+    return error_set(err, ERROR_USAGE, "export takes one of %s, not %s", names, what);
 }
 
 static int run_postmortem(struct audit *audit, const struct options *options,
@@ -316,6 +300,8 @@ static int run_command(struct audit *audit, const struct options *options, const
         return run_postmortem(audit, options, filter, err);
     if (str_equal(command, "export"))
         return run_export(audit, options, filter, err);
+    if (str_equal(command, "sql"))
+        return audit_sql(audit, option_argument(options, 0), option_text(options, "save"), filter, err);
     if (str_equal(command, "stats"))
         return audit_stats(audit, filter, str_equal(option_text(options, "by"), "week"), err);
     if (str_equal(command, "in-doubt"))
@@ -337,7 +323,8 @@ static int run(const struct options *options)
     CLEANUP_ERROR struct error *err = NULL;
     struct out out;
     out_init(&out, STDOUT_FILENO);
-    struct audit audit = {.out = &out, .now_us = wall_us(), .notice = notice};
+    CLEANUP_JSON cJSON *said = json_new_array();
+    struct audit audit = {.out = &out, .now_us = wall_us(), .notice = notice, .context = said};
     struct audit_filter filter;
     struct audit_objects objects = {0};
     int exit_code = AUDIT_EXIT_DONE;
@@ -352,7 +339,7 @@ static int run(const struct options *options)
                       "local time, "
                       "add the offset, as in 07:05+01:00",
                       time);
-        r = open_journals(options, &audit, &err);
+        r = audit_options_open(options, &audit, &err);
         /* The exit code for "not found" is for a missing operation or object, not a missing file. */
         if (r == -ERROR_NOT_FOUND)
             r = -ERROR_FAILED;
@@ -363,11 +350,17 @@ static int run(const struct options *options)
         if (r == 0)
             r = run_command(&audit, options, &filter, &exit_code, &err);
     }
+    if (r == 0 && audit.joins->error)
+        r = error_set(&err, ERROR_FAILED, "whole_operation is incomplete: %s",
+                      error_text(audit.joins->error));
+    if (r < 0)
+        say(error_text(err));
+    if (r == -ERROR_NOT_FOUND ||
+        (r == 0 && (audit.found_nothing || audit.lacks_user) && !option_flag(options, "check")))
+        suggest_neosetctl_journal(options, &audit);
     audit_close(&audit);
     audit_objects_done(&objects);
     out_done(&out);
-    if (r < 0)
-        say(error_text(err));
     return exit_code != AUDIT_EXIT_DONE ? exit_code : audit_exit_of(r);
 }
 

@@ -4,19 +4,21 @@
 # hundreds of summaries or thousands of rows; 500 ms for 10,000 summaries), and the CSV export against the sqlite3 shell (goal: at least half its speed), side by side in one run. Each figure
 # is the best of ROUNDS, start of the process included.
 # Reports that summarize operations also show peak memory, and CPU time against one sqlite3 scan of all entries.
-# Usage: tests/bench/audit_bench.sh [--build DIR] [--journal FILE] [--entries N]
-# Without --journal one is made in a temporary folder (half a minute).
+# Usage: tests/bench/audit_bench.sh [--build DIR] [--journal FILE] [--entries N] [--earlier PROGRAM]
+# Without --journal one is made in a temporary folder (half a minute). --earlier compares CPU times with another neoset-audit.
 set -eu
 build=build/gcc
 journal=
 entries=1000000
+earlier=
 while [ $# -gt 0 ]; do
     case $1 in
     --build) build=$2 ;;
     --journal) journal=$2 ;;
     --entries) entries=$2 ;;
+    --earlier) earlier=$2 ;;
     *)
-        echo "usage: $0 [--build DIR] [--journal FILE] [--entries N]" >&2
+        echo "usage: $0 [--build DIR] [--journal FILE] [--entries N] [--earlier PROGRAM]" >&2
         exit 64
         ;;
     esac
@@ -120,6 +122,40 @@ report "stats by object" 1000 stats
 report "stats by week" 1000 stats --by week
 report "list, 10,000 rows" 500 list --limit 10000
 report "export outages" 1000 export outages
+
+against() { # NAME BASELINE-IN-MS GOAL-IN-PERCENT ARGUMENT...
+    local verdict=met percent
+    measure "$audit" "${@:4}" --journal "$journal"
+    percent=$((100 * cpu_ms / ($2 > 0 ? $2 : 1)))
+    if [ "$percent" -gt "$3" ] || [ "$rss_mb" -gt 100 ]; then
+        verdict=MISSED
+        bad=1
+    fi
+    printf '%-50s | %5d ms CPU | %3d%% of %5d ms | %3d MB | <= %d%%, <= 100 MB | %s\n' "$1" "$cpu_ms" "$percent" "$2" "$rss_mb" "$3" "$verdict"
+}
+
+declare -A export_ms
+for table in entries operations steps outages; do
+    measure "$audit" export "$table" --journal "$journal"
+    export_ms[$table]=$cpu_ms
+done
+against "sql: outages by pod / export" "${export_ms[outages]}" 150 sql 'SELECT pod, sum(duration_s) FROM outages GROUP BY pod ORDER BY 2 DESC'
+against "sql: steps joined with operations / exports" $((export_ms[steps] + export_ms[operations])) 150 \
+    sql 'SELECT actor, count(*) FROM steps JOIN operations USING (whole_operation) GROUP BY actor'
+against "sql: entries by kind / export" "${export_ms[entries]}" 150 sql 'SELECT kind, count(*) FROM entries GROUP BY kind'
+against "sql: all columns of some entries / export" "${export_ms[entries]}" 150 sql "SELECT * FROM entries WHERE action = 'failed'"
+against "stats / scan" "$scan_ms" 300 stats
+# The 10% allow for noise.
+while [ -n "$earlier" ] && read -r -a words; do
+    measure "$earlier" "${words[@]}" --journal "$journal"
+    against "${words[*]} / earlier" "$cpu_ms" 110 "${words[@]}"
+done <<END
+$(printf 'export %s\n' entries operations steps waits outages)
+list --limit 10000
+list --troubled
+postmortem --for NeoSet/$object
+stats
+END
 
 # An incident in a whole fleet: each of 10,000 outages ends outside its operation, so its end must be searched for.
 # Reports do not check the hashes.

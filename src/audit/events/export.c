@@ -199,7 +199,8 @@ static int print_sheet(struct audit *audit, const struct audit_filter *filter, c
             what);
     struct sheet *sheet = sheet_begin(audit->out, &audit->look, columns->columns, columns->count);
     int r = print(audit, filter, sheet, err);
-    if (sheet_end(sheet) == 0 && r == 0)
+    audit->found_nothing = sheet_end(sheet) == 0 && r == 0;
+    if (audit->found_nothing)
         audit_say(audit, "no %s were recorded", what);
     return r < 0 ? r : out_flush(audit->out, err);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/model/joins.h"
 
+#include "audit/model/requests.h"
 #include "audit/model/resize.h"
 #include "audit/query/records.h"
 #include "journal/history.h"
@@ -10,6 +11,14 @@
 /* Among one object's operations of one kind, parts are adjacent unless neosetctl recorded something between.
  */
 enum { LOOK_BACK = 4 };
+/* After this many single operations, examining all objects at once is faster. */
+enum { LOOKUPS_MAX = 1000 };
+
+struct known_part {
+    int64_t key;
+    struct join *join; /* NULL: it is the only part */
+    UT_hash_handle hh;
+};
 
 struct joined_object {
     char *key;
@@ -24,7 +33,8 @@ struct candidate {
     bool is_continued;
     /* Read only when needed. */
     bool is_read;
-    char *identity;
+    cJSON *detail;
+    const char *identity;
     int64_t epoch;
     bool is_handed_over;
     bool has_changes;
@@ -59,9 +69,10 @@ static bool take_entry(void *context, const struct journal_entry *entry)
     struct candidate *candidate = context;
     CLEANUP_JSON cJSON *detail = record_detail(entry);
     if (entry->kind == JOURNAL_BEGIN) {
-        candidate->identity = xstrdup_or_null(json_str(detail, HISTORY_IDENTITY));
+        candidate->identity = json_str(detail, HISTORY_IDENTITY);
         candidate->epoch = entry->epoch;
         candidate->has_changes = json_get(detail, HISTORY_CHANGES) != NULL;
+        candidate->detail = STEAL(detail);
     } else {
         candidate->is_handed_over = json_bool_or(detail, HISTORY_HANDED_OVER, false);
     }
@@ -105,10 +116,16 @@ static int continues(struct candidate *earlier, struct candidate *later, struct 
            str_equal(before->go_to, after->go_to);
 }
 
-static void add_to_join(struct join *join, struct candidate *candidate)
+static void link_candidates(struct joined_object *object, struct candidate *earlier, struct candidate *later)
 {
-    APPEND(join->parts, join->count, candidate->part);
-    candidate->join = join;
+    if (!earlier->join) {
+        earlier->join = xcalloc(1, sizeof *earlier->join);
+        earlier->join->next = object->joins;
+        object->joins = earlier->join;
+        APPEND(earlier->join->parts, earlier->join->count, earlier->part);
+    }
+    later->join = earlier->join;
+    APPEND(later->join->parts, later->join->count, later->part);
 }
 
 static int join_candidate(struct joined_object *object, struct candidate *items, size_t index,
@@ -121,22 +138,51 @@ static int join_candidate(struct joined_object *object, struct candidate *items,
             return r;
         if (r == 0)
             continue;
-        if (!earlier->join) {
-            struct join *join = xcalloc(1, sizeof *join);
-            join->next = object->joins;
-            object->joins = join;
-            add_to_join(join, earlier);
-        }
         earlier->is_continued = true;
-        add_to_join(earlier->join, &items[index]);
+        link_candidates(object, earlier, &items[index]);
         break;
     }
     return 0;
 }
 
-static int examine(const struct audit *audit, struct joined_object *object,
+/* Both neosetctl and the controller record an edit such as an undo. */
+static int join_request(const struct audit *audit, struct joined_object *object,
+                        const struct candidates *list, struct candidate *edit, struct error **err)
+{
+    const struct journal_operation_record *record = edit->part.record;
+    if (audit->count == 1 || record->steps > 0)
+        return 0;
+    struct model_part request = {0};
+    CLEANUP_FREE char *user = NULL;
+    int r = read_candidate(edit, err);
+    if (r == 0)
+        r = request_find(audit, record, edit->detail, &request, &user, err);
+    for (size_t i = 0; request.id && i < list->count; i++) {
+        struct candidate *other = &list->items[i];
+        if (other->part.journal == request.journal && other->part.record->id == request.id && !other->join &&
+            str_equal(other->part.record->kind, record->kind))
+            link_candidates(object, edit, other);
+    }
+    return r;
+}
+
+static struct known_part *find_part(struct joins *joins, struct model_part part, bool may_add)
+{
+    int64_t key = part.id * AUDIT_JOURNALS_MAX + (part.journal - joins->audit->journals);
+    struct known_part *known = NULL;
+    HASH_FIND(hh, joins->known, &key, sizeof key, known);
+    if (!known && may_add) {
+        known = xcalloc(1, sizeof *known);
+        known->key = key;
+        HASH_ADD(hh, joins->known, key, sizeof key, known);
+    }
+    return known;
+}
+
+static int examine(struct joins *joins, struct joined_object *object,
                    const struct journal_operation_record *part, struct error **err)
 {
+    const struct audit *audit = joins->audit;
     struct journal_operation_filter filter = {
         .object = part->object, .namespace = part->namespace, .name = part->name, .oldest_first = true};
     struct candidates list = {0};
@@ -149,10 +195,16 @@ static int examine(const struct audit *audit, struct joined_object *object,
         qsort(list.items, list.count, sizeof *list.items, compare_candidates);
     for (size_t i = 1; r == 0 && i < list.count; i++)
         r = join_candidate(object, list.items, i, err);
+    for (size_t i = 0; r == 0 && i < list.count; i++)
+        r = join_request(audit, object, &list, &list.items[i], err);
     for (size_t i = 0; i < list.count; i++) {
-        free(list.items[i].identity);
-        if (!list.items[i].join)
-            free(list.items[i].part.record);
+        struct candidate *item = &list.items[i];
+        json_delete(item->detail);
+        if (item->join)
+            find_part(joins, (struct model_part){item->part.journal, item->part.record->id}, true)->join =
+                item->join;
+        else
+            free(item->part.record);
     }
     free(list.items);
     object->is_examined = true;
@@ -191,15 +243,48 @@ int joins_find(struct joins *joins, const struct audit_journal *journal,
                                     &(struct journal_operation_filter){.outcome = "superseded"}, add_object,
                                     joins, err);
     joins->is_prepared = true;
-    struct joined_object *object = find_object(joins, part, !is_single);
+    struct joined_object *object = is_single && !joins->objects ? NULL : find_object(joins, part, !is_single);
     if (r == 0 && object && !object->is_examined)
-        r = examine(joins->audit, object, part, err);
-    *ret = NULL;
-    for (struct join *join = object ? object->joins : NULL; join; join = join->next)
-        for (size_t i = 0; i < join->count; i++)
-            if (join->parts[i].journal == journal && join->parts[i].record->id == part->id)
-                *ret = join;
+        r = examine(joins, object, part, err);
+    const struct known_part *known = find_part(joins, (struct model_part){journal, part->id}, false);
+    *ret = known ? known->join : NULL;
     return r;
+}
+
+static bool examine_object_of(void *context, const struct journal_operation_record *record)
+{
+    struct joins *joins = context;
+    struct join *join = NULL;
+    /* The journal matters only for the result, which is not used. */
+    return joins_find(joins, joins->audit->journals, record, &join, &joins->error) == 0;
+}
+
+static void look_up(struct joins *joins, struct model_part part)
+{
+    const struct audit *audit = joins->audit;
+    joins->is_complete = ++joins->lookups > LOOKUPS_MAX;
+    struct journal_operation_filter filter = {.id = part.id};
+    if (joins->is_complete)
+        filter = (struct journal_operation_filter){.outcome = audit->count == 1 ? "superseded" : NULL};
+    for (size_t i = 0; !joins->error && i < audit->count; i++)
+        if (joins->is_complete || part.journal == &audit->journals[i])
+            (void)journal_read_operations(audit->journals[i].reader, &filter, examine_object_of, joins,
+                                          &joins->error);
+}
+
+struct model_part joins_first_part(struct joins *joins, struct model_part part)
+{
+    if (part.id == 0)
+        return part;
+    const struct known_part *known = find_part(joins, part, false);
+    if (!known && !joins->is_complete) {
+        look_up(joins, part);
+        known = find_part(joins, part, true);
+    }
+    if (joins->error)
+        return (struct model_part){part.journal, 0};
+    const struct join_part *first = known && known->join ? known->join->parts : NULL;
+    return first ? (struct model_part){first->journal, first->record->id} : part;
 }
 
 void joins_done(struct joins *joins)
@@ -220,4 +305,13 @@ void joins_done(struct joins *joins)
         free(object);
         object = next;
     }
+    struct known_part *known = joins->known;
+    HASH_CLEAR(hh, joins->known);
+    while (known) {
+        struct known_part *next = known->hh.next;
+        free(known);
+        known = next;
+    }
+    error_free(joins->error);
+    *joins = (struct joins){.audit = joins->audit};
 }

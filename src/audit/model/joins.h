@@ -11,7 +11,8 @@ struct join_part {
     struct journal_operation_record *record;
 };
 
-/* An operation with two or more parts, oldest first. */
+/* An operation with two or more parts, oldest first. neosetctl's record of an edit follows the controller's.
+ */
 struct join {
     struct join_part *parts;
     size_t count;
@@ -23,10 +24,18 @@ struct join {
 struct joins {
     struct audit *audit;
     struct joined_object *objects;
+    struct known_part *known; /* every part of a join, and each other part that was looked up */
     bool is_prepared;
+    bool is_complete; /* all objects were examined */
+    int lookups;
+    struct error *error; /* the first of joins_first_part() */
 };
 
 /* Uses the id, object, namespace and name of `part`. *ret is NULL if the operation has no other part. */
 int joins_find(struct joins *joins, const struct audit_journal *journal,
                const struct journal_operation_record *part, struct join **ret, struct error **err);
+/* The first part of the operation that has this part. After a failure, its id is 0 and joins->error is set.
+ */
+struct model_part joins_first_part(struct joins *joins, struct model_part part);
+/* Leaves joins as if it was just initialized. */
 void joins_done(struct joins *joins);

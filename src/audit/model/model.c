@@ -6,6 +6,7 @@
 #include "audit/model/causes.h"
 #include "audit/model/joins.h"
 #include "audit/model/notes.h"
+#include "audit/model/requests.h"
 #include "audit/model/resize.h"
 #include "audit/model/restarts.h"
 #include "audit/model/trouble.h"
@@ -232,6 +233,15 @@ static void sum_outages(struct model_operation *operation)
         operation->outage_bound |= BOUND_AT_LEAST;
 }
 
+static int name_user(const struct audit *audit, struct model_operation *operation, struct error **err)
+{
+    CLEANUP_FREE char *user = NULL;
+    int r = request_find(audit, &operation->record, operation->detail, &operation->request, &user, err);
+    if (user)
+        operation->actor = keep(operation, user);
+    return r;
+}
+
 static int summarize(struct audit *audit, struct causes *causes, const struct join *join,
                      struct model_operation *ret, struct error **err)
 {
@@ -243,6 +253,8 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
         r = add_part(ret, &join->parts[i], i + 1 == join->count, err);
     if (r == 0)
         r = notes_finish(audit, &ret->notes, err);
+    if (r == 0)
+        r = name_user(audit, ret, err);
     if (r == 0 && !ret->cause) {
         r = causes_find(causes, json_str(ret->detail, HISTORY_IDENTITY), &ret->cause, err);
         ret->cause = keep(ret, ret->cause);
@@ -278,13 +290,12 @@ int model_read_operation(struct audit *audit, struct model_part part, struct mod
                                     copy_record, &only, err);
     if (!only.record)
         return r < 0 ? r : unplanned_read(audit, part, ret, err);
-    struct joins joins = {.audit = audit};
     struct causes causes = {.audit = audit, .name = only.record->name};
     struct join *join = NULL;
-    r = joins_find(&joins, part.journal, only.record, &join, err);
+    r = joins_find(audit->joins, part.journal, only.record, &join, err);
     if (r == 0)
         r = summarize(audit, &causes, join ? join : &(struct join){.parts = &only, .count = 1}, ret, err);
-    joins_done(&joins);
+    audit->lacks_user |= str_equal(ret->actor, REQUEST_FIELD_MANAGER);
     causes_clear(&causes);
     free(only.record);
     return r;
@@ -346,7 +357,9 @@ bool model_matches(const struct audit_filter *filter, const struct model_operati
 {
     return record_has_outcome(&operation->record, filter->outcome) &&
            (!filter->is_troubled || model_is_troubled(operation)) &&
-           contains(operation->actor, filter->actor) && has_reason(operation, filter->reason);
+           (contains(operation->actor, filter->actor) ||
+            contains(json_str(operation->detail, HISTORY_ACTOR), filter->actor)) &&
+           has_reason(operation, filter->reason);
 }
 
 /* A joined operation is listed at its first part, if the search is sure to reach that part. */
@@ -385,8 +398,10 @@ static bool visit_part(void *context, const struct record *record)
         search->result = summarize(search->joins.audit, &search->causes, join, &operation, search->err);
     restarts_add_interruptions(&search->restarts, &operation);
     bool more = search->result == 0;
-    if (more && model_matches(filter, &operation))
+    if (more && model_matches(filter, &operation)) {
+        search->joins.audit->lacks_user |= str_equal(operation.actor, REQUEST_FIELD_MANAGER);
         more = search->each(search->context, &operation) && ++search->found != filter->limit;
+    }
     model_operation_done(&operation);
     return more;
 }

@@ -154,6 +154,7 @@ struct model_operation {
     bool is_recorded;  /* written by a version that records actors, troubles and outages */
     bool is_undo;      /* a rollout to an earlier revision */
     const char *actor;
+    struct model_part request; /* neosetctl's operation that made the edit; its user is the actor */
     int64_t changed_us;
     const char *cause;
     const char *changes; /* "path: from -> to; path" */

@@ -527,17 +527,15 @@ static void link_troubles(struct model_notes *notes)
 static int select_outages(struct audit *audit, const struct audit_filter *filter,
                           struct model_outage *outages, size_t *count, struct error **err)
 {
-    struct joins joins = {.audit = audit};
     size_t kept = 0;
     int r = 0;
     for (size_t i = 0; r == 0 && i < *count; i++) {
         if (!record_overlaps(filter, outages[i].down_us, outages[i].is_open ? 0 : outages[i].up_us))
             continue;
-        r = name_first_part(&joins, &outages[i], err);
+        r = name_first_part(audit->joins, &outages[i], err);
         outages[kept++] = outages[i];
     }
     *count = kept;
-    joins_done(&joins);
     return r;
 }
 

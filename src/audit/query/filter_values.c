@@ -9,6 +9,10 @@ static const char *const operation_kinds[] = {
     OPERATION_KINDS(X)
 #undef X
 };
+#define X(text) text,
+static const char *const list_kinds[] = {OPERATION_KINDS(X) MODEL_KIND_OUTAGE, MODEL_KIND_TROUBLE,
+                                         MODEL_KIND_FAILOVER, MODEL_KIND_NO_PRIMARY, MODEL_KIND_OVERLAP};
+#undef X
 static const char *const operation_outcomes[] = {
 #define X(text) text,
     OPERATION_OUTCOMES(X)
@@ -91,11 +95,7 @@ static int check_kind(const struct audit *audit, const struct words *kinds, cons
 
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err)
 {
-#define X(text) text,
-    static const char *const kinds[] = {OPERATION_KINDS(X) MODEL_KIND_OUTAGE, MODEL_KIND_TROUBLE,
-                                        MODEL_KIND_FAILOVER, MODEL_KIND_NO_PRIMARY, MODEL_KIND_OVERLAP};
-#undef X
-    return check_kind(audit, &(struct words){kinds, ARRAY_SIZE(kinds)}, kind, err);
+    return check_kind(audit, &(struct words){list_kinds, ARRAY_SIZE(list_kinds)}, kind, err);
 }
 
 static int check_operations(const struct audit *audit, const struct audit_filter *filter, struct error **err)
@@ -114,15 +114,21 @@ static int check_operations(const struct audit *audit, const struct audit_filter
     return r;
 }
 
+static struct words step_outcomes(const char *items[static JOURNAL_KIND_COUNT + 1])
+{
+    size_t count = 0;
+    for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
+        if (journal_kind_is_outcome((enum journal_kind)i))
+            items[count++] = journal_kind_text((enum journal_kind)i);
+    items[count++] = "open";
+    return (struct words){items, count};
+}
+
 static int check_steps(const struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     const struct words kinds = {step_kinds, ARRAY_SIZE(step_kinds)};
     const char *items[JOURNAL_KIND_COUNT + 1];
-    struct words outcomes = {items, 0};
-    for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
-        if (journal_kind_is_outcome((enum journal_kind)i))
-            items[outcomes.count++] = journal_kind_text((enum journal_kind)i);
-    items[outcomes.count++] = "open";
+    const struct words outcomes = step_outcomes(items);
     bool found = !filter->kind || has_word(&kinds, filter->kind);
     int r = found ? 0
                   : look_for_step(audit, &(struct journal_step_filter){.action = filter->kind, .limit = 1},
@@ -143,4 +149,32 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
     if (kind == RECORD_WAIT) /* reconcilers name their waits freely */
         return 0;
     return kind == RECORD_OPERATION ? check_operations(audit, filter, err) : check_steps(audit, filter, err);
+}
+
+static void each_word(struct words words, audit_word_each *each, void *context)
+{
+    for (size_t i = 0; i < words.count; i++)
+        each(context, words.items[i]);
+}
+
+void audit_each_kind(const char *table, audit_word_each *each, void *context)
+{
+    if (str_equal(table, "list"))
+        each_word((struct words){list_kinds, ARRAY_SIZE(list_kinds)}, each, context);
+    else if (str_equal(table, "operations"))
+        each_word((struct words){operation_kinds, ARRAY_SIZE(operation_kinds)}, each, context);
+    else if (str_equal(table, "steps"))
+        each_word((struct words){step_kinds, ARRAY_SIZE(step_kinds)}, each, context);
+    else if (str_equal(table, "entries"))
+        for (int i = 0; i < JOURNAL_KIND_COUNT; i++)
+            each(context, journal_kind_text((enum journal_kind)i));
+}
+
+void audit_each_outcome(const char *table, audit_word_each *each, void *context)
+{
+    const char *items[JOURNAL_KIND_COUNT + 1];
+    if (str_equal(table, "operations"))
+        each_word((struct words){operation_outcomes, ARRAY_SIZE(operation_outcomes)}, each, context);
+    else if (str_equal(table, "steps"))
+        each_word(step_outcomes(items), each, context);
 }

@@ -13,3 +13,8 @@ int audit_check_words(const struct audit *audit, enum record_kind kind, const st
                       struct error **err);
 /* The same for the kind of an event: an operation, or an outage or trouble outside any operation. */
 int audit_check_event_kind(const struct audit *audit, const char *kind, struct error **err);
+
+/* The known values for the export with this name. "list" has the kinds of audit_check_event_kind(). */
+typedef void audit_word_each(void *context, const char *word);
+void audit_each_kind(const char *table, audit_word_each *each, void *context);
+void audit_each_outcome(const char *table, audit_word_each *each, void *context);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The commands that are one sheet each: list, export, in-doubt, runs. */
+#include "audit/events/export.h"
 #include "audit/query/filter_values.h"
 #include "audit/report/rows.h"
 
@@ -25,6 +26,7 @@ static int finish(struct printing *printing, int result, const char *nothing_tex
     audit_row_done(&printing->row);
     if (result < 0)
         return result;
+    printing->audit->found_nothing = rows == 0;
     if (rows == 0 && nothing_text)
         audit_say(printing->audit, "%s", nothing_text);
     result = out_flush(printing->audit->out, err);
@@ -127,7 +129,8 @@ static int export_downtime(struct audit *audit, const struct audit_filter *filte
             err, ERROR_USAGE,
             "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
             what);
-    if (!is_outages && filter->object && !journal_object_matches(filter->object, "NeoSet"))
+    bool is_for_sql = audit->look.format == SHEET_CALLBACK; /* there, the table is just empty */
+    if (!is_outages && !is_for_sql && filter->object && !journal_object_matches(filter->object, "NeoSet"))
         return error_set(err, ERROR_USAGE, "%s belong to a NeoSet: use --for neoset/NAME", what);
     struct model_notes notes;
     int r = (is_outages ? model_read_notes : model_read_failovers)(audit, filter, &notes, err);
@@ -168,6 +171,27 @@ int audit_export_failovers(struct audit *audit, const struct audit_filter *filte
 int audit_export_overlaps(struct audit *audit, const struct audit_filter *filter, struct error **err)
 {
     return export_downtime(audit, filter, "overlaps", err);
+}
+
+const struct audit_export audit_exports[] = {
+    {"entries", &audit_entry_sheet, audit_export_entries},
+    {"events", &audit_event_sheet, audit_export_events},
+    {"operations", &audit_operation_sheet, audit_export_operations},
+    {"hooks", &audit_hook_sheet, audit_export_hooks},
+    {"steps", &audit_step_sheet, audit_export_steps},
+    {"outages", &audit_outage_sheet, audit_export_outages},
+    {"failovers", &audit_failover_sheet, audit_export_failovers},
+    {"overlaps", &audit_overlap_sheet, audit_export_overlaps},
+    {"waits", &audit_wait_sheet, audit_export_waits},
+};
+const size_t audit_export_count = ARRAY_SIZE(audit_exports);
+
+char *audit_export_names(void)
+{
+    struct buf names = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < audit_export_count; i++)
+        buf_addf(&names, "%s%s", i > 0 ? ", " : "", audit_exports[i].name);
+    return buf_take(&names);
 }
 
 /* --- in doubt --------------------------------------------------------------------------------------- */

@@ -22,6 +22,7 @@ enum {
     OUTAGE_REASON,
     OUTAGE_EXIT_CODE,
     OUTAGE_NODE,
+    OUTAGE_WHOLE,
     OUTAGE_COLUMNS
 };
 
@@ -41,6 +42,7 @@ static const struct sheet_column outage_columns[OUTAGE_COLUMNS] = {
     [OUTAGE_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
     [OUTAGE_EXIT_CODE] = DATA("exit_code", SHEET_NUMBER),
     [OUTAGE_NODE] = COLUMN("node", "NODE", SHEET_TEXT, IN_WIDE | IN_DATA, 0, NARROW_CUT),
+    [OUTAGE_WHOLE] = DATA("whole_operation", SHEET_ID),
 };
 const struct audit_sheet audit_outage_sheet = {outage_columns, OUTAGE_COLUMNS};
 
@@ -67,6 +69,7 @@ void audit_row_of_outage(const struct audit *audit, const struct model_outage *o
     cells[OUTAGE_REASON] = cell_text(outage->reason);
     cells[OUTAGE_EXIT_CODE] = cell_if_known(outage->exit_code);
     cells[OUTAGE_NODE] = cell_text(outage->node);
+    cells[OUTAGE_WHOLE] = cells[OUTAGE_OPERATION];
     cells[OUTAGE_JOURNAL] = journal_cell(outage->journal);
 }
 
@@ -89,6 +92,7 @@ enum {
     FAILOVER_NODE,
     FAILOVER_OPERATION,
     FAILOVER_JOURNAL,
+    FAILOVER_WHOLE,
     FAILOVER_COLUMNS
 };
 
@@ -109,6 +113,7 @@ static const struct sheet_column failover_columns[FAILOVER_COLUMNS] = {
     [FAILOVER_NODE] = COLUMN("node", "NODE", SHEET_TEXT, IN_WIDE | IN_DATA, 0, NARROW_CUT),
     [FAILOVER_OPERATION] = COLUMN("operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(4)),
     [FAILOVER_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [FAILOVER_WHOLE] = DATA("whole_operation", SHEET_ID),
 };
 const struct audit_sheet audit_failover_sheet = {failover_columns, FAILOVER_COLUMNS};
 
@@ -133,6 +138,7 @@ void audit_row_of_failover(const struct audit *audit, const struct model_outage 
     cells[FAILOVER_OPERATION] =
         audit_id_cell(audit, failover->operation.journal, failover->operation.id, &row->ids[1]);
     cells[FAILOVER_JOURNAL] = journal_cell(failover->journal);
+    cells[FAILOVER_WHOLE] = cells[FAILOVER_OPERATION];
 }
 
 /* --- overlaps --------------------------------------------------------------------------------------- */

@@ -3,6 +3,7 @@
  * What `show` and `timeline` share: the parts of one operation, and its summary as text. */
 #include "audit/report/operation_part.h"
 #include "cli/escape.h"
+#include "journal/history.h"
 
 /* The undo that ends an operation can be recorded just after that end. */
 enum { SAME_RECONCILE_US = 50000 };
@@ -99,6 +100,8 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "actor", "%s%s%s", operation->actor, *at ? " at " : "", at);
     if (operation->cause)
         story_add_field(out, "cause", "%s", operation->cause);
+    if (json_str(operation->detail, HISTORY_CHART))
+        story_add_field(out, "chart", "%s", json_str(operation->detail, HISTORY_CHART));
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
     if (operation->is_undo)

@@ -5,6 +5,7 @@
 #include "audit/report/rows.h"
 
 #include "audit/report/columns.h"
+#include "journal/history.h"
 
 #include <stdio.h>
 
@@ -53,6 +54,15 @@ static struct sheet_cell object_cell(const struct audit *audit, struct audit_row
     return cell_text(row->object);
 }
 
+/* Looked up only for the formats that show it. */
+static struct sheet_cell whole_cell(const struct audit *audit, const struct audit_journal *journal,
+                                    const struct journal_entry *entry, struct audit_row *row)
+{
+    if (is_table(audit) || audit->look.format == SHEET_NAME)
+        return cell_null();
+    return audit_whole_cell(audit, journal, entry->operation, &row->ids[4]);
+}
+
 static struct sheet_cell cell_with_tone(struct sheet_cell cell, enum sheet_tone tone)
 {
     cell.tone = tone;
@@ -85,6 +95,7 @@ enum {
     ENTRY_HASH,
     ENTRY_FORM,
     ENTRY_JOURNAL,
+    ENTRY_WHOLE,
     ENTRY_WHAT,
     ENTRY_COLUMNS
 };
@@ -113,6 +124,7 @@ static const struct sheet_column entry_columns[ENTRY_COLUMNS] = {
     [ENTRY_HASH] = DATA("hash", SHEET_BYTES),
     [ENTRY_FORM] = DATA("form", SHEET_NUMBER),
     [ENTRY_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [ENTRY_WHOLE] = DATA("whole_operation", SHEET_ID),
     [ENTRY_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 11, NARROW_CUT),
 };
 const struct audit_sheet audit_entry_sheet = {entry_columns, ENTRY_COLUMNS};
@@ -154,6 +166,7 @@ void audit_row_of_entry(const struct audit *audit, const struct audit_journal *j
     cells[ENTRY_HASH] = cell_bytes(entry->hash, SHA256_SIZE);
     cells[ENTRY_FORM] = cell_number(entry->form);
     cells[ENTRY_JOURNAL] = journal_cell(journal);
+    cells[ENTRY_WHOLE] = whole_cell(audit, journal, entry, row);
     cells[ENTRY_WHAT] = object_cell(audit, row, entry->object, entry->name);
 }
 
@@ -186,6 +199,8 @@ enum {
     OP_CHANGED,
     OP_UNDO,
     OP_PARTS,
+    OP_CHART,
+    OP_WHOLE,
     OP_OUTAGE_TEXT,
     OP_WHAT,
     OP_TOOK,
@@ -221,6 +236,8 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_CHANGED] = DATA("changed", SHEET_TIME),
     [OP_UNDO] = DATA("undo", SHEET_BOOL),
     [OP_PARTS] = DATA("parts", SHEET_TEXT),
+    [OP_CHART] = DATA("chart", SHEET_TEXT),
+    [OP_WHOLE] = DATA("whole_operation", SHEET_ID),
     [OP_OUTAGE_TEXT] = COLUMN("outage", "OUTAGE", SHEET_TEXT, IN_TABLES, 17, NARROW_DROP(5)),
     [OP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 5, NARROW_CUT_FRONT),
     /* An open operation is as old as it is. */
@@ -272,6 +289,8 @@ static void fill_summary(const struct audit *audit, const struct model_operation
     cells[OP_CHANGED] = cell_number_or_null(operation->changed_us);
     cells[OP_UNDO] = operation->is_recorded ? cell_number(operation->is_undo) : cell_null();
     cells[OP_PARTS] = cell_text(row->parts);
+    cells[OP_CHART] = cell_text(json_str(operation->detail, HISTORY_CHART));
+    cells[OP_WHOLE] = operation->is_unplanned ? cell_null() : cells[OP_ID];
     const char *outage =
         has_outage ? model_outage_text(operation->outage_us, operation->outage_bound, row->outage) : NULL;
     bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&
@@ -337,6 +356,7 @@ enum {
     STEP_DIGEST,
     STEP_AGE,
     STEP_JOURNAL,
+    STEP_WHOLE,
     STEP_WHAT,
     STEP_COLUMNS
 };
@@ -365,6 +385,7 @@ static const struct sheet_column step_columns[STEP_COLUMNS] = {
     [STEP_DIGEST] = DATA("digest", SHEET_BYTES),
     [STEP_AGE] = COLUMN("age_s", "AGE", SHEET_DURATION, IN_WIDE | IN_DATA, 11, 0),
     [STEP_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [STEP_WHOLE] = DATA("whole_operation", SHEET_ID),
     [STEP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 7, NARROW_CUT),
 };
 const struct audit_sheet audit_step_sheet = {step_columns, STEP_COLUMNS};
@@ -417,6 +438,7 @@ void audit_row_of_step(const struct audit *audit, const struct audit_journal *jo
     cells[STEP_DIGEST] = cell_bytes(intent->digest, SHA256_SIZE);
     cells[STEP_AGE] = outcome ? cell_null() : cell_number(MAX(audit->now_us - intent->at_us, 0));
     cells[STEP_JOURNAL] = journal_cell(journal);
+    cells[STEP_WHOLE] = whole_cell(audit, journal, intent, row);
     cells[STEP_WHAT] = object_cell(audit, row, intent->object, intent->name);
 }
 
@@ -438,6 +460,7 @@ enum {
     WAIT_HELD,
     WAIT_REASON,
     WAIT_JOURNAL,
+    WAIT_WHOLE,
     WAIT_COLUMNS
 };
 
@@ -457,6 +480,7 @@ static const struct sheet_column wait_columns[WAIT_COLUMNS] = {
     [WAIT_HELD] = DATA("held", SHEET_BOOL),
     [WAIT_REASON] = SHOWN("reason", "REASON", SHEET_TEXT),
     [WAIT_JOURNAL] = DATA("journal", SHEET_TEXT),
+    [WAIT_WHOLE] = DATA("whole_operation", SHEET_ID),
 };
 const struct audit_sheet audit_wait_sheet = {wait_columns, WAIT_COLUMNS};
 
@@ -488,6 +512,7 @@ void audit_row_of_wait(const struct audit *audit, const struct audit_journal *jo
     cells[WAIT_HELD] = cell_number(wait->held);
     cells[WAIT_REASON] = cell_text(begin->reason);
     cells[WAIT_JOURNAL] = journal_cell(journal);
+    cells[WAIT_WHOLE] = whole_cell(audit, journal, begin, row);
 }
 
 /* --- runs ------------------------------------------------------------------------------------------- */

@@ -17,7 +17,11 @@ void audit_id_text(const struct audit *audit, const struct audit_journal *journa
 struct sheet_cell audit_id_cell(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
                                 struct id_text *memory);
 
-enum { AUDIT_COLUMNS_MAX = 32, AUDIT_ROW_IDS = 4 };
+/* The same for the id that `export operations` shows for the operation with this part. */
+struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit_journal *journal,
+                                   int64_t operation, struct id_text *memory);
+
+enum { AUDIT_COLUMNS_MAX = 32, AUDIT_ROW_IDS = 5 };
 
 /* One row's cells and the memory that they point into. */
 struct audit_row {

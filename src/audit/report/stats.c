@@ -224,7 +224,8 @@ static void print_groups(struct stats *stats)
     struct sheet *sheet = sheet_begin(stats->audit->out, &stats->audit->look, columns, STAT_COLUMNS);
     for (struct group *group = stats->groups; group; group = group->hh.next)
         print_group(stats, sheet, group);
-    if (sheet_end(sheet) == 0)
+    stats->audit->found_nothing = sheet_end(sheet) == 0;
+    if (stats->audit->found_nothing)
         audit_say(stats->audit, "no operations");
     if (stats->has_failovers)
         audit_say(stats->audit, MODEL_FAILOVER_CAVEAT);

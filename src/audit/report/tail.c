@@ -2,6 +2,7 @@
  *
  * `tail`: entries as they come. The cursor is what `verify --head` takes too, ID:SEQ:HASH, a line a journal:
  * so a journal that went back or forked under a cursor is noticed. */
+#include "audit/model/joins.h"
 #include "audit/query/match.h"
 #include "audit/report/rows.h"
 
@@ -181,6 +182,8 @@ static int follow(struct tail *tail, struct error **err)
         }
         if (!any_moved)
             continue;
+        if (!tail->audit->joins->error)
+            joins_done(tail->audit->joins); /* a new part may continue an operation */
         int r = deliver(tail, &goes_on, err);
         if (r < 0)
             return r;

@@ -3,6 +3,7 @@
 #include "base/time_text.h"
 #include "cmd/neosetctl/managers.h"
 #include "cmd/neosetctl/session.h"
+#include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/client/undo.h"
 #include "neoset/client/view.h"
@@ -31,6 +32,16 @@ static int get(struct ctl_server *server, const struct kube_ref *ref, cJSON **re
     return ctl_get(server, path, what, ret, err);
 }
 
+/* By this, neoset-audit finds the user behind the controller's operation. */
+static void record_next_generation(struct step_request *request, const cJSON *object)
+{
+    CLEANUP_FREE char *identity =
+        xasprintf("%s/%lld", request->uid, (long long)kube_object_generation(object) + 1);
+    if (!request->operation_detail)
+        request->operation_detail = json_new_object();
+    json_set_str(request->operation_detail, HISTORY_CREATES, identity);
+}
+
 static int make_request(const struct target *target, const cJSON *object, struct step_request **ret,
                         struct error **err)
 {
@@ -43,6 +54,8 @@ static int make_request(const struct target *target, const cJSON *object, struct
     request->operation_namespace = xstrdup_or_null(ref->namespace);
     request->operation_name = xstrdup(ref->name);
     int r = target->wanted->fill(target->wanted->context, object, request, err);
+    if (r == 0 && ref->resource == KUBE_NEOSET && request->uid && json_get(request->body, "spec"))
+        record_next_generation(request, object);
     /* Returning fields to their manager belongs to the same operation as the change that took them. */
     const struct journal_open_operation *open =
         journal_open_operation_find(target->session->journal, request->operation_kind,

@@ -21,6 +21,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: null
 - seq: 2
   at: "2026-11-30T07:00:00.000000Z"
   kind: "begin"
@@ -44,6 +45,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 3
   at: "2026-11-30T07:00:00.000000Z"
   kind: "intent"
@@ -67,6 +69,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 4
   at: "2026-11-30T07:00:00.120000Z"
   kind: "applied"
@@ -90,6 +93,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 5
   at: "2026-11-30T07:00:00.120000Z"
   kind: "wait_begin"
@@ -113,6 +117,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 6
   at: "2026-11-30T07:00:04.120000Z"
   kind: "wait_hold"
@@ -136,6 +141,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 7
   at: "2026-11-30T07:00:10.120000Z"
   kind: "wait_go"
@@ -159,6 +165,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 8
   at: "2026-11-30T07:00:18.120000Z"
   kind: "wait_end"
@@ -182,6 +189,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 9
   at: "2026-11-30T07:00:18.120000Z"
   kind: "intent"
@@ -205,6 +213,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 10
   at: "2026-11-30T07:00:24.020000Z"
   kind: "start"
@@ -228,6 +237,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: null
 - seq: 11
   at: "2026-11-30T07:00:24.020000Z"
   kind: "unknown"
@@ -251,6 +261,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 12
   at: "2026-11-30T07:00:24.100000Z"
   kind: "applied"
@@ -274,6 +285,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 13
   at: "2026-11-30T07:00:24.120000Z"
   kind: "end"
@@ -297,6 +309,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - seq: 14
   at: "2026-11-30T07:01:24.120000Z"
   kind: "begin"
@@ -320,6 +333,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 14
 - seq: 15
   at: "2026-11-30T07:01:24.120000Z"
   kind: "intent"
@@ -343,6 +357,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 14
 - seq: 16
   at: "2026-11-30T07:01:24.150000Z"
   kind: "rejected"
@@ -366,6 +381,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 14
 - seq: 17
   at: "2026-11-30T07:01:24.150000Z"
   kind: "end"
@@ -389,6 +405,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 14
 - seq: 18
   at: "2026-11-30T07:01:34.150000Z"
   kind: "begin"
@@ -412,6 +429,7 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 18
 - seq: 19
   at: "2026-11-30T07:01:34.150000Z"
   kind: "intent"
@@ -435,3 +453,4 @@
   hash: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   form: 1
   journal: "88888888888888888888888888888888"
+  whole_operation: 18

@@ -24,6 +24,8 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 2
 - id: 14
   begun: "2026-11-30T07:01:24.120000Z"
   ended: "2026-11-30T07:01:24.150000Z"
@@ -50,6 +52,8 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 14
 - id: 18
   begun: "2026-11-30T07:01:34.150000Z"
   ended: null
@@ -76,3 +80,5 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 18

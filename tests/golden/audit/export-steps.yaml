@@ -21,6 +21,7 @@
   digest: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   age_s: null
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - step: 9
   key: "0000000000000000-9"
   state: "closed"
@@ -44,6 +45,7 @@
   digest: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   age_s: null
   journal: "88888888888888888888888888888888"
+  whole_operation: 2
 - step: 15
   key: "0000000000000000-15"
   state: "closed"
@@ -67,6 +69,7 @@
   digest: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   age_s: null
   journal: "88888888888888888888888888888888"
+  whole_operation: 14
 - step: 19
   key: "0000000000000000-19"
   state: "in_doubt"
@@ -90,3 +93,4 @@
   digest: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   age_s: 3505.850000
   journal: "88888888888888888888888888888888"
+  whole_operation: 18

@@ -21,3 +21,4 @@
   digest: "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
   age_s: 3505.850000
   journal: "88888888888888888888888888888888"
+  whole_operation: 18

@@ -24,6 +24,8 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 18
 - id: 14
   begun: "2026-11-30T07:01:24.120000Z"
   ended: "2026-11-30T07:01:24.150000Z"
@@ -50,6 +52,8 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 14
 - id: 2
   begun: "2026-11-30T07:00:00.000000Z"
   ended: "2026-11-30T07:00:24.120000Z"
@@ -76,3 +80,5 @@
   changed: null
   undo: null
   parts: null
+  chart: null
+  whole_operation: 2

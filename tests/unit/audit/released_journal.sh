@@ -67,17 +67,17 @@ keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
         [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
 }
 
-for version in 0.2 0.3 0.4; do
+for version in 0.2 0.3 0.4 0.5; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     both=()
     for file in "$scratch/$version"/*.db; do
         check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"
-        both+=(--journal "$file")
+        [[ $file = */neosetctl.db ]] || both+=(--journal "$file")
     done
-    for table in operations outages; do
+    for table in operations outages failovers overlaps; do
+        [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]}"
     done
-    [ "$version" != 0.4 ] || check "$version: failovers keeps its columns" keeps_columns "$scratch/$version/failovers.csv" "${both[@]}"
     for table in steps waits; do
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]:0:2}"
     done

@@ -584,6 +584,77 @@ static void stats_state_a_pruned_range(void **state)
     EXPECT(stats_by_object, "operations pruned_before", "1 -;");
 }
 
+/* B stands for neosetctl's journal. */
+static void request(const char *kind, const char *detail)
+{
+    int64_t operation = begin(B, kind, detail);
+    delete_pod(B, operation, "x", JOURNAL_APPLIED);
+    end(B, operation, "completed");
+}
+
+#define BY_NEOSETCTL(identity) "{\"actor\":\"neosetctl\",\"replicas\":3,\"identity\":\"" identity "\"}"
+
+static void neosetctls_journal_names_the_user(void **state)
+{
+    (void)state;
+    request("settings", "{\"actor\":\"dba\",\"creates\":\"u/2\"}");
+    at(1);
+    end(A, roll(A, BY_NEOSETCTL("u/2")), "completed");
+    end(A, roll(A, BY_NEOSETCTL("u/21")), "completed"); /* by a user whose journal is not read */
+    at(10);
+    end(A, begin(A, "undo", BY_NEOSETCTL("u/22")), "completed");
+    at(100); /* the user's clock is ahead */
+    request("undo", "{\"actor\":\"oncall\",\"creates\":\"u/22\"}");
+    read_journals("BA");
+    EXPECT(audit_export_operations, "kind actor", "settings dba;rollout dba;rollout neosetctl;undo oncall;");
+    EXPECT(stats_by_object, "kind operations", "rollout 2;settings 1;undo 1;");
+}
+
+static void an_older_request_is_matched_by_time_unless_two_users_fit(void **state)
+{
+    (void)state;
+    request("undo", "{\"actor\":\"dba\"}");
+    end(A, begin(A, "undo", BY_NEOSETCTL("u/2")), "completed");
+    at(10);
+    end(A, roll(A, BY_NEOSETCTL("u/3")), "completed");
+    at(20);
+    request("settings", "{\"actor\":\"dba\"}");
+    request("settings", "{\"actor\":\"oncall\"}");
+    end(A, roll(A, BY_NEOSETCTL("u/4")), "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "kind actor",
+           "undo dba;rollout neosetctl;rollout neosetctl;settings dba;settings oncall;");
+}
+
+static void a_long_export_joins_the_parts_too(void **state)
+{
+    (void)state;
+    for (int i = 1; i <= 1100; i++) {
+        end(A,
+            append(A, (struct journal_entry){.kind = JOURNAL_BEGIN,
+                                             .action = "pause",
+                                             .object = "NeoSet",
+                                             .namespace = "db",
+                                             .name = "other"}),
+            "completed");
+        if (i % 100 == 0)
+            at(i);
+    }
+    end(A, roll(A, ROLLOUT("2")), MODEL_HANDED_OVER);
+    at(2000);
+    end(A, roll(A, ROLLOUT("2")), "completed");
+    static const char *const journals[] = {"A", "AB"};
+    for (size_t i = 0; i < ARRAY_SIZE(journals); i++) {
+        read_journals(journals[i]);
+        audit->look.format = SHEET_NAME;
+        assert_int_equal(audit_sql(audit, "SELECT count(DISTINCT whole_operation) FROM entries", NULL,
+                                   &world.filter, NULL),
+                         0);
+        CLEANUP_FREE char *count = history_take(&world.output);
+        assert_string_equal(count, "1101\n");
+    }
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -604,6 +675,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_completed_rollout_keeps_its_failures, setup, teardown),
         cmocka_unit_test_setup_teardown(stats_give_percentiles_by_week, setup, teardown),
         cmocka_unit_test_setup_teardown(stats_state_a_pruned_range, setup, teardown),
+        cmocka_unit_test_setup_teardown(neosetctls_journal_names_the_user, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_older_request_is_matched_by_time_unless_two_users_fit, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_long_export_joins_the_parts_too, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

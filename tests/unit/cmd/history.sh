@@ -11,6 +11,7 @@ export SAMPLE=$scratch/journal.db TMPDIR=$scratch/tmp SECOND=healthy
 cp tests/golden/journal-v1/journal.db "$SAMPLE"
 cat >"$scratch/kubectl" <<'END'
 #!/bin/bash
+[ "$1 $2 $3" != 'get neoset --namespace=prod' ] || printf 'neoset.apps.neo.io/%s\n' db web
 [ "$1" = --namespace=neoset-system ] || exit 0
 case "$2 $3 $SECOND" in
 'get pods '*) echo c-0 ;;
@@ -57,6 +58,19 @@ check "neoset-audit's exit code" gives 3 99999 show 99999
 check "a copy cannot be followed" gives 2 'exec LEADER_POD' tail -o jsonl -f
 check "backup names --dir" gives 2 '--dir DIR verify' backup file.db
 check "a command's help needs no controller" gives 0 --since -n other list --help
+
+check "sql" gives 0 594 sql 'SELECT count(*) FROM entries'
+
+completes() { # WANTED WORD...
+    local offered
+    offered=$(PATH=$PWD/tools:$PATH bash -c 'source <(neoset-history completion bash)
+        COMP_WORDS=("$0" "$@") COMP_CWORD=$#; _neoset_history; echo "${COMPREPLY[*]}"' neoset-history "${@:2}")
+    [ "$offered" = "$1" ] || ! echo "$offered"
+}
+check "Tab completes its own options" completes --context --con
+check "and commands" completes sql -n other sq
+check "and kinds" completes rollout --dir=x list --kind ro
+check "and the cluster's NeoSets" completes neoset/db list -n prod --for neoset/d
 
 check "running controllers are not called dead" gives 0 '222 .* lives ' runs
 

@@ -114,6 +114,8 @@ static void the_actor_is_the_user_if_the_server_names_one(void **state)
         assert_int_equal(stage_run(stage, "neosetctl", commands[i])->exit_code, 0);
         program_run(&stage->run, "neoset-audit", line);
         assert_int_equal(strstr(stage->run.output, "\"actor") != NULL, i == 1);
+        assert_non_null(
+            strstr(stage->run.output, i == 0 ? "/2\"" : "/3\"")); /* the generation that it creates */
     }
 }
 
