@@ -55,6 +55,15 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
 #define READER_OPERATION_COLUMNS                                                                             \
     "id, kind, object, namespace, name, come_from, go_to, begun_us, ended_us, outcome, steps, attempts"
 
+#define READER_SUMMARY_OF(range)                                                                             \
+    "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"                          \
+    " FROM entry AS e WHERE " range " AND action <> 'ready' AND CASE"                                        \
+    " WHEN step IS NULL THEN iif(kind = 'note' OR kind = 'begin' OR kind = 'wait_begin'"                     \
+    " OR (kind = 'end' AND action <> 'completed'), 1, 0)"                                                    \
+    " WHEN action = 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"                                 \
+    " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied') END AND +operation = ?1 "     \
+    "ORDER BY seq"
+
 /* Queries that are asked for every row of a page: prepared once. Parameters are numbers. */
 #define READER_KEPT(X)                                                                                       \
     X(OUTCOME,                                                                                               \
@@ -72,12 +81,10 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
       "SELECT " ROW_COLUMNS("") " FROM entry WHERE operation IS NULL"                                        \
                                 " AND kind = 'wait_end' AND seq > ?2 AND seq <= ?3 ORDER BY seq")            \
     X(OPERATION, "SELECT " READER_OPERATION_COLUMNS " FROM operation WHERE id = ?1")                         \
-    X(SUMMARY, "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"               \
-               " FROM entry AS e WHERE operation = ?1 AND +seq <= ?2 AND action <> 'ready' AND CASE"         \
-               " WHEN step IS NULL THEN iif(kind = 'note' OR kind = 'begin' OR kind = 'wait_begin'"          \
-               " OR (kind = 'end' AND action <> 'completed'), 1, 0)"                                         \
-               " WHEN action = 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"                      \
-               " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied') END ORDER BY seq") \
+    X(SUMMARY, READER_SUMMARY_OF("operation = ?1 AND +seq <= ?2"))                                           \
+    X(SUMMARY_IN_RANGE, READER_SUMMARY_OF("seq BETWEEN ?1 AND ?2"))                                          \
+    X(EXTENT,                                                                                                \
+      "SELECT (SELECT max(seq) FROM entry WHERE operation = ?1), steps FROM operation WHERE id = ?1")        \
     X(COUNTS,                                                                                                \
       "SELECT count(*) FILTER (WHERE kind = 'intent'),"                                                      \
       " count(*) FILTER (WHERE kind = 'intent' OR kind = 'unknown') FROM entry WHERE operation = ?1")
