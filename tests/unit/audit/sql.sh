@@ -65,7 +65,7 @@ is "a closed pipe ends a query" 1 "$(audit sql "$endless SELECT i FROM n" -o nam
 timeout --preserve-status -k 60 -s INT 0.3 env --default-signal=INT neoset-audit sql "$endless SELECT max(i) FROM n" "${journals[@]}"
 is "so does Ctrl-C" 130 $?
 
-for query in '' 'DELETE FROM steps RETURNING step' 'DROP TABLE steps' 'PRAGMA user_version' "ATTACH 'new.db' AS a" "VACUUM INTO 'new.db'" 'SELECT 1; SELECT 2'; do
+for query in ';' 'DELETE FROM steps RETURNING step' 'DROP TABLE steps' 'PRAGMA user_version' "ATTACH 'new.db' AS a" "VACUUM INTO 'new.db'" 'SELECT 1; SELECT 2'; do
     fails 2 'one SELECT statement' "$query"
 done
 is "they create no file" "" "$(find . -name new.db)"

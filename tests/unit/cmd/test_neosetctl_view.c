@@ -345,7 +345,7 @@ static void reports_are_as_agreed(void **state)
                 "{'metadata':{'name':'mysql-%s','creationTimestamp':'2026-11-30T0%d:00:00Z',%s,"
                 "'annotations':{'apps.neo.io/changed-by':'helm','kubernetes.io/change-cause':'release %d'}},"
                 "'revision':%d,'data':{'spec':{'template':{'spec':{'containers':["
-                "{'name':'mysql','image':'mysql:8.%d'},{'name':'exporter','image':'exporter:2'}]%s}}}}",
+                "{'name':'mysql','image':'mysql:8.%d'},{'name':'exporter','image':'exporter:2'}]%s}}}}}",
                 i == 1 ? "old" : "new", 4 + i, owner, i, i, i - 1,
                 i == 1 ? ",'dnsPolicy':'ClusterFirst'" : "" /* a default is no change */));
     struct set_view set;
