@@ -6,6 +6,7 @@ spec:
     beforeUpdate:
       fromContainer: kafka
       postponeExitCode: 75
+      resources: &resources {requests: {cpu: 250m, memory: 256Mi}} # Without a request, a JVM takes minutes to start on a busy node.
       command: &script
         - bash
         - -c
@@ -103,4 +104,5 @@ spec:
       fromContainer: kafka
       afterReplacement: true
       timeoutSeconds: 1800
+      resources: *resources
       command: *script
