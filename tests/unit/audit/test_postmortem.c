@@ -3,10 +3,13 @@
  * Postmortems of journals written in virtual time. postmortem.sh tests the command and its CSV files. */
 #include "history.h"
 
+#include "audit/events/export.h"
+#include "audit/events/sources.h"
 #include "audit/postmortem/postmortem.h"
 #include "journal/history.h"
 
 #include <inttypes.h>
+#include <regex.h>
 
 static const struct audit_filter whole_set = {.object = "NeoSet", .name = "db"};
 
@@ -621,6 +624,176 @@ static void a_failover_of_unknown_length_is_not_called_harmless(void **state)
            "| unknown | 1 |");
 }
 
+static char *exported_events(struct history *history, struct audit_filter filter)
+{
+    if (history->audit.count == 0)
+        open_for_reading(history, NULL);
+    history->audit.look.format = SHEET_CSV;
+    assert_int_equal(audit_export_events(&history->audit, &filter, NULL), 0);
+    return history_take(history);
+}
+
+static void every_kind_of_step_is_an_event_or_bookkeeping(void **state)
+{
+    (void)state;
+    for (int kind = 0; kind < STEP_KIND_COUNT; kind++)
+        if (!events_cover_step((enum step_kind)kind))
+            fail_msg("add a rule for %s to audit/events/steps.c", step_kind_info((enum step_kind)kind)->text);
+}
+
+/* Writes one note of each kind that the header defines, in a namespace with the kind's name. */
+static void write_each_note(struct history *history, const char *header, cJSON *kinds)
+{
+    CLEANUP_FREE char *source = history_read_file(header);
+    CLEANUP_FREE char *detail = xasprintf(
+        "{\"reason\":\"Error\",\"down_us\":%" PRId64 ",\"up_us\":%" PRId64 "}", now(history), now(history));
+    regex_t pattern;
+    regmatch_t match[2];
+    assert_int_equal(regcomp(&pattern, "#define [A-Z]+_NOTE_[A-Z_]+ \"([^\"]+)\"", REG_EXTENDED), 0);
+    for (const char *rest = source; regexec(&pattern, rest, ARRAY_SIZE(match), match, 0) == 0;
+         rest += match[0].rm_eo) {
+        CLEANUP_FREE char *kind = xstrndup(rest + match[1].rm_so, (size_t)(match[1].rm_eo - match[1].rm_so));
+        json_add_str(kinds, kind, header);
+        journal_append(history->fixture.journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                                                         .action = kind,
+                                                                         .object = "NeoSet",
+                                                                         .namespace = kind,
+                                                                         .name = "db",
+                                                                         .detail = detail});
+    }
+    regfree(&pattern);
+}
+
+static void every_kind_of_note_is_an_event_or_bookkeeping(void **state)
+{
+    CLEANUP_JSON cJSON *kinds = json_new_object();
+    write_each_note(*state, "src/journal/history.h", kinds);
+    write_each_note(*state, "src/journal/write/internal.h", kinds);
+    write_each_note(*state, "src/journal/write/retention.h", kinds);
+    assert_true(cJSON_GetArraySize(kinds) >= 11);
+    for (const cJSON *kind = kinds->child; kind; kind = kind->next) {
+        bool is_bookkeeping =
+            str_equal(kind->string, "clock-jump") || str_equal(kind->string, "bodies-dropped");
+        CLEANUP_FREE char *row = xasprintf("%sZ\",\"%s\",", is_bookkeeping ? "!" : "", kind->string);
+        EXPECT(exported_events(*state, (struct audit_filter){0}),
+               str_equal(kind->string, HISTORY_NOTE_STANDBY) ? "\"gap\"" : row);
+    }
+}
+
+static void every_event_is_in_the_manual(void **state)
+{
+    (void)state;
+#define X(name, text) "`" text "`",
+    EXPECT(history_read_file("deploy/docs/postmortem.md"), EVENT_TYPES(X) "## The chronology");
+#undef X
+}
+
+/* The export prints in batches, and a postmortem sorts once. */
+static void a_long_export_equals_the_chronology_of_its_postmortem(void **state)
+{
+    struct history *history = *state;
+    int64_t repair = begin(history, "repair", "", "");
+    int64_t down_us = down(history, repair, "db-9");
+    for (int i = 0; i < 150; i++) {
+        int64_t rollout = begin(history, "rollout", "=helm", "db:2");
+        for (int j = 0; j < 8; j++) {
+            pass(history, 1);
+            update(history, rollout, "db-0", 3);
+        }
+        crash_pod(history, rollout, "db-1");
+        history_end(history, rollout, "completed", NULL);
+        pass(history, 1);
+    }
+    up(history, repair, "db-9", down_us, 4000);
+    history_end(history, repair, "completed", NULL);
+    char *exported = exported_events(history, whole_set);
+    free(report(history, (struct postmortem_request){.filter = whole_set, .is_csv = true}));
+    assert_int_equal(out_flush(&history->out, NULL), 0);
+    CLEANUP_FREE char *reported = history_take(history);
+    assert_true(str_equal(exported, reported));
+    EXPECT(exported, "\"'=helm\"");
+    EXPECT(markdown(history, whole_set), "Showing 100 of 4054", "!| info |");
+}
+
+static void a_summary_says_none_only_without_warnings(void **state)
+{
+    struct history *history = *state;
+    int64_t rollout = begin(history, "rollout", "helm", "db:2");
+    pass(history, 5);
+    journal_fixture_crash(&history->fixture);
+    journal_fixture_open(&history->fixture);
+    lead(history, 2);
+    history_end(history, rollout, "completed", NULL);
+    edit(history, "pause", "{\"replicas\":3}");
+    EXPECT(markdown(history, whole_set), "**Why:** The rollout was interrupted", "!No failure recorded");
+    EXPECT(listed(history, (struct audit_filter){.reason = "interrupted"}), "rollout", "!pause");
+    EXPECT(listed(history, (struct audit_filter){.is_troubled = true}), "!rollout");
+}
+
+static void apply_step(struct history *history, int64_t operation, const char *action, const char *reason,
+                       const char *fingerprint)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"fingerprint\":\"%s\"}", fingerprint);
+    struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                   .operation = operation,
+                                   .attempt = 1,
+                                   .action = action,
+                                   .object = "Pod",
+                                   .namespace = "prod",
+                                   .name = "check",
+                                   .reason = reason,
+                                   .detail = detail};
+    history_answer(history, JOURNAL_APPLIED, operation,
+                   journal_append_intent(history->fixture.journal, &intent, "{}", 2, false), 1, 200, NULL);
+}
+
+static void a_chart_has_a_row_for_each_attempt_of_its_hook(void **state)
+{
+    struct history *history = *state;
+    struct journal_entry entry = {.kind = JOURNAL_BEGIN,
+                                  .action = "hooks",
+                                  .object = "GitLabCore",
+                                  .namespace = "prod",
+                                  .name = "gitlab"};
+    for (int attempt = 1; attempt <= 2; attempt++) {
+        int64_t hooks = journal_append(history->fixture.journal, &entry);
+        apply_step(history, hooks, "create-hook", "Create hook Pod check",
+                   attempt == 1 ? "attempt=1" : "attempt=2");
+        pass(history, 7);
+        apply_step(history, hooks, "advance",
+                   attempt == 1 ? "Hook Pod check failed." : "Hook Pod check succeeded", "");
+        history_end(history, hooks, attempt == 1 ? "failed" : "completed", NULL);
+    }
+    EXPECT(exported_events(history, (struct audit_filter){0}), "\"hook-failed\",\"error\"",
+           "\"ended\",\"error\"");
+    assert_int_equal(audit_export_hooks(&history->audit, &(struct audit_filter){0}, NULL), 0);
+    EXPECT(history_take(history), "\"Pod/check\",1,7", "\"failed\"", "\"Pod/check\",2,7", "\"succeeded\"");
+}
+
+static void a_label_that_follows_run_hook_names_its_user(void **state)
+{
+    struct history *history = *state;
+    int64_t hooks = begin(history, "hooks", "on-call", "beforeUpdate for db-0");
+    apply_step(history, hooks, "create-pod", "run the beforeUpdate hook for db-0",
+               "run-hook/beforeUpdate/db-0");
+    pass(history, 2);
+    history_end(history, hooks, "completed", NULL);
+    pass(history, 8);
+    CLEANUP_FREE char *detail =
+        xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%" PRId64 ",\"up_us\":%" PRId64
+                  ",\"from\":\"db-0\",\"to\":\"db-1\",\"reason\":\"Demoted\"}",
+                  now(history), now(history));
+    struct journal_entry entry = {.kind = JOURNAL_NOTE,
+                                  .action = HISTORY_NOTE_PRIMARY_UP,
+                                  .object = "NeoSet",
+                                  .namespace = "prod",
+                                  .name = "db",
+                                  .detail = detail};
+    CLEANUP_FREE char *id = xasprintf("%" PRId64, journal_append(history->fixture.journal, &entry));
+    EXPECT(report(history, (struct postmortem_request){.operation = id, .is_markdown = true}),
+           "**Who:** on-call", "The beforeUpdate hook for db-0 (run-hook) had just succeeded");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -655,6 +828,13 @@ int main(void)
         TEST(ready_replicas_are_known_after_a_scale),
         TEST(several_objects_are_listed_once_each),
         TEST(a_failover_of_unknown_length_is_not_called_harmless),
+        TEST(every_kind_of_step_is_an_event_or_bookkeeping),
+        TEST(every_kind_of_note_is_an_event_or_bookkeeping),
+        TEST(every_event_is_in_the_manual),
+        TEST(a_long_export_equals_the_chronology_of_its_postmortem),
+        TEST(a_summary_says_none_only_without_warnings),
+        TEST(a_chart_has_a_row_for_each_attempt_of_its_hook),
+        TEST(a_label_that_follows_run_hook_names_its_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "../audit/history.h"
 
+#include "audit/events/export.h"
 #include "audit/model/model.h"
 #include "audit/postmortem/postmortem.h"
 
@@ -741,6 +742,111 @@ static void a_change_of_cpu_and_memory_shows_its_values(void **state)
     EXPECT(postmortem(), "resources.requests.cpu:` 250m", "resources.requests.memory:` 1Gi");
 }
 
+/* --- the chronology --------------------------------------------------------------------------------- */
+
+static char *events(void)
+{
+    return rows(audit_export_events, whole_set, (const char *const[]){"event", "severity", "target", NULL});
+}
+
+static void a_healthy_rollout_takes_a_dozen_rows(void **state)
+{
+    struct scene *scene = running(state);
+    struct audit_filter since = {.since_us = env_wall_us(scene->world)};
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 200);
+    read_journals(scene);
+    EXPECT_ROWS("started; pod-down; pod-updated; pod-up; pod-down; pod-updated; pod-up; pod-down; "
+                "pod-updated; pod-up; ended",
+                audit_export_events, since, "event");
+    EXPECT(events(), "!warning", "!error");
+    EXPECT(postmortem(), "**Why:** No failure recorded", "## Chronology",
+           "| info | Pod mysql-2 was updated in place");
+}
+
+static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(
+        scene,
+        "{\"spec\":{\"replicas\":2,\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Delete\"}}}");
+    seconds(scene, 60);
+    read_journals(scene);
+    EXPECT(events(), "pvc-deleted warning PersistentVolumeClaim/data-mysql-2",
+           "pod-removed info Pod/mysql-2");
+    EXPECT(postmortem(), "**What:** scale: 3 → 2", "  - PVC data-mysql-2 was left to the garbage collector",
+           "!No failure recorded");
+}
+
+static char *events_of_deletion(void **state, const char *propagation)
+{
+    struct scene *scene = running(state);
+    patch_set(scene, "{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Delete\"}}}");
+    seconds(scene, 10);
+    CLEANUP_FREE char *options = xasprintf("{\"propagationPolicy\":\"%s\"}", propagation);
+    assert_in_range(sim_server_ask(scene->server, "DELETE", SET_PATH, "application/json", options, NULL), 200,
+                    202);
+    seconds(scene, 60);
+    read_journals(scene);
+    return events();
+}
+
+static void a_deletion_names_the_pvcs_that_it_destroys(void **state)
+{
+    EXPECT(events_of_deletion(state, "Background"), "pvc-deleted warning PersistentVolumeClaim/data-mysql-0",
+           "pvc-deleted warning PersistentVolumeClaim/data-mysql-2");
+    EXPECT(postmortem(), "  - PVC data-mysql-1 was left to the garbage collector");
+}
+
+static void a_deletion_that_orphans_destroys_no_pvc(void **state)
+{
+    EXPECT(events_of_deletion(state, "Orphan"), "; deleted info", "!pvc-deleted");
+}
+
+static void undo_during_hook(struct scene *scene)
+{
+    patch_set(scene, "{\"spec\":{\"hooks\":{\"afterUpdate\":{\"template\":{\"spec\":{\"containers\":[{"
+                     "\"name\":\"hook\",\"image\":\"tools:run\"}]}}}}}}");
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 90);
+    set_image(scene, "mysql:8.0");
+    read_journals(scene);
+    EXPECT_ROWS("rollout mysql:8.1", audit_list, only_troubled, "kind", "to");
+    EXPECT(postmortem(), "**Why:** The afterUpdate hook for mysql-");
+    EXPECT(events(), "hook-abandoned warning Pod/mysql-");
+}
+
+static void a_release_that_a_waiting_hook_caught_is_troubled(void **state)
+{
+    undo_during_hook(running(state));
+}
+
+static void a_release_that_was_caught_on_its_only_pod_is_troubled(void **state)
+{
+    start_idle_set(*state, 1, 1);
+    undo_during_hook(*state);
+}
+
+static void a_hook_over_a_crash_of_the_leader_is_one_attempt(void **state)
+{
+    struct scene *scene = running(state);
+    start_standby(scene);
+    patch_set(scene, HOOK("tools:run"));
+    set_image(scene, "mysql:8.1");
+    seconds(scene, 20);
+    kill_program(&scene->program);
+    seconds(scene, 87);
+    patch_set(scene, "{\"spec\":{\"hooks\":null}}");
+    seconds(scene, 300);
+    start(scene);
+    read_journals(scene);
+    EXPECT_ROWS("mysql-2 beforeUpdate 1 100 exact failed", audit_export_hooks, whole_set, "pod", "hook",
+                "attempt", "duration_s", "bound", "result");
+    EXPECT_ROWS("WAITS", audit_export_waits, of_kind("hook"), "duration_s");
+    EXPECT_ROWS("rollout", audit_list, (struct audit_filter){.reason = "Interrupted"}, "kind");
+    EXPECT(events(), "interrupted warning -; leader-changed warning -; hook-failed error Pod/mysql-2");
+}
+
 #define report_test(function) cmocka_unit_test_setup_teardown(function, setup, close_journals)
 
 int main(void)
@@ -770,6 +876,13 @@ int main(void)
         report_test(a_repair_ends_while_a_hook_hangs),
         report_test(an_edit_of_a_hook_shows_its_images),
         report_test(an_edit_of_a_short_hook_shows_no_command),
+        report_test(a_healthy_rollout_takes_a_dozen_rows),
+        report_test(a_scale_down_names_the_pvc_that_it_destroys),
+        report_test(a_deletion_names_the_pvcs_that_it_destroys),
+        report_test(a_deletion_that_orphans_destroys_no_pvc),
+        report_test(a_release_that_a_waiting_hook_caught_is_troubled),
+        report_test(a_release_that_was_caught_on_its_only_pod_is_troubled),
+        report_test(a_hook_over_a_crash_of_the_leader_is_one_attempt),
         report_test(a_replacement_is_no_trouble),
         report_test(a_replacement_that_stops_halfway_is_trouble),
         report_test(a_change_of_cpu_and_memory_shows_its_values),
