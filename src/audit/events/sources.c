@@ -37,6 +37,21 @@ static void add_start(struct events *events, const struct model_operation *opera
     events_add(events, event, "%s %s was %s%s", event.kind, event.name, edits[i].text, rest);
 }
 
+static void add_deleted_pvcs(struct events *events, const struct model_operation *operation)
+{
+    struct event event = event_of_operation(operation, EVENT_PVC_DELETED, operation->record.begun_us);
+    event.severity = EVENT_WARNING;
+    event.kind = "PersistentVolumeClaim";
+    const cJSON *pvcs = json_get(operation->detail, HISTORY_PVCS);
+    for (const cJSON *pvc = pvcs ? pvcs->child : NULL; pvc; pvc = pvc->next) {
+        event.name = text_or(cJSON_GetStringValue(pvc), "unknown");
+        events_add(events, event,
+                   "PVC %s was left to the garbage collector, which deletes it with the NeoSet (whenDeleted: "
+                   "Delete)",
+                   event.name);
+    }
+}
+
 /* Its steps or its hook say all that it did. */
 static bool is_wrapper(const struct model_operation *operation)
 {
@@ -52,6 +67,7 @@ void events_add_operation(struct events *events, const struct model_operation *o
     if (is_wrapper(operation))
         return;
     add_start(events, operation);
+    add_deleted_pvcs(events, operation);
     /* An end in failure is among the operation's own events. */
     if (operation->is_edit || record->ended_us == 0 || str_equal(record->outcome, "failed"))
         return;

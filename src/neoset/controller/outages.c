@@ -8,6 +8,7 @@
 #include "journal/history.h"
 #include "journal/write/carry.h"
 #include "journal/write/notes.h"
+#include "kube/object.h"
 #include "neoset/controller/history.h"
 #include "neoset/model/rules/kubelet_reason.h"
 
@@ -258,6 +259,27 @@ static void trim_backlog(const struct controller *controller, struct tracked_set
     tracked->was_standby = is_standby;
 }
 
+void tracking_observe_deletion(const struct controller *controller, const cJSON *set)
+{
+    if (!kube_object_is_deleting(set))
+        return;
+    CLEANUP_FREE char *key = xasprintf("%s/%s", kube_object_namespace(set), kube_object_name(set));
+    struct tracked_set *tracked = tracking_find(controller, key);
+    if (tracked)
+        tracked->is_orphaning |= kube_object_has_finalizer(set, "orphan");
+}
+
+static void add_owned_pvcs(cJSON *detail, const struct controller *controller, const struct set_group *group,
+                           const char *uid)
+{
+    const struct claimant_slot *claims = cache_find_claims(controller->store, group->namespace, group->name);
+    cJSON *names = json_new_array();
+    for (size_t i = 0; claims && i < claims->count; i++)
+        if (str_equal(claims->items[i]->cached->set_owner_uid, uid))
+            json_append_str(names, claims->items[i]->cached->name);
+    json_add_item(detail, HISTORY_PVCS, names);
+}
+
 /* At the first sign of it: a deletionTimestamp, no NeoSet, or another one with this name. */
 static void record_deletion(const struct controller *controller, const struct set_group *group,
                             struct tracked_set *tracked)
@@ -273,6 +295,8 @@ static void record_deletion(const struct controller *controller, const struct se
     json_add_str(detail, HISTORY_TO, "deleted");
     json_add_str(detail, HISTORY_IDENTITY, tracked->uid);
     json_add_int64(detail, HISTORY_REPLICAS, tracked->replicas);
+    if (!tracked->is_orphaning)
+        add_owned_pvcs(detail, controller, group, tracked->uid);
     if (tracking_may_record(controller))
         gateway_record_operation(controller->gateway, HISTORY_KIND_DELETE,
                                  &(struct kube_ref){KUBE_NEOSET, group->namespace, group->name}, detail);

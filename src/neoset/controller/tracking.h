@@ -24,12 +24,15 @@ struct tracked_set {
     int64_t expected_stall_boot_us; /* since when adopt or replace may explain its stall; 0: they do not */
     int64_t outage_us;              /* of the outages whose end this run recorded */
     bool is_deleting;
-    bool was_standby; /* at the previous reconcile */
+    bool is_orphaning; /* its deletion keeps its pods and PVCs */
+    bool was_standby;  /* at the previous reconcile */
     bool has_unrecorded_troubles;
 };
 
 /* NULL before the first reconcile of this key. */
 struct tracked_set *tracking_find(const struct controller *controller, const char *key);
+/* For each NeoSet from the watch. It can be gone before a reconcile sees how it was deleted. */
+void tracking_observe_deletion(const struct controller *controller, const cJSON *set);
 bool tracking_may_record(const struct controller *controller);
 /* The id of the NeoSet's open operation of this kind, or 0. */
 int64_t tracking_open_operation(const struct controller *controller, const struct set_group *group,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The watches that fill the cache, and whether they are current. */
-#include "neoset/controller/internal.h"
+#include "neoset/controller/tracking.h"
 
 #include "kube/object.h"
 
@@ -128,8 +128,10 @@ static void watch_object(void *context, const cJSON *object)
                env_boot_us(controller->env));
     if (watched->resource == KUBE_REVISION)
         abandoned_seen(controller->abandoned, object, watched->mark);
-    if (watched->resource == KUBE_NEOSET)
+    if (watched->resource == KUBE_NEOSET) {
         history_observe(controller, object, !watched->is_listing);
+        tracking_observe_deletion(controller, object);
+    }
     observe_key(watched, object);
 }
 
