@@ -2,6 +2,7 @@
 #include "audit/events/chronology.h"
 
 #include "audit/events/sources.h"
+#include "audit/model/joins.h"
 #include "audit/model/notes.h"
 #include "audit/model/trouble.h"
 #include "audit/query/records.h"
@@ -112,6 +113,13 @@ static int64_t add_hooks(struct chronology *chronology, int64_t until_us)
     return until_us;
 }
 
+/* It has no operation, or was noted before or after that. */
+static void add_other_trouble(struct chronology *chronology, struct model_trouble trouble)
+{
+    trouble.operation = joins_first_part(chronology->audit->joins, trouble.operation);
+    trouble_add_note(&chronology->events, &trouble, NULL);
+}
+
 static void add_notes(struct chronology *chronology, int64_t until_us)
 {
     const struct model_notes *notes = chronology->notes;
@@ -122,7 +130,7 @@ static void add_notes(struct chronology *chronology, int64_t until_us)
     for (size_t *i = &chronology->next_trouble;
          *i < notes->trouble_count && notes->troubles[*i].at_us < until_us; ++*i)
         if (!chronology->told_troubles[*i])
-            trouble_add_note(events, &notes->troubles[*i], NULL);
+            add_other_trouble(chronology, notes->troubles[*i]);
     for (size_t *i = &chronology->next_overlap;
          *i < notes->overlap_count && notes->overlaps[*i].down_us < until_us; ++*i)
         events_add_primary(events, &notes->overlaps[*i], &chronology->hooks);

@@ -272,19 +272,33 @@ static void look_up(struct joins *joins, struct model_part part)
                                           &joins->error);
 }
 
-struct model_part joins_first_part(struct joins *joins, struct model_part part)
+static const struct join *join_of(struct joins *joins, struct model_part part)
 {
     if (part.id == 0)
-        return part;
+        return NULL;
     const struct known_part *known = find_part(joins, part, false);
     if (!known && !joins->is_complete) {
         look_up(joins, part);
         known = find_part(joins, part, true);
     }
+    return known ? known->join : NULL;
+}
+
+struct model_part joins_first_part(struct joins *joins, struct model_part part)
+{
+    const struct join *join = join_of(joins, part);
     if (joins->error)
         return (struct model_part){part.journal, 0};
-    const struct join_part *first = known && known->join ? known->join->parts : NULL;
-    return first ? (struct model_part){first->journal, first->record->id} : part;
+    return join ? (struct model_part){join->parts[0].journal, join->parts[0].record->id} : part;
+}
+
+int64_t joins_taken_over_us(struct joins *joins, struct model_part part)
+{
+    const struct join *join = join_of(joins, part);
+    for (size_t i = 0; join && i + 1 < join->count; i++)
+        if (join->parts[i].journal == part.journal && join->parts[i].record->id == part.id)
+            return join->parts[i + 1].record->begun_us;
+    return 0;
 }
 
 void joins_done(struct joins *joins)

@@ -37,5 +37,7 @@ int joins_find(struct joins *joins, const struct audit_journal *journal,
 /* The first part of the operation that has this part. After a failure, its id is 0 and joins->error is set.
  */
 struct model_part joins_first_part(struct joins *joins, struct model_part part);
+/* When the operation's next part began, or 0. */
+int64_t joins_taken_over_us(struct joins *joins, struct model_part part);
 /* Leaves joins as if it was just initialized. */
 void joins_done(struct joins *joins);

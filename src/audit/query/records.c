@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/query/records.h"
+#include "audit/model/activities.h"
+#include "audit/model/joins.h"
 #include "audit/query/filter_values.h"
 #include "audit/query/match.h"
 #include "audit/query/steps.h"
@@ -23,6 +25,7 @@ struct held_list {
 struct query {
     enum record_kind kind;
     const struct audit_filter *filter;
+    struct joins *joins;
     unsigned entry_kinds;
     bool newest_first;
     bool walks_object;         /* by the operations of an object, else straight by seq */
@@ -139,8 +142,15 @@ static bool fits_wait(const struct audit_filter *filter, const struct journal_wa
            fits_text(filter->namespace, wait->begin.namespace) && is_in_time(filter, wait->begin.at_us);
 }
 
-static struct record wait_record(const struct flow *flow, const struct journal_wait_record *wait)
+/* The record points to `wait`, which gets the end that all journals together show. */
+static struct record wait_record(const struct flow *flow, const struct journal_wait_record *stored,
+                                 struct journal_wait_record *wait)
 {
+    *wait = *stored;
+    if (!str_equal(wait->outcome, "done"))
+        wait_end_at_takeover(wait,
+                             joins_taken_over_us(flow->query->joins,
+                                                 (struct model_part){flow->journal, wait->begin.operation}));
     return (struct record){.kind = RECORD_WAIT,
                            .journal = flow->journal,
                            .seq = wait->begin.seq,
@@ -203,9 +213,10 @@ static bool pass_step(void *context, const struct journal_step_record *step)
 static bool pass_wait(void *context, const struct journal_wait_record *wait)
 {
     struct flow *flow = context;
-    struct record record = wait_record(flow, wait);
+    struct journal_wait_record joined;
+    struct record record = wait_record(flow, wait, &joined);
     flow->last_seq = record.seq;
-    return !fits_wait(flow->query->filter, wait) || pass(flow, &record);
+    return !fits_wait(flow->query->filter, &joined) || pass(flow, &record);
 }
 
 static int read_entries(struct flow *flow, int64_t after_seq, int64_t limit, struct error **err)
@@ -376,8 +387,9 @@ static bool gather_wait(void *context, const struct journal_wait_record *wait)
 {
     struct gather *gather = context;
     const struct audit_filter *filter = gather->flow->query->filter;
-    struct record record = wait_record(gather->flow, wait);
-    if ((gather->is_own || names_object(filter, &wait->begin)) && fits_wait(filter, wait))
+    struct journal_wait_record joined;
+    struct record record = wait_record(gather->flow, wait, &joined);
+    if ((gather->is_own || names_object(filter, &wait->begin)) && fits_wait(filter, &joined))
         hold(gather->list, &record);
     return true;
 }
@@ -638,6 +650,7 @@ int records_read(struct audit *audit, enum record_kind kind, const struct audit_
     PRE(!newest_first || kind == RECORD_OPERATION);
     struct query query = {.kind = kind,
                           .filter = filter,
+                          .joins = audit->joins,
                           .newest_first = newest_first,
                           .walks_object = audit_filter_has_objects(filter) || filter->operation_kind};
     if (kind == RECORD_ENTRY && filter->outcome)

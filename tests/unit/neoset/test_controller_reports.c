@@ -691,8 +691,7 @@ static void an_edit_of_a_short_hook_shows_no_command(void **state)
            "beforeUpdate.command", "beforeUpdate.postponeExitCode", "!env", "!Secret");
 }
 
-/* As the first step of `neosetctl replace`. */
-static struct scene *with_a_terminating_claim(void **state)
+static struct scene *with_claims(void **state)
 {
     struct scene *scene = *state;
     create_set(scene, 3, 1, "mysql:8.0");
@@ -701,6 +700,13 @@ static struct scene *with_a_terminating_claim(void **state)
               "\"accessModes\":[\"ReadWriteOnce\"],\"resources\":{\"requests\":{\"storage\":\"1Gi\"}}}}]}}");
     start(scene);
     seconds(scene, 60);
+    return scene;
+}
+
+/* As the first step of `neosetctl replace`. */
+static struct scene *with_a_terminating_claim(void **state)
+{
+    struct scene *scene = with_claims(state);
     merge(scene, CLAIM, "{\"metadata\":{\"finalizers\":[\"example.com/hold\"]}}");
     assert_int_equal(sim_server_ask(scene->server, "DELETE", CLAIM, NULL, NULL, NULL), 200);
     seconds(scene, 2);
@@ -756,8 +762,8 @@ static void a_healthy_rollout_takes_a_dozen_rows(void **state)
     set_image(scene, "mysql:8.1");
     seconds(scene, 200);
     read_journals(scene);
-    EXPECT_ROWS("started; pod-down; pod-updated; pod-up; pod-down; pod-updated; pod-up; pod-down; "
-                "pod-updated; pod-up; ended",
+    EXPECT_ROWS("started; pod-updated; pod-down; pod-up; pod-updated; pod-down; pod-up; pod-updated; "
+                "pod-down; pod-up; ended",
                 audit_export_events, since, "event");
     EXPECT(events(), "!warning", "!error");
     EXPECT(postmortem(), "**Why:** No failure recorded", "## Chronology",
@@ -766,7 +772,7 @@ static void a_healthy_rollout_takes_a_dozen_rows(void **state)
 
 static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
 {
-    struct scene *scene = running(state);
+    struct scene *scene = with_claims(state);
     patch_set(
         scene,
         "{\"spec\":{\"replicas\":2,\"persistentVolumeClaimRetentionPolicy\":{\"whenScaled\":\"Delete\"}}}");
@@ -780,7 +786,7 @@ static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
 
 static char *events_of_deletion(void **state, const char *propagation)
 {
-    struct scene *scene = running(state);
+    struct scene *scene = with_claims(state);
     patch_set(scene, "{\"spec\":{\"persistentVolumeClaimRetentionPolicy\":{\"whenDeleted\":\"Delete\"}}}");
     seconds(scene, 10);
     CLEANUP_FREE char *options = xasprintf("{\"propagationPolicy\":\"%s\"}", propagation);
@@ -800,7 +806,7 @@ static void a_deletion_names_the_pvcs_that_it_destroys(void **state)
 
 static void a_deletion_that_orphans_destroys_no_pvc(void **state)
 {
-    EXPECT(events_of_deletion(state, "Orphan"), "; deleted info", "!pvc-deleted");
+    EXPECT(events_of_deletion(state, "Orphan"), "pvc-retention", "; deleted info", "!pvc-deleted");
 }
 
 static void undo_during_hook(struct scene *scene)
@@ -840,9 +846,9 @@ static void a_hook_over_a_crash_of_the_leader_is_one_attempt(void **state)
     seconds(scene, 300);
     start(scene);
     read_journals(scene);
-    EXPECT_ROWS("mysql-2 beforeUpdate 1 100 exact failed", audit_export_hooks, whole_set, "pod", "hook",
+    EXPECT_ROWS("mysql-2 beforeUpdate 1 99 exact failed", audit_export_hooks, whole_set, "pod", "hook",
                 "attempt", "duration_s", "bound", "result");
-    EXPECT_ROWS("WAITS", audit_export_waits, of_kind("hook"), "duration_s");
+    EXPECT_ROWS("50; 50", audit_export_waits, of_kind("hook"), "duration_s");
     EXPECT_ROWS("rollout", audit_list, (struct audit_filter){.reason = "Interrupted"}, "kind");
     EXPECT(events(), "interrupted warning -; leader-changed warning -; hook-failed error Pod/mysql-2");
 }

@@ -1,0 +1,56 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# The chronology and the hook attempts of the journals that released versions wrote.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+scratch=$(mktemp -d) || exit 1
+trap 'rm -rf "$scratch"' EXIT
+cp -r tests/golden/journal-* "$scratch"
+passed=0
+failed=0
+
+use() { journals=("${@/#/--journal=}"); }
+audit() { "${NEOSET_BUILD:-build/gcc}/neoset-audit" "$@" "${journals[@]}" 2>"$scratch/errors" || echo "exit $?"; }
+rows() { audit export "$1" -o jsonl "${@:3}" | jq -r "$2 | join(\" \")" | paste -sd ';'; } # TABLE JQ OPTION...
+who() { audit postmortem "$1" -o markdown | sed -n 's/^- ..Who:.. //p'; }
+check() { # WHAT WANTED ACTUAL
+    if [ "$2" = "$3" ]; then
+        passed=$((passed + 1))
+    else
+        echo "FAIL $1: wanted '$2', got '$3'"
+        failed=$((failed + 1))
+    fi
+}
+
+for version in v1 0.2 0.3 0.4 0.5; do
+    use "$scratch/journal-$version"/*.db
+    check "$version: a postmortem prints the events" "$(audit export events)" "$(audit postmortem -A -o csv --csv "$scratch/csv")"
+    check "$version: events.csv has them too" "$(audit export events)" "$(cat "$scratch/csv/events.csv")"
+    check "$version: they are in order" true "$(audit export events -o json | jq 'map(.time) | length > 20 and . == sort')"
+    check "$version: each troubled operation has a warning or an error" '[]' \
+        "$({ audit export operations --troubled -o json && audit export events -o json; } |
+            jq -sc '(.[0] | map(.id)) - (.[1] | map(select(.severity != "info").whole_operation))')"
+    middle=$(audit export events -o json | jq -r '.[length * 2 / 3 | floor].time')
+    check "$version: two ranges add up" "$(audit export events -o jsonl)" \
+        "$(audit export events -o jsonl --until "$middle" && audit export events -o jsonl --since "$middle")"
+done
+
+check "an attempt over a failover is one row" "1 failed 3 exact;2 failed 3 at_most;1 succeeded 0 exact" \
+    "$(rows hooks 'select(.hook == "beforeScaleDown") | [.attempt, .result, .exit_code, .bound]')"
+check "run-hook has attempts" "beforeUpdate admin succeeded 0;afterUpdate admin failed 3" \
+    "$(rows hooks 'select(.manual) | [.hook, .actor, .result, .exit_code]' --for pod/db-0)"
+check "a limit counts attempts" "db-2 postponed" "$(rows hooks '[.pod, .result]' --limit 1)"
+check "no wait of the dead leader stays open" "" "$(rows waits '[.name]' --outcome open)"
+check "a pod has only its own events" "" "$(rows events 'select(.target | IN(null, "Pod/db-1") | not) | [.target]' --for pod/db-1)"
+check "list finds what the crash interrupted" 164c:198 "$(audit list --reason Interrupted -o name)"
+check "a switchover names the user of run-hook" admin "$(who 164c:189)"
+check "an earlier hook of a rollout is not blamed" "Not known" "$(who 164c:193)"
+check "events have no outcome" "exit 2" "$(audit export events --outcome failed)"
+
+use "$scratch/journal-0.5/controller-0.db"
+check "without neosetctl's journal, the user is not known" "Not known" "$(who 189)"
+check "without the next leader's journal, a result is not known" "2 at_least" \
+    "$(rows hooks 'select(.result == null) | [.attempt, .bound]')"
+
+echo "$passed passed, $failed failed"
+[ "$failed" -eq 0 ]
