@@ -145,6 +145,8 @@ against "sql: steps joined with operations / exports" $((export_ms[steps] + expo
 against "sql: entries by kind / export" "${export_ms[entries]}" 150 sql 'SELECT kind, count(*) FROM entries GROUP BY kind'
 against "sql: all columns of some entries / export" "${export_ms[entries]}" 150 sql "SELECT * FROM entries WHERE action = 'failed'"
 against "stats / scan" "$scan_ms" 300 stats
+measure "$audit" postmortem --for "NeoSet/$object" --journal "$journal"
+against "events of an object / its postmortem" "$cpu_ms" 150 export events --for "NeoSet/$object"
 # The 10% allow for noise.
 while [ -n "$earlier" ] && read -r -a words; do
     measure "$earlier" "${words[@]}" --journal "$journal"

@@ -169,6 +169,31 @@ static bool is_repeated_edit(const struct events *events, const struct event *ev
     return false;
 }
 
+static bool removes_pod_of(const struct event *removal, const struct event *pvc)
+{
+    return removal->type == EVENT_POD_REMOVED && !removal->has_duration && removal->at_us >= pvc->at_us &&
+           removal->at_us - pvc->at_us < SETTLE_US && str_ends_with(pvc->name, removal->name) &&
+           str_equal(removal->owner, pvc->owner) && str_equal(removal->namespace, pvc->namespace);
+}
+
+/* The controller gives a PVC to its pod in an operation of its own, just before a scale-down removes the pod.
+ */
+static void attribute_to_scale_down(struct events *events, size_t index)
+{
+    struct event pvc = events->items[index];
+    for (size_t i = 0; i < events->count; i++) {
+        if (!removes_pod_of(&events->items[i], &pvc))
+            continue;
+        pvc.actor = events->items[i].actor;
+        pvc.operation = events->items[i].operation;
+        events_add(events, pvc, "%s", pvc.message);
+        free(pvc.message);
+        events->items[index] = events->items[--events->count];
+        events->items[index].order = pvc.order;
+        return;
+    }
+}
+
 static int by_time(const void *a, const void *b)
 {
     const struct event *left = a, *right = b;
@@ -181,6 +206,9 @@ size_t chronology_settle(struct chronology *chronology, int64_t added_us)
     struct events *events = &chronology->events;
     int64_t final_us = add_hooks(chronology, added_us - SETTLE_US);
     add_notes(chronology, final_us);
+    for (size_t i = 0; i < events->count; i++)
+        if (events->items[i].type == EVENT_PVC_DELETED && !events->items[i].actor)
+            attribute_to_scale_down(events, i);
     SORT(events->items, events->count, by_time);
     CLEANUP_FREE bool *keeps = xcalloc(events->count + 1, sizeof *keeps);
     for (size_t i = 0; i < events->count; i++)

@@ -72,7 +72,8 @@ void events_add_operation(struct events *events, const struct model_operation *o
     if (operation->is_edit || record->ended_us == 0 || str_equal(record->outcome, "failed"))
         return;
     struct event event = event_of_operation(operation, EVENT_ENDED, record->ended_us);
-    event.actor = operation->actor;
+    event.actor =
+        str_equal(record->outcome, "completed") ? operation->actor : NULL; /* others may have stopped it */
     event_set_duration(&event, record->ended_us - record->begun_us, BOUND_EXACT);
     events_add(events, event, "The %s was %s after %s", phrase_noun(operation),
                str_equal(record->outcome, "superseded") ? "replaced by a later change" : record->outcome,

@@ -52,6 +52,9 @@ static int read_asked(struct reading *reading, const char *text, struct error **
     reading->asked = operation.parts[0];
     int64_t since_us = operation.record.begun_us;
     int64_t until_us = incident_end_us(incident, &operation);
+    /* A scale-down gives up its first PVC between the edit and its own first step. */
+    if (str_equal(operation.record.kind, "scale") && operation.changed_us)
+        since_us = MIN(since_us, operation.changed_us);
     for (size_t i = 0; i < operation.notes.outage_count; i++) {
         since_us = MIN(since_us, operation.notes.outages[i].down_us);
         until_us = MAX(until_us, operation.notes.outages[i].up_us);

@@ -87,6 +87,13 @@ static void answer_who(struct answer *answer, const struct incident *incident)
             undo->actor ? " by " : "", text_or(undo->actor, ""));
 }
 
+static void say_event(struct answer *answer, const struct incident *incident, const struct event *event)
+{
+    bool is_apart = incident->focus && !incident_is_of_focus(incident, event);
+    say(answer, "%s%s, at %s", is_apart ? "Outside this operation: " : "", event->message,
+        phrase_time(incident, event->at_us).text);
+}
+
 /* The first events of one type, of the summary's operation or of the whole scope. */
 static void say_events(struct answer *answer, const struct incident *incident, enum event_type type,
                        bool is_of_focus)
@@ -97,7 +104,7 @@ static void say_events(struct answer *answer, const struct incident *incident, e
         const struct event *event = &events->items[i];
         if (event->type == type && (!is_of_focus || incident_is_of_focus(incident, event)) &&
             count++ < EVENTS_SHOWN)
-            say(answer, "%s, at %s", event->message, phrase_time(incident, event->at_us).text);
+            say_event(answer, incident, event);
     }
     if (count > EVENTS_SHOWN)
         say(answer, "And %zu more like that", count - EVENTS_SHOWN);
@@ -170,8 +177,7 @@ static void say_worst_event(struct answer *answer, const struct incident *incide
     if (worst && worst->type == EVENT_GAP)
         say(answer, "Not known. %s", worst->message);
     else if (worst && !(is_own && worst->type == EVENT_LONG_WAIT))
-        say(answer, "%s%s, at %s", is_own ? "" : "In the same time: ", worst->message,
-            phrase_time(incident, worst->at_us).text);
+        say_event(answer, incident, worst);
     say_events(answer, incident, EVENT_LONG_WAIT, true);
     if (incident->focus && !incident->focus->is_recorded)
         say(answer, "Pod trouble not recorded");

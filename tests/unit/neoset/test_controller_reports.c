@@ -782,6 +782,12 @@ static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
            "pod-removed info Pod/mysql-2");
     EXPECT(postmortem(), "**What:** scale: 3 → 2", "  - PVC data-mysql-2 was left to the garbage collector",
            "!No failure recorded");
+    CLEANUP_FREE char *scale = rows(audit_list, (struct audit_filter){.kind = "scale", .limit = 1},
+                                    (const char *const[]){"id", "actor", NULL});
+    CLEANUP_FREE char *row = xasprintf("pvc-deleted %s;", scale);
+    EXPECT(rows(audit_export_events, whole_set,
+                (const char *const[]){"event", "whole_operation", "actor", NULL}),
+           row);
 }
 
 static char *events_of_deletion(void **state, const char *propagation)
