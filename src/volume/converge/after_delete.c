@@ -157,7 +157,10 @@ static bool choose_outdated(struct converge *converge)
     const char *name = converge->name, *namespace = converge->namespace;
     if (!why)
         return false;
-    if (options->other_changes != OTHER_CHANGES_LEFT && !options->plans_only)
+    /* Another run may have recreated the StatefulSet between our reads of it and of the pods. */
+    if (!converge->seemed_outdated)
+        converge_wait(converge, 0, NULL);
+    else if (options->other_changes != OTHER_CHANGES_LEFT && !options->plans_only)
         discard_backup(
             converge, ERROR_NONE,
             xasprintf("StatefulSet %s: the manifest backup of an interrupted resize was discarded: %s", name,
@@ -169,6 +172,7 @@ static bool choose_outdated(struct converge *converge)
                                "restore the backup with `neosetctl continue -n %s --recreate %s`. To leave "
                                "it deleted, run `kubectl delete controllerrevision %s -n %s`",
                                name, why, namespace, name, kube_object_name(converge->backup), namespace));
+    converge->seemed_outdated = true;
     return true;
 }
 

@@ -266,6 +266,7 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     converge->own_claims = volume_own_claims(snapshot->set, snapshot->claims, snapshot->pods, NULL);
     free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
     converge->lacks_pods = false;
+    converge->seemed_outdated &= !snapshot->set;
     converge_choose(converge);
 }
 

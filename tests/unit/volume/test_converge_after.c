@@ -673,6 +673,23 @@ static void somebody_who_makes_it_again_with_the_old_sizes_is_overcome_three_tim
     expect_end(scene, ERROR_FAILED, "another client recreated StatefulSet db with the old sizes 3 times");
 }
 
+static void pods_that_another_run_has_just_adopted_do_not_outdate_the_backup(void **state)
+{
+    struct scene *scene = *state;
+    begin_desired(scene);
+    reach_gap(scene);
+    make_again(scene);
+    converge_free(scene->converge);
+    begin(scene,
+          (struct converge_options){.desired = scene->desired, .other_changes = OTHER_CHANGES_PENDING});
+    cJSON *set = STEAL(scene->set);
+    look(scene);
+    scene->set = set;
+    expect(scene, CONVERGE_READ);
+    look(scene);
+    expect(scene, CONVERGE_RESTORE_MANAGERS);
+}
+
 static void an_owner_that_restores_the_old_sizes_ends_the_resize_at_once(void **state)
 {
     struct scene *scene = *state;
@@ -946,6 +963,7 @@ int main(void)
         RULE(a_set_that_goes_with_its_pods_is_an_alarm),
         RULE(another_finalizer_is_waited_for_by_name),
         RULE(a_pod_that_names_the_set_that_is_gone_is_let_go_first),
+        RULE(pods_that_another_run_has_just_adopted_do_not_outdate_the_backup),
         RULE(an_owner_that_is_gone_does_not_come_back_with_it),
         RULE(another_process_makes_it_again_from_what_is_kept),
         RULE(what_is_decided_again_is_said_once),
