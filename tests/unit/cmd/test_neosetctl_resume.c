@@ -210,6 +210,35 @@ static void another_cluster_leaves_a_resize_open(void **state)
     stop_other(other);
 }
 
+#define NEOSETS "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
+
+static bool neoset_is_ready(const struct stage *stage)
+{
+    return status_is(stage, NEOSETS "/web", "readyReplicas", 1);
+}
+
+static void a_report_follows_the_cluster_of_the_controller(void **state)
+{
+    static const char neoset[] =
+        "{'apiVersion':'apps.neo.io/v1alpha1','kind':'NeoSet','metadata':{'name':'web'},'spec':{"
+        "'replicas':1,'serviceName':'web','selector':{'matchLabels':{'app':'web'}},'template':{"
+        "'metadata':{'labels':{'app':'web'}},'spec':{'containers':[{'name':'web','image':'web:1'}]}}}}";
+    struct stage *stage = *state, *other = start_other(stage);
+    start_controller(stage);
+    expect_run(other, "apply -f deploy/crd.yaml", 0, NULL, "");
+    stage_write(stage, "POST", NEOSETS, neoset);
+    stage_write(other, "POST", NEOSETS, neoset);
+    wait_until(stage, "the NeoSet is ready", neoset_is_ready);
+    CLEANUP_FREE char *words =
+        xasprintf("postmortem --for neo/web -o markdown --journal %s/controller.db", stage->folder);
+    expect_run(other, "pause web", 0, "paused", NULL);
+    assert_non_null(strstr(audit(stage, words), "left out (1)"));
+    expect_run(stage, "pause web", 0, "paused", NULL);
+    expect_run(other, "resume web", 0, "resumed", NULL);
+    assert_non_null(strstr(audit(stage, words), "left out (2)"));
+    stop_other(other);
+}
+
 static void signal_when_deleted(pid_t program, void *stage, const void *number)
 {
     wait_until(stage, "it is deleted", set_is_gone);
@@ -309,6 +338,7 @@ int main(int argc, char **argv)
         SCENE(a_new_installation_is_not_resized, setup),
         SCENE(an_uninstalled_set_returns_only_on_request, setup),
         SCENE(the_controller_deletes_the_backup_of_a_changed_set, setup),
+        SCENE(a_report_follows_the_cluster_of_the_controller, setup),
         SCENE(another_cluster_leaves_a_resize_open, setup),
         SCENE(another_cluster_leaves_a_resize_open, setup_restricted),
         SCENE(an_interrupt_says_that_the_set_is_absent, setup_slow_delete),
