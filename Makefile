@@ -61,7 +61,7 @@ FUZZ_SOURCES := $(call sources,tests/fuzz/fuzz_*.c)
 
 # A variant compiles only the files that use its macros or get an injected bug. All of src/control does, through gateway/internal.h.
 VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANTED|CRASH_POINT)
-BUGGY_SOURCES := $(if $(filter planted crash,$(VARIANT)),$(shell sed -n 's/^file //p' tests/sim/bugs/*))
+BUGGY_SOURCES := $(if $(filter planted crash,$(VARIANT)),$(sort $(shell sed -n 's/^file //p' tests/sim/bugs/*)))
 VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) $(BUGGY_SOURCES) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))

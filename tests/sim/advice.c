@@ -4,7 +4,7 @@
  * what the NeoSet's message names. */
 #include "coupled.h"
 
-#include "base/json.h"
+#include "judge_parts.h"
 
 #include <stdio.h>
 
@@ -29,6 +29,15 @@ static bool delete_named_pods(struct world *world, const char *message)
     return true;
 }
 
+/* A rollback must reach a single broken member by itself, whatever hook an untouched one is owed. */
+static bool blames_untouched_member(const struct world *world, const char *message)
+{
+    static const char hook[] = "afterUpdate hook for db-";
+    const char *at = strstr(message, hook);
+    return at && coupled_is_undoing_one_member(world) &&
+           !(world->judge->sets[0].changed_ever & 1U << strtol(at + strlen(hook), NULL, 10));
+}
+
 static bool remove_named_hook(struct world *world, const char *message)
 {
     for (int i = 0; i < HOOK_KIND_COUNT; i++) {
@@ -51,7 +60,8 @@ void advice_follow(struct world *world)
     if (!message)
         return;
     report_tell(world->report, "* a person reads: %s", message);
-    if (delete_named_pods(world, message) || remove_named_hook(world, message))
+    if (delete_named_pods(world, message) ||
+        (!blames_untouched_member(world, message) && remove_named_hook(world, message)))
         return;
     if (strcasestr(message, "raise maxUnavailable"))
         act(world, &(struct operation){.kind = DO_BUDGET, .text = "\"100%\""});

@@ -29,6 +29,7 @@ struct coupled {
     cJSON *expired; /* images that crash */
     struct env_timer *tick, *gate_check;
     int64_t gate_checked_us;
+    bool is_undone;
 };
 
 static const struct seen_set *set_of(const struct world *world)
@@ -263,5 +264,14 @@ bool coupled_heal(struct world *world)
         return false;
     report_tell(world->report, "* a person rolls db back to its current revision");
     undo(world);
+    world->coupled->is_undone = true;
     return true;
+}
+
+bool coupled_is_undoing_one_member(const struct world *world)
+{
+    int unhealthy = 0;
+    for (int i = 0; i < POD_ORDINALS_MAX; i++)
+        unhealthy += set_of(world)->pods[i].there && !world->coupled->members[i].is_healthy;
+    return world->coupled->is_undone && unhealthy == 1;
 }

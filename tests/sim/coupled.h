@@ -19,6 +19,8 @@ void coupled_note_change(struct world *world);
 bool coupled_do(struct world *world, const struct operation *operation);
 /* Every member gets in sync. True if the user has also rolled back to a template that works. */
 bool coupled_heal(struct world *world);
+/* The user has rolled back, and exactly one member is unhealthy. */
+bool coupled_is_undoing_one_member(const struct world *world);
 
 /* When the member's container began to upgrade its files; 0 if it is not doing that. */
 int64_t coupled_upgrading_since_us(const struct world *world, int ordinal);

@@ -109,6 +109,22 @@ static bool has_after_replacement(const struct draw *draw)
     return draw->database.after_replacement;
 }
 
+static bool is_coupled(const struct draw *draw)
+{
+    return draw->coupled.is_on;
+}
+
+static bool has_other_gate(const struct draw *draw)
+{
+    return draw->coupled.gate_period_s > 0 && str_equal(draw->sets[0].readiness, "Probe");
+}
+
+static bool may_return_above_partition(const struct draw *draw)
+{
+    return database_has_roles(&draw->database) && has_claims(draw) && draws(draw, DO_SCALE) &&
+           draws(draw, DO_FENCE);
+}
+
 /* --- when it applies ------------------------------------------------------------------------------------ */
 
 static bool is_watch_in_doubt(const struct judge *judge)
@@ -185,6 +201,9 @@ static const struct exemption exemptions[] = {
     {"primaryOnly", WORLDS_DATABASE, has_primary_only, NULL},
     {"optional", WORLDS_DATABASE, has_optional_primary, NULL},
     {"postponeExitCode", WORLDS_DATABASE, has_postponement, NULL},
+    {"returning", WORLDS_COUPLED, may_return_above_partition, NULL},
+    {"coupled", WORLDS_COUPLED, is_coupled, NULL},
+    {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},
     {"readinessGate", WORLDS_ALL, NULL, NULL},
     {"keepInitResults", WORLDS_ALL, NULL, NULL},

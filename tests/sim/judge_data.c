@@ -52,6 +52,15 @@ static bool is_starting(const cJSON *pod)
     return false;
 }
 
+static bool has_ready_container(const cJSON *pod)
+{
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_path(pod, "status", "containerStatuses", NULL))
+        if (json_bool_or(container, "ready", false))
+            return true;
+    return false;
+}
+
 void judge_start_is_left_alone(struct judge *judge, const struct seen_pod *pod, int64_t since_us)
 {
     if (pod->starting_us > 0 && pod->starting_us < since_us)
@@ -68,6 +77,10 @@ static const char *claim_uid_of(struct judge *judge, const char *pod)
 
 void judge_take_data(struct judge *judge, const struct seen_set *set, struct seen_pod *pod, const cJSON *tree)
 {
+    if (!has_ready_container(tree))
+        pod->container_ready_us = 0;
+    else if (pod->container_ready_us == 0)
+        pod->container_ready_us = judge_now_us(judge);
     if (!is_starting(tree))
         pod->starting_us = 0;
     else if (pod->starting_us < pod->created_us)

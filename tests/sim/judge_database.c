@@ -115,12 +115,12 @@ static void check_there_is_a_primary(struct judge *judge, const struct seen_set 
 }
 
 /* With a primary, at most replicas - partition pods leave the current revision. A member that returns to its
- * PVC had left it before; judge_moves.c checks that when the pod is created. */
+ * PVC is exempt only if its update had really begun. */
 void judge_database_selection(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
                               const struct seen_status *now, const struct seen_key *key)
 {
     if (!database_has_roles(database_of(judge)) || !key || !old || !old->proven || !now->proven ||
-        !(now->left & ~old->left & ~old->scaled_away))
+        !(now->left & ~old->left & ~(old->scaled_away & set->changed_ever)))
         return;
     unsigned at = 0;
     int64_t since_us = judge_since_us(judge, key->decided_us);

@@ -17,8 +17,8 @@
 /* An image of the database's container. */
 struct version {
     char image[NAME_MAX_HERE];
-    int64_t wanted_until_us; /* in the user's template */
-    bool was_complete;       /* every wanted member has served on it at once */
+    int64_t wanted_since_us, wanted_until_us; /* in the user's template */
+    bool was_complete;                        /* every wanted member has served on it at once */
 };
 
 struct volume {
@@ -37,7 +37,8 @@ struct seen_members {
     size_t version_count;
     struct volume volumes[POD_ORDINALS_MAX];
     int64_t rolled_back_us;
-    bool is_warm; /* all members have served since the NeoSet last got a template without any pod */
+    int64_t settled_us; /* when all members had last served on the template for a while */
+    bool is_warm;       /* all members have served since the NeoSet last got a template without any pod */
 };
 
 struct seen_members *judge_members_make(void)
@@ -80,8 +81,13 @@ static int count_others_down(const struct judge *judge, const struct seen_spec *
                              int64_t since_us)
 {
     int down = 0;
+    /* Under OrderedReady, new members are not created before a removal that was taken back has ended. */
+    const struct seen_pod *pods = judge->sets[0].pods;
+    bool holds_creations =
+        spec->is_ordered && wants(spec, ordinal) && judge_is_decommissioned(judge, &pods[ordinal]);
     for (int i = spec->start; i < spec->start + spec->replicas; i++)
-        down += i != ordinal && !may_serve(judge, i, since_us);
+        down += i != ordinal && !may_serve(judge, i, since_us) &&
+                !(holds_creations && i > ordinal && !pods[i].there);
     return down;
 }
 
@@ -177,6 +183,10 @@ static void check_version(struct judge *judge, int ordinal, const struct version
     /* A lost pod may return on a version that all other members have reached, or after a cold start. */
     if (is_new_pod && (to->was_complete || !judge->members->is_warm))
         return;
+    /* A further template may be the fix for a member that is down in an unfinished rollout. */
+    int64_t seen_us = MAX(to->wanted_since_us, judge->disturbed_us) + US_PER_S;
+    if (is_new_pod && volume->given_us > judge->members->settled_us && pod->served_us < seen_us)
+        return;
     bool has_served = pod->up_us > volume->given_us &&
                       volume->unwell_us < (pod->serving ? since_us : judge_since_us(judge, pod->served_us));
     if (has_served && judge_has_hook(judge, HOOK_BEFORE_UPDATE) &&
@@ -201,8 +211,10 @@ static void note_completion(struct judge *judge)
         since_us = MAX(since_us, set->pods[i].served_us);
     }
     version->was_complete = true;
-    judge->members->is_warm |=
-        version->wanted_until_us == ALWAYS_US && judge_now_us(judge) - since_us > SETTLED_US;
+    if (version->wanted_until_us != ALWAYS_US || judge_now_us(judge) - since_us < SETTLED_US)
+        return;
+    judge->members->is_warm = true;
+    judge->members->settled_us = judge_now_us(judge);
 }
 
 static void take_template(struct judge *judge, const struct kubesim_change *change)
@@ -212,9 +224,11 @@ static void take_template(struct judge *judge, const struct kubesim_change *chan
     const cJSON *after = json_path(change->after, "spec", "template", NULL);
     if (before && json_equal(before, after))
         return;
+    struct version *version = find_version(members, judge_version_of(after));
+    if (version->wanted_until_us != ALWAYS_US)
+        version->wanted_since_us = judge_now_us(judge);
     if (before)
         find_version(members, judge_version_of(before))->wanted_until_us = judge_now_us(judge);
-    struct version *version = find_version(members, judge_version_of(after));
     version->wanted_until_us = ALWAYS_US;
     if (version->was_complete)
         members->rolled_back_us = judge_now_us(judge);

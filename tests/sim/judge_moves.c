@@ -67,6 +67,9 @@ static bool may_be_available(const struct move *move, int ordinal)
         return true;
     if (pod->scaled_away_us > move->key->decided_us)
         return true; /* this one arrives after what was decided later */
+    bool stops_ready_pod = move->pod->serving && move->pod->served_us < move->since_us;
+    if (!stops_ready_pod && seen_pod_was_gated(pod, move->since_us))
+        return true;
     if (!pod->serving)
         return false;
     struct bounds bounds = bounds_of(move->set, ordinal, move->since_us);
@@ -237,6 +240,9 @@ static void check_retry(const struct move *move)
     if (!pod->serving) {
         judge_retry(move->judge, move->set, move->key, move->since_us);
         judge_start_is_left_alone(move->judge, pod, move->since_us);
+        if (!state && pod->container_ready_us > 0 && pod->container_ready_us < move->since_us)
+            judge_break(move->judge, 15, "%s is retried, although it is a new pod with a ready container",
+                        name_of(move));
         move->pod->retried_us = judge_now_us(move->judge);
     }
     if ((move->at->done & (1U << move->ordinal)) && !crashes_after_rollback)
@@ -326,6 +332,8 @@ static void judge_update(const struct move *move)
         move->pod->moved_epoch = move->at->epoch;
         move->pod->moved_available = move->pod->serving;
     }
+    if (move->kind == MOVE_DELETE)
+        move->set->changed_ever |= 1U << move->ordinal;
     if (move->kind == MOVE_PATCH) {
         move->pod->stacked = move->pod->unfinished;
         move->pod->unfinished = true;
@@ -372,6 +380,9 @@ static void judge_delete(const struct move *move)
         judge_removal_order(move->judge, move->set, move->ordinal, move->since_us);
     if ((is_removal || is_decommissioned) && !move->pod->ended)
         judge_database_scale_down(move->judge, move->set, move->ordinal, move->change, move->since_us);
+    /* A scale-down ends afterUpdate, also one that could not be told from an update. */
+    if (bounds_of(move->set, move->ordinal, judge_now_us(move->judge)).never_in_range)
+        move->pod->member.restarted_epoch = 0;
     if (departs || move->pod->ended)
         return;
     if (move->at && strcmp(move->pod->revision, move->at->target) == 0)
@@ -428,9 +439,9 @@ static void judge_create(const struct move *move)
     if (!may_depart && is_below(move, bounds.fence_least))
         judge_break(move->judge, 4, "%s is created on %s below the fence (%d), and stable is %s",
                     name_of(move), move->revision, bounds.fence_least, at->stable);
-    if (strcmp(move->revision, at->target) != 0)
-        judge_break(move->judge, 10, "%s is created on %s, which is neither stable nor target", name_of(move),
-                    move->revision);
+    if (strcmp(move->revision, at->target) != 0 && strcmp(move->revision, move->pod->revision) != 0)
+        judge_break(move->judge, 10, "%s is created on %s, which is not stable, the target or its own",
+                    name_of(move), move->revision);
     /* A member that was scaled away in mid-rollout returns to its PVC. */
     bool returns = move->judge->world->draw->sets[move->set->index].claims &&
                    (move->set->left_ever & (1U << move->ordinal));

@@ -95,8 +95,10 @@ struct seen_pod {
     int64_t ready_us;       /* when Ready was True last */
     int64_t up_us;          /* the same, whoever it belongs to: since then, while it is so */
     bool up;
-    int64_t good_until_us;  /* it was in service up to then, and not we took it out */
-    bool lost_by_us;        /* our own write took it out of service */
+    int64_t good_until_us;      /* it was in service up to then, and not we took it out */
+    int64_t gated_until_us;     /* only another controller's gate kept it from serving up to then; 0: never */
+    int64_t container_ready_us; /* since when one of its containers is ready; 0: none is */
+    bool lost_by_us;            /* our own write took it out of service */
     int64_t scaled_away_us; /* when it was decided to delete it, in service, as no part of the set any more */
     int64_t error_us;       /* last time a container waited with an error; NEVER_US */
     bool error_now;
@@ -144,11 +146,12 @@ struct seen_set {
     struct seen_status statuses[STATUSES_MAX]; /* a ring */
     unsigned status_count;
     int epoch;
-    int64_t target_us;                                  /* since when it has this update revision */
-    uint32_t done_ever;                                 /* in this epoch */
-    uint32_t left_ever;                                 /* since the current revision last changed */
-    bool was_proven;                                    /* stable was complete once */
-    bool proven_at_epoch;                               /* when this epoch began */
+    int64_t target_us;     /* since when it has this update revision */
+    uint32_t done_ever;    /* in this epoch */
+    uint32_t left_ever;    /* since the current revision last changed */
+    uint32_t changed_ever; /* since then, it had another revision or we deleted it for one */
+    bool was_proven;       /* stable was complete once */
+    bool proven_at_epoch;  /* when this epoch began */
     char stable_names[STABLE_NAMES_MAX][NAME_MAX_HERE]; /* revisions that were stable and proven */
     int stable_name_count;
     struct seen_pod pods[POD_ORDINALS_MAX];
@@ -272,6 +275,8 @@ void judge_close_reader(struct judge *judge, int program);
 void judge_take_pod(struct judge *judge, const struct kubesim_change *change);
 /* Of "<set>-<ordinal>"; -1: of none of the sets. */
 int judge_ordinal_of(struct judge *judge, const char *name, struct seen_set **ret_set);
+/* Unless readiness is Ready, such a pod counts as available, but is no reason to stop a Ready one. */
+bool seen_pod_was_gated(const struct seen_pod *pod, int64_t since_us);
 bool seen_pod_is_serving(const struct seen_pod *pod);
 /* What runs is what its spec asks for, by the kubelet's own books. */
 bool judge_runs_its_spec(struct judge *judge, const struct seen_pod *pod, const cJSON *tree);

@@ -3,6 +3,8 @@
  * Pods as the server has them, one an ordinal, and what their kubelet really runs. */
 #include "judge_parts.h"
 
+#include "coupled.h"
+
 #include "kubesim/model.h"
 #include "neoset/model/cache/object.h"
 
@@ -62,6 +64,11 @@ bool seen_pod_is_serving(const struct seen_pod *pod)
 {
     return pod->there && pod->ours && !pod->deleting && !pod->ended && pod->ready &&
            (!pod->has_gate || pod->gate == 1);
+}
+
+bool seen_pod_was_gated(const struct seen_pod *pod, int64_t since_us)
+{
+    return pod->gated_until_us > MAX(since_us, 0);
 }
 
 /* --- taking in ------------------------------------------------------------------------------------------ */
@@ -143,6 +150,18 @@ static void note_times(struct judge *judge, struct seen_pod *pod, const struct s
         pod->seen_since_us = NEVER_US;
     else if (pod->seen_since_us == NEVER_US)
         pod->seen_since_us = now_us;
+}
+
+static void note_other_gate(struct judge *judge, struct seen_pod *pod, const cJSON *tree)
+{
+    const struct draw *draw = judge->world->draw;
+    if (draw->coupled.gate_period_s == 0 || str_equal(draw->sets[0].readiness, "Ready"))
+        return;
+    if (!pod->deleting && pod->gate == 1 && status_of(tree, "ContainersReady") == 1 &&
+        status_of(tree, COUPLED_GATE) != 1)
+        pod->gated_until_us = ALWAYS_US;
+    else if (pod->gated_until_us == ALWAYS_US)
+        pod->gated_until_us = judge_now_us(judge);
 }
 
 int judge_ordinal_of(struct judge *judge, const char *name, struct seen_set **ret_set)
@@ -233,7 +252,11 @@ void judge_take_pod(struct judge *judge, const struct kubesim_change *change)
         pod->restored = false;
     if (change->user) /* a storage that is restored is no kubelet's doing */
         check_stays_done(judge, pod);
+    const struct seen_status *status = seen_status_now(set);
+    if (status && status->left & 1U << ordinal && !str_equal(pod->revision, status->stable))
+        set->changed_ever |= 1U << ordinal;
     note_times(judge, pod, &before, key != NULL);
+    note_other_gate(judge, pod, change->after);
     judge_take_data(judge, set, pod, change->after);
     judge_take_role(judge, set, ordinal, change);
     judge_take_replacement(judge, set, ordinal, &before);

@@ -191,7 +191,8 @@ static int find_missing(const struct seen_set *set, const struct seen_status *no
     for (int ordinal = first; ordinal <= last; ordinal++) {
         const struct seen_pod *pod = &set->pods[ordinal];
         bool was_there = pod->there || pod->served_us > since_us;
-        bool was_good = pod->serving || (pod->served_us > since_us && !pod->lost_by_us);
+        bool was_good = pod->serving || (pod->served_us > since_us && !pod->lost_by_us) ||
+                        seen_pod_was_gated(pod, since_us);
         if (!was_there || !was_good || strcmp(pod->revision, now->target) != 0)
             return ordinal;
     }
@@ -311,7 +312,7 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
     set->done_ever |= now.done;
     /* A restored storage may show an older current revision again. */
     if (by_us && old && strcmp(old->stable, now.stable) != 0)
-        set->left_ever = 0;
+        set->left_ever = set->changed_ever = 0;
     set->left_ever |= now.left;
     /* Who removes the status makes the set a new one; pods that are there prove it again. */
     set->was_proven = (set->was_proven && by_us) || now.proven;
@@ -371,7 +372,7 @@ static struct most most_since(struct judge *judge, const struct seen_set *set,
     bool by_number = any_is_on_number(judge, set, number);
     for (int i = 0; i < POD_ORDINALS_MAX; i++) {
         const struct seen_pod *pod = &set->pods[i];
-        bool serving = pod->serving || pod->served_us > since_us;
+        bool serving = pod->serving || pod->served_us > since_us || seen_pod_was_gated(pod, since_us);
         /* Somebody removed what names the target: it will be what it was. */
         bool updated = status && (pod->there || pod->there_us > since_us) &&
                        (!*status->target || (by_number ? is_on_number(judge, pod, number)

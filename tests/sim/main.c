@@ -406,7 +406,7 @@ static bool take_draw_option(const char *name, const char *value)
         return take_worlds(value);
     if (strcmp(name, "--invariant") == 0) {
         sought = atoi(value);
-        return sought >= 1 && sought <= A_WAY_BACK;
+        return sought >= 1 && sought <= INVARIANTS;
     }
     if (strcmp(name, "--with") == 0)
         return draw_with(value);

@@ -124,6 +124,19 @@ static const struct plant plants[] = {
     {"checksum-restarts-nothing@onChecksumChange", 13, "a new checksum is patched without a restart"},
     {"any-resource-resized@resize", 13, "a resource that is not listed is resized"},
     {"write-before-decision@resize", 10, "a pod is updated before the status allows it"},
+    {"closed-gate-ignored", 24, "a pod whose other gate is closed is a reason to stop a Ready one"},
+    {"stale-gate-trusted", 24, "under RollingUpdate, another gate keeps its verdict over a restart"},
+    {"taken-back-needs-no-room", 24, "a member that is wanted again is removed during an outage"},
+    {"start-interrupted", 24, "a second template stops a member that upgrades its files"},
+    {"uncleared-returns-updated", 25, "a member returns updated before its beforeUpdate has succeeded"},
+    {"own-revision-forgotten", 25, "after a second template, an updated member returns on the first"},
+    {"rollback-waits-for-untouched", 26, "an untouched member's afterUpdate holds a rollback for ever"},
+    {"hold-not-explained", 26, "the message does not say how a fix can reach a majority"},
+    {"ready-container-retried@coupled", 15, "a database is deleted again and again for its exporter"},
+    {"closed-gate-ignored@gate", 1, "a pod whose other gate is closed is a reason to stop a Ready one"},
+    {"unready-counted-as-available@gate", 10, "availableReplicas counts every pod"},
+    {"uncleared-returns-updated@returning", 4, "a member that was never updated returns above the partition"},
+    {"returns-on-any-revision@coupled", 10, "a lost pod returns on a revision that is not its own"},
 };
 
 size_t plant_count(void)
