@@ -177,6 +177,9 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
     for (const struct slot *below = plan->slots; below < slot; below++) {
         if (!below->is_desired || slot_is_available(below) || (lost && !selected && slot_is_serving(below)))
             continue;
+        /* A removal that was taken back gets no reservation while this pod is missing. */
+        if (plan->set->budget && plan_removal_began(plan, below) && slot_is_serving(below))
+            continue;
         /* Its hook may need this pod. */
         if (lost && (is_selected(plan, below) || plan_removal_began(plan, below) ||
                      (slot_is_serving(below) && plan_replacement_hook(plan, below))))
