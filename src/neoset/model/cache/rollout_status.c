@@ -253,7 +253,8 @@ const char *rollout_status_difference(const struct rollout_status *a, const stru
     FOR_EACH_FIELD (field)
         if (!field->is_optional && !is_equal(field, a, b))
             return field->key;
-    if (!keeps_own(&a->own, &b->own))
+    /* A CRD that has stored previousStart also stores a new entry. */
+    if (!keeps_own(&a->own, &b->own) || (a->previous_start >= 0 && !keeps_own(&b->own, &a->own)))
         return "ownRevisions";
     if (a->previous_start >= 0 && a->previous_start != b->previous_start)
         return "previousStart";

@@ -140,17 +140,15 @@ static bool awaits_fix(struct plan *plan, const struct slot *slot)
             (slot->pod->node && !slot_lost_node(slot) && slot_has_trouble(plan, slot)));
 }
 
-/* A member that has recovered is no longer cleared, unless it is going back to a revision that has worked. */
+/* A member that is scaled away untouched, or has recovered, is no longer cleared, except for a rollback. */
 static void follow_outdated(struct plan *plan, const struct slot *slot)
 {
-    bool may_stay =
-        slot_has_revision(slot, plan->next.current_revision) ||
-        (slot_is_healthy(slot) && !cached_set_was_available_on(plan->set, plan->next.update_revision));
     if (awaits_fix(plan, slot))
         (void)plan_clear(plan, slot);
-    else if (may_stay && slot_is_live(slot) && slot_is_verified(slot) &&
-             rollout_status_is_cleared(&plan->next, slot->ordinal) &&
-             (!slot->is_desired || (slot->state == MEMBER_CLEARED && lacks_before_update(plan, slot))))
+    else if (slot_is_verified(slot) && rollout_status_is_cleared(&plan->next, slot->ordinal) &&
+             (!slot->is_desired || (slot->state == MEMBER_CLEARED && lacks_before_update(plan, slot))) &&
+             (slot_has_revision(slot, plan->next.current_revision) ||
+              (slot_is_healthy(slot) && !cached_set_was_available_on(plan->set, plan->next.update_revision))))
         keep_on_own_revision(plan, slot);
 }
 
