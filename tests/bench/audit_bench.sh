@@ -131,7 +131,8 @@ against() { # NAME BASELINE-IN-MS GOAL-IN-PERCENT ARGUMENT...
         verdict=MISSED
         bad=1
     fi
-    printf '%-50s | %5d ms CPU | %3d%% of %5d ms | %3d MB | <= %d%%, <= 100 MB | %s\n' "$1" "$cpu_ms" "$percent" "$2" "$rss_mb" "$3" "$verdict"
+    printf '%-44s | %5d ms | %5d ms CPU | %3d%% of %d ms | %3d MB | <= %d%%, <= 100 MB | %s\n' "$1" "$wall_ms" "$cpu_ms" \
+        "$percent" "$2" "$rss_mb" "$3" "$verdict"
 }
 
 declare -A export_ms

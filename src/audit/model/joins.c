@@ -12,7 +12,7 @@
  */
 enum { LOOK_BACK = 4 };
 /* After this many single operations, examining all objects at once is faster. */
-enum { LOOKUPS_MAX = 1000 };
+enum { LOOKUPS_MAX = 100 };
 
 struct known_part {
     int64_t key;

@@ -161,13 +161,32 @@ static int print_result(struct audit *audit, sqlite3_stmt *statement, struct err
     return r < 0 ? r : out_flush(audit->out, err);
 }
 
-int audit_sql(struct audit *audit, const char *query, const char *save_path,
-              const struct audit_filter *filter, struct error **err)
+/* CREATE TABLE statements by default. The other formats get a row for each column. */
+static int print_schema(struct audit *audit, struct error **err)
 {
-    if (!query && !save_path) {
+    static const char query[] = "SELECT t.name AS [table], c.name AS [column], c.type"
+                                " FROM sqlite_schema AS t, pragma_table_info(t.name) AS c";
+    if (audit->look.format == SHEET_TABLE) {
         tables_add_schema(audit, &audit->out->text);
         return out_flush(audit->out, err);
     }
+    sqlite3 *db = NULL;
+    sqlite3_stmt *statement = NULL;
+    int r = tables_open(audit, &db, err);
+    if (r == 0)
+        r = sqlite3_prepare_v2(db, query, -1, &statement, NULL) == SQLITE_OK
+                ? print_result(audit, statement, err)
+                : tables_fail(db, err);
+    sqlite3_finalize(statement);
+    sqlite3_close(db);
+    return r;
+}
+
+int audit_sql(struct audit *audit, const char *query, const char *save_path,
+              const struct audit_filter *filter, struct error **err)
+{
+    if (!query && !save_path)
+        return print_schema(audit, err);
     if (save_path && access(save_path, F_OK) == 0)
         return error_set(err, ERROR_EXISTS, "--save: %s exists: choose another name, or remove it",
                          save_path);

@@ -53,7 +53,7 @@ END
 }
 check_journal() {
     local command
-    for command in list timeline stats in-doubt runs verify tail export; do check 0 neoset-audit "$command"; done
+    for command in list timeline stats in-doubt runs verify tail export sql; do check 0 neoset-audit "$command"; done
 }
 
 check 0 neosetctl get
