@@ -35,6 +35,8 @@
     X(ORDINALS, postponed, "postponedOrdinals", false)                                                       \
     /* The partition and the primaries at that time. */                                                      \
     X(TEXT, postponed_under, "postponedUnder", true)                                                         \
+    /* Absent outside a rollout. A CRD that prunes it prunes updateStrategy.order too. */                    \
+    X(OBJECT, turn, "turn", false)                                                                           \
     X(TEXT, current_image, "currentImage", false)                                                            \
     X(TEXT, target_image, "targetImage", false)
 

@@ -711,6 +711,16 @@ spec:
                           description: Whether pods may be updated while no Ready pod is the primary.
                           type: boolean
                           default: false
+                    order:
+                      description: >-
+                        Endings of the names of NeoSets that take turns, such as [secondary, primary]. Give each of them the
+                        same list. They are updated from first to last, and rolled back from last to first.
+                      type: array
+                      nullable: true
+                      minItems: 2
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items: {type: string, maxLength: 253, pattern: '^[a-z0-9.-]+$'}
                     podDisruptionBudget:
                       description: A PodDisruptionBudget in this namespace. Each update reserves a disruption in it, as an eviction does.
                       type: string
@@ -893,6 +903,25 @@ spec:
                         description: The members that last ran it.
                         type: array
                         items: {type: integer, format: int32}
+                completedRevisionNames:
+                  description: The same revisions as provenRevisionNames, in the order in which they first completed a rollout.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items: {type: string}
+                turn:
+                  description: What this rollout waits for under spec.updateStrategy.order.
+                  type: object
+                  properties:
+                    neoSet: {description: The NeoSet that holds this one. Empty if none does., type: string}
+                    rule: {description: "Why it does, such as RollingOut or Unavailable.", type: string}
+                    awaited:
+                      description: The earlier NeoSets that this rollout has waited for, by name.
+                      type: object
+                      additionalProperties:
+                        type: object
+                        properties:
+                          revision: {description: The revision that it had before., type: string}
+                          began: {description: When its first pod was updated., type: string, format: date-time}
                 previousStart:
                   description: The highest spec.ordinals.start since there last was no pod to remove.
                   type: integer

@@ -21,9 +21,10 @@ static const char *text_or(const char *text, const char *fallback)
 
 static const char *database_wait_of(const cJSON *object)
 {
-    static const char *const reasons[] = {
-        NEOSET_HOOK_FAILED,         NEOSET_RUNNING_HOOK,      NEOSET_NO_PRIMARY,        NEOSET_NO_REPLICA,
-        NEOSET_AWAITING_SWITCHOVER, NEOSET_DISRUPTION_BUDGET, NEOSET_TOO_MANY_PRIMARIES};
+    static const char *const reasons[] = {NEOSET_HOOK_FAILED,         NEOSET_RUNNING_HOOK,
+                                          NEOSET_NO_PRIMARY,          NEOSET_NO_REPLICA,
+                                          NEOSET_AWAITING_SWITCHOVER, NEOSET_DISRUPTION_BUDGET,
+                                          NEOSET_TOO_MANY_PRIMARIES,  NEOSET_AWAITING_TURN};
     const char *reason = json_str(kube_object_condition(object, "Ready"), "reason");
     for (size_t i = 0; i < ARRAY_SIZE(reasons); i++)
         if (str_equal(reason, reasons[i]))

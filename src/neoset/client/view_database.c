@@ -49,6 +49,8 @@ static char *phrase_of_wait(const struct set_view *set, const struct pod_view *p
         return xstrdup("postponed by its beforeUpdate hook, and held back by the partition");
     if (pod->state != POD_WAITING || !set->is_rolling || set->is_paused || set->is_on_delete)
         return NULL;
+    if (str_equal(wait, NEOSET_AWAITING_TURN))
+        return xstrdup("to be updated once it is the turn of this NeoSet");
     if (str_equal(wait, NEOSET_NO_PRIMARY))
         return xstrdup("to be updated once a Ready pod is the primary");
     if (str_equal(wait, NEOSET_NO_REPLICA))
@@ -240,6 +242,12 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
     if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA) ||
         str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
         return set_view_next_of_roles(set);
+    const char *peer = json_path_str(set->status, "turn", "neoSet", NULL);
+    if (str_equal(wait, NEOSET_AWAITING_TURN) && peer && *peer && !str_equal(peer, set->name)) {
+        CLEANUP_FREE char *word = str_shell_word(peer);
+        return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", word,
+                         set->namespace);
+    }
     CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))
         return xasprintf("kubectl get pdb -n %s   (%s must select the pods and allow a disruption)",

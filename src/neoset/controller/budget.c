@@ -24,6 +24,19 @@ void follow_forget_budget_read(struct set_state *state)
     free(read);
 }
 
+static int64_t count_shared_replicas(const struct budget_read *read)
+{
+    int64_t replicas = 0, sets = 0;
+    for (const struct set_group *other = read->controller->store->groups; other; other = other->hh.next) {
+        if (!other->set || other->set->deleting || !str_equal(other->set->budget, read->name) ||
+            !str_equal(other->namespace, read->group->namespace))
+            continue;
+        replicas += other->set->spec.replicas;
+        sets++;
+    }
+    return sets > 1 ? replicas : 0;
+}
+
 static void read_done(void *context, const struct kube_answer *response)
 {
     struct budget_read *read = context;
@@ -31,9 +44,12 @@ static void read_done(void *context, const struct kube_answer *response)
     const cJSON *object =
         response->outcome == KUBE_OK && cJSON_IsObject(response->body) ? response->body : NULL;
     read->call = NULL;
-    if (group->observed)
-        neoset_note_budget(group->observed, budget_make(read->name, object, response->http, response->summary,
-                                                        env_boot_us(read->controller->env)));
+    if (group->observed) {
+        struct budget *budget = budget_make(read->name, object, response->http, response->summary,
+                                            env_boot_us(read->controller->env));
+        budget->shared_by = count_shared_replicas(read);
+        neoset_note_budget(group->observed, budget);
+    }
     loop_wake(read->controller->loop, group->key);
     follow_forget_budget_read(group->state);
 }

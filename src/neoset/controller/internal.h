@@ -71,6 +71,8 @@ struct known_wait {
 
 /* What the controller remembers about one NeoSet between reconciles. */
 struct set_state {
+    uint64_t template_hash;
+    int64_t template_boot_us;
     char *set_uid; /* of the NeoSet that the other fields describe */
     bool waits_loaded;
     bool looked; /* reconciled since this controller became the leader */

@@ -132,6 +132,43 @@ static struct claims_view claims_of(const struct neoset_cache *cache, const stru
     return view;
 }
 
+/* Since when this leader knows the NeoSet's template. */
+static int64_t observe_template(struct controller *controller, struct set_group *group)
+{
+    struct set_state *state = controller_state_of(group);
+    uint64_t hash = text_hash64(group->set->template_digest);
+    if (state->template_hash != hash || !state->looked)
+        state->template_boot_us = env_boot_us(controller->env);
+    state->template_hash = hash;
+    return state->template_boot_us;
+}
+
+static void view_peer(void *context, struct peer *peer)
+{
+    const struct view *own = context;
+    struct controller *controller = own->controller;
+    struct set_group *group = cache_find_group(controller->store, own->group->namespace, peer->name);
+    if (!group || !group->set || !group->set->uid)
+        return;
+    struct view view = {.controller = controller, .group = group};
+    struct neoset_snapshot snapshot = {.wall_us = env_wall_us(controller->env),
+                                       .boot_us = env_boot_us(controller->env),
+                                       .set = group->set,
+                                       .pod_count = group->pod_count,
+                                       .observed = group->observed,
+                                       .claim = view_claim,
+                                       .open_step = view_open_step,
+                                       .availability_in_doubt = view_availability_in_doubt,
+                                       .context = &view};
+    CLEANUP_FREE const struct cached_pod **pods = pods_of(group->pods, group->pod_count);
+    CLEANUP_FREE const struct cached_revision **revisions =
+        revisions_of(controller->store, group, &snapshot.revision_count);
+    snapshot.pods = pods;
+    snapshot.revisions = revisions;
+    neoset_as_peer(&snapshot, peer);
+    peer->template_boot_us = observe_template(controller, group);
+}
+
 static void plan(struct controller *controller, struct set_group *group, struct neoset_decision *ret)
 {
     struct view view = {.controller = controller, .group = group};
@@ -152,6 +189,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
         .is_first_reconcile = !controller_state_of(group)->looked,
         .has_waits = follow_has_waits(controller, group),
         .wait = view_wait,
+        .peer = view_peer,
         .context = &view,
     };
     const char *why = NULL;
@@ -191,6 +229,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
     snapshot.prefetches = prefetches;
     snapshot.hook_pods = hook_pods;
     snapshot.revisions = revisions;
+    (void)observe_template(controller, group);
     neoset_observe_generation(group->observed, group->set->generation, snapshot.boot_us);
     neoset_observe_time(group->observed, pods, group->pod_count, snapshot.wall_us, snapshot.boot_us);
     neoset_plan(&snapshot, ret);

@@ -20,6 +20,7 @@ static const struct {
     {plan_progress, false},
     {plan_member_states, true},
     {plan_observe_first_start, true},
+    {plan_turn, false},
     {plan_deadlines, false},
     {plan_track_resizes, false},
     {plan_update_hooks, false},
@@ -92,6 +93,15 @@ void neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision 
     for (size_t i = 0; i < ARRAY_SIZE(tasks); i++)
         if (may_decide || tasks[i].always)
             tasks[i].run(&plan);
+    plan_done(&plan);
+}
+
+void neoset_as_peer(const struct neoset_snapshot *snapshot, struct peer *peer)
+{
+    struct neoset_decision unused = {0};
+    struct plan plan;
+    plan_begin(&plan, snapshot, &unused);
+    plan_as_peer(&plan, peer);
     plan_done(&plan);
 }
 

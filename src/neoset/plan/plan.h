@@ -10,6 +10,7 @@
 #include "control/step.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/observed/observations.h"
+#include "neoset/model/rules/turn.h"
 
 /* A write that is submitted, in flight or in doubt. */
 struct neoset_open_step {
@@ -71,6 +72,7 @@ struct neoset_snapshot {
     bool has_waits;                               /* false: wait() would find nothing */
     bool (*wait)(void *context, const char *action, enum kube_resource resource, const char *name,
                  int64_t limit_us, struct neoset_wait_view *ret); /* may be NULL */
+    void (*peer)(void *context, struct peer *peer); /* fills in all but the name; NULL ignores the order */
     void *context;
 };
 
@@ -132,4 +134,6 @@ struct neoset_decision {
 };
 
 void neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision *ret);
+/* Fills in all but the name and template_boot_us. */
+void neoset_as_peer(const struct neoset_snapshot *snapshot, struct peer *peer);
 void neoset_decision_done(struct neoset_decision *decision);

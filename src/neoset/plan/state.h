@@ -78,10 +78,12 @@ struct plan {
     /* The rollout. A pod write may rely only on `stored`. */
     struct rollout_status stored;
     struct rollout_status next;
-    bool active;     /* a rollout is in progress */
-    bool complete;   /* every desired pod is available on the update revision */
-    bool may_update; /* nothing holds the whole rollout, such as a pause */
-    bool canary_due; /* no pod is done on a new revision yet */
+    bool active;              /* a rollout is in progress */
+    bool complete;            /* every desired pod is available on the update revision */
+    bool may_update;          /* nothing holds the whole rollout, such as a pause */
+    bool canary_due;          /* no pod is done on a new revision yet */
+    enum turn_rule turn;      /* under updateStrategy.order */
+    int64_t release_began_us; /* in an earlier NeoSet of the group */
     enum failure failure;
     bool retries_exhausted; /* a pod failed all its recreations */
     bool retries_suspended; /* the pods predate the status, and were not all Ready yet */

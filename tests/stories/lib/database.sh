@@ -15,6 +15,8 @@ hook() {
 short_hook() { echo "hooks.$1={\"timeoutSeconds\":${3:-600},\"fromContainer\":\"app\",\"command\":[\"hook:$2\"]}"; }
 
 # --- what the database and the cluster's administrator do --------------------------------------------------------
+order() { echo "updateStrategy.order=$(gojq -nc '$ARGS.positional' --args "$@")"; }
+waits_for() { status_is "$1" 'turn | "\(.neoSet) \(.rule)"' "$2 $3"; } # NAME OTHER RULE
 other_gate() { echo 'template.spec.readinessGates=[{"conditionType":"example.com/in-sync"}]'; }
 set_gate() { # POD True|False
     must "the gate of $1" PATCH "$(path_of pod "$1" status)" \

@@ -126,7 +126,7 @@ static void when_the_definition_is_brought_up_to_date_the_rollout_goes_on(void *
     start_idle_set(scene, 3, 1);
     set_image(scene, "mysql:8.1");
     pass(scene, 60 * US_PER_S);
-    assert_condition(scene, "Stalled", "True", "deploy/crd.yaml");
+    assert_condition(scene, "Stalled", "True", "neoset/crd.yaml");
     assert_restarts(scene, 3, 0);
     assert_int_equal(sim_server_ask(scene->server, "PATCH", DEFINITION_PATH, "application/json-patch+json",
                                     "[{\"op\":\"add\",\"path\":\"/spec/versions/0/schema/openAPIV3Schema/"

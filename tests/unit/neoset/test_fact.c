@@ -181,14 +181,13 @@ static void of_the_proven_revisions_so_many_are_kept(void **state)
         json_append_str(names, name);
     }
     struct cached_set *set = cached_set_make(pool, object);
-    CLEANUP_JSON cJSON *kept = NULL;
-    assert_int_equal(json_parse(set->available_revisions, strlen(set->available_revisions), &kept, NULL), 0);
+    const cJSON *kept = set->completed_revisions;
     assert_int_equal(cJSON_GetArraySize(kept), AVAILABLE_REVISIONS_MAX);
     assert_true(json_has_str(kept, "db-0") && json_has_str(kept, "db-99"));
     cached_set_free(set);
     json_set_str(status, "provenRevisionNames", "db-1");
     set = cached_set_make(pool, object);
-    assert_null(set->available_revisions);
+    assert_null(set->completed_revisions->child);
     cached_set_free(set);
 }
 

@@ -59,6 +59,7 @@
 #define NEOSET_NO_REPLICA "NoReplica"
 #define NEOSET_TOO_MANY_PRIMARIES "TooManyPrimaries"
 #define NEOSET_AWAITING_SWITCHOVER "AwaitingSwitchover"
+#define NEOSET_AWAITING_TURN "AwaitingTurn"
 #define NEOSET_DISRUPTION_BUDGET "DisruptionBudget"
 /* In status.message. Under a CRD that prunes retriesExhaustedGeneration, the next leader looks for it. */
 #define NEOSET_RETRIES_EXHAUSTED_TEXT "The pod is not Ready after 3 recreations"
@@ -122,6 +123,7 @@ struct cached_set {
     char *primary;      /* updateStrategy.primary.selector as compact JSON; NULL if unset or invalid */
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */
+    cJSON *group;       /* order_group() of updateStrategy.order, or NULL */
     struct hook_spec hooks[HOOK_KIND_COUNT];
     bool primary_only;      /* hooks.beforeUpdate.primaryOnly is set, and so is the primary */
     bool after_replacement; /* hooks.afterUpdate.afterReplacement is set, and all that it needs is valid */
@@ -129,19 +131,20 @@ struct cached_set {
     /* From status. */
     struct rollout_status rollout;
     int64_t observed_generation;
-    int shown_replicas;        /* status.replicas */
-    char *summary;             /* see neoset_summary_text() */
-    char *conditions;          /* as compact JSON */
-    char *accepted_sizes;      /* acceptedStorage as compact JSON */
-    char *available_revisions; /* provenRevisionNames as compact JSON */
-    char *last_update;         /* lastUpdateTime */
-    char *failed_pod;          /* currentUpdatePod or "" after a missed deadline; otherwise NULL */
-    char *refusal;             /* the message, while the template of this generation is rejected */
-    bool shows_primaries;      /* status has primaryPods */
-    bool shows_overlap;        /* status has the condition MultiplePrimaries */
-    bool retries_exhausted;    /* a pod of this generation failed all its recreations */
-    bool retries_suspended;    /* status has that condition */
-    bool has_retries_field;    /* the CRD has retriesExhaustedGeneration */
+    int shown_replicas;         /* status.replicas */
+    char *summary;              /* see neoset_summary_text() */
+    char *conditions;           /* as compact JSON */
+    char *accepted_sizes;       /* acceptedStorage as compact JSON */
+    cJSON *completed_revisions; /* provenRevisionNames, in the order of their first completion */
+    char *last_update;          /* lastUpdateTime */
+    char *failed_pod;           /* currentUpdatePod or "" after a missed deadline; otherwise NULL */
+    char *refusal;              /* the message, while the template of this generation is rejected */
+    bool shows_primaries;       /* status has primaryPods */
+    bool shows_stall;           /* Stalled is True for this generation */
+    bool shows_overlap;         /* status has the condition MultiplePrimaries */
+    bool retries_exhausted;     /* a pod of this generation failed all its recreations */
+    bool retries_suspended;     /* status has that condition */
+    bool has_retries_field;     /* the CRD has retriesExhaustedGeneration */
 };
 
 /* Why the spec is invalid in either way, or NULL. */

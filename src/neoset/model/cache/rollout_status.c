@@ -178,7 +178,15 @@ static void free_own(struct own_revisions *own)
 /* --- the fields ----------------------------------------------------------------------------------------- */
 
 static const struct field {
-    enum { FIELD_TEXT, FIELD_FLAG, FIELD_NUMBER, FIELD_ORDINALS, FIELD_REVISIONS, FIELD_HOOKS } type;
+    enum {
+        FIELD_TEXT,
+        FIELD_FLAG,
+        FIELD_NUMBER,
+        FIELD_ORDINALS,
+        FIELD_REVISIONS,
+        FIELD_OBJECT,
+        FIELD_HOOKS
+    } type;
     size_t offset;
     const char *key;
     bool is_optional;
@@ -193,6 +201,11 @@ static const struct field {
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++)
 #define VALUE(type, rollout, field) (*(ROLLOUT_TYPE_##type *)(void *)((char *)(rollout) + (field)->offset))
 
+static cJSON *copy_object(const cJSON *node)
+{
+    return cJSON_IsObject(node) ? json_copy(node) : NULL;
+}
+
 void rollout_status_read(struct rollout_status *ret, const cJSON *status)
 {
     *ret = (struct rollout_status){0};
@@ -206,6 +219,8 @@ void rollout_status_read(struct rollout_status *ret, const cJSON *status)
             VALUE(NUMBER, ret, field) = object_read_int(status, field->key, 0, field->is_optional ? -1 : 0);
         else if (field->type == FIELD_REVISIONS)
             read_own(&VALUE(REVISIONS, ret, field), json_get(status, field->key));
+        else if (field->type == FIELD_OBJECT)
+            VALUE(OBJECT, ret, field) = copy_object(json_get(status, field->key));
         else if (field->type == FIELD_HOOKS)
             hook_runs_read(&VALUE(HOOKS, ret, field), json_get(status, field->key));
         else
@@ -229,6 +244,8 @@ void rollout_status_copy(struct rollout_status *to, const struct rollout_status 
             ordinals_copy(&VALUE(ORDINALS, to, field), &VALUE(ORDINALS, from, field));
         else if (field->type == FIELD_REVISIONS)
             copy_own(&VALUE(REVISIONS, to, field), &VALUE(REVISIONS, from, field));
+        else if (field->type == FIELD_OBJECT)
+            VALUE(OBJECT, to, field) = copy_object(VALUE(OBJECT, from, field));
         else if (field->type == FIELD_HOOKS)
             hook_runs_copy(&VALUE(HOOKS, to, field), &VALUE(HOOKS, from, field));
     }
@@ -245,6 +262,9 @@ static bool is_equal(const struct field *field, const struct rollout_status *a,
         return VALUE(NUMBER, a, field) == VALUE(NUMBER, b, field);
     if (field->type == FIELD_HOOKS)
         return hook_runs_equal(&VALUE(HOOKS, a, field), &VALUE(HOOKS, b, field));
+    if (field->type == FIELD_OBJECT)
+        return VALUE(OBJECT, a, field) == VALUE(OBJECT, b, field) ||
+               cJSON_Compare(VALUE(OBJECT, a, field), VALUE(OBJECT, b, field), true);
     return ordinals_equal(&VALUE(ORDINALS, a, field), &VALUE(ORDINALS, b, field));
 }
 
@@ -277,6 +297,8 @@ static void add_ordinals(cJSON *status, const struct rollout_status *rollout, co
 
 static bool is_absent(const struct rollout_status *rollout, const struct field *field)
 {
+    if (field->type == FIELD_OBJECT)
+        return !VALUE(OBJECT, rollout, field);
     return field->is_optional && ((field->type == FIELD_TEXT && !VALUE(TEXT, rollout, field)) ||
                                   (field->type == FIELD_NUMBER && VALUE(NUMBER, rollout, field) < 0));
 }
@@ -297,10 +319,24 @@ cJSON *rollout_status_json(const struct rollout_status *rollout)
             add_ordinals(status, rollout, field);
         else if (field->type == FIELD_REVISIONS)
             write_own(status, field->key, &VALUE(REVISIONS, rollout, field));
+        else if (field->type == FIELD_OBJECT)
+            json_add_item(status, field->key, json_copy(VALUE(OBJECT, rollout, field)));
         else if (VALUE(HOOKS, rollout, field).count > 0)
             json_add_item(status, field->key, hook_runs_json(&VALUE(HOOKS, rollout, field)));
     }
     return status;
+}
+
+static void add_nulls(cJSON *patch, const cJSON *old)
+{
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, old) {
+        cJSON *next = json_get(patch, member->string);
+        if (!next)
+            json_add_item(patch, member->string, cJSON_CreateNull());
+        else if (cJSON_IsObject(next) && cJSON_IsObject(member))
+            add_nulls(next, member);
+    }
 }
 
 void rollout_status_add_removals(cJSON *status, const struct rollout_status *stored)
@@ -309,10 +345,7 @@ void rollout_status_add_removals(cJSON *status, const struct rollout_status *sto
     struct rollout_status rest = *stored;
     rest.done = rest.selected = rest.gated = (struct ordinals){0};
     CLEANUP_JSON cJSON *old = rollout_status_json(&rest);
-    const cJSON *member = NULL;
-    cJSON_ArrayForEach (member, old)
-        if (!json_get(status, member->string))
-            json_add_item(status, member->string, cJSON_CreateNull());
+    add_nulls(status, old);
 }
 
 void rollout_status_done(struct rollout_status *rollout)
@@ -324,6 +357,8 @@ void rollout_status_done(struct rollout_status *rollout)
             ordinals_done(&VALUE(ORDINALS, rollout, field));
         else if (field->type == FIELD_REVISIONS)
             free_own(&VALUE(REVISIONS, rollout, field));
+        else if (field->type == FIELD_OBJECT)
+            json_delete(VALUE(OBJECT, rollout, field));
         else if (field->type == FIELD_HOOKS)
             hook_runs_done(&VALUE(HOOKS, rollout, field));
     }

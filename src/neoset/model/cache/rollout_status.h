@@ -41,6 +41,7 @@ bool own_revisions_name(const struct own_revisions *own, const char *name);
 #define ROLLOUT_TYPE_NUMBER int
 #define ROLLOUT_TYPE_ORDINALS struct ordinals
 #define ROLLOUT_TYPE_REVISIONS struct own_revisions
+#define ROLLOUT_TYPE_OBJECT cJSON * /* NULL if absent */
 #define ROLLOUT_TYPE_HOOKS struct hook_runs
 
 struct rollout_status {

@@ -161,24 +161,27 @@ static char *filled_copy(const cJSON *object, const char *key)
     return text && *text ? xstrdup(text) : NULL;
 }
 
-/* Bounded, because any client can write status. NULL if there are none. */
-static char *read_available_revisions(const cJSON *status)
+/* Bounded, because any client can write status. What an older controller has listed, newest first, comes
+ * last. */
+static cJSON *read_completed_revisions(const cJSON *status)
 {
-    CLEANUP_JSON cJSON *names = json_new_array();
-    int count = 0;
-    const cJSON *item = NULL;
-    const cJSON *list = json_get(status, "provenRevisionNames");
-    if (!cJSON_IsArray(list))
-        return NULL;
-    cJSON_ArrayForEach (item, list) {
-        if (count == AVAILABLE_REVISIONS_MAX)
-            break;
-        if (!cJSON_IsString(item) || strlen(item->valuestring) > OBJECT_NAME_MAX)
-            continue;
-        json_append_str(names, item->valuestring);
-        count++;
-    }
-    return count > 0 ? json_print(names) : NULL;
+    const cJSON *proven = json_get(status, "provenRevisionNames"),
+                *ordered = json_get(status, "completedRevisionNames"), *item = NULL;
+    const char *valid[AVAILABLE_REVISIONS_MAX];
+    size_t count = 0;
+    cJSON_ArrayForEach (item, proven)
+        if (cJSON_IsArray(proven) && count < ARRAY_SIZE(valid) && cJSON_IsString(item) &&
+            strlen(item->valuestring) <= OBJECT_NAME_MAX)
+            valid[count++] = item->valuestring;
+    cJSON *names = json_new_array();
+    cJSON_ArrayForEach (item, ordered)
+        for (size_t i = 0; i < count; i++)
+            if (valid[i] && str_equal(valid[i], cJSON_GetStringValue(item)))
+                json_append_str(names, STEAL(valid[i]));
+    while (count-- > 0)
+        if (valid[count])
+            json_append_str(names, valid[count]);
+    return names;
 }
 
 static void read_retries(struct cached_set *cached, const cJSON *status)
@@ -206,7 +209,7 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     rollout_status_read(&cached->rollout, status);
     cached->summary = neoset_summary_text(status);
     cached->conditions = cJSON_IsArray(conditions) ? json_print(conditions) : NULL;
-    cached->available_revisions = read_available_revisions(status);
+    cached->completed_revisions = read_completed_revisions(status);
     const cJSON *sizes = json_get(status, "acceptedStorage");
     cached->accepted_sizes = cJSON_IsObject(sizes) ? json_print(sizes) : NULL;
     cached->last_update = filled_copy(status, "lastUpdateTime");
@@ -219,6 +222,8 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     if (cached->observed_generation == cached->generation && str_equal(reason, NEOSET_TEMPLATE_REFUSED))
         cached->refusal = filled_copy(status, "message");
     cached->shows_primaries = json_get(status, "primaryPods") != NULL;
+    cached->shows_stall =
+        cached->observed_generation == cached->generation && kube_object_condition_is_true(object, "Stalled");
     cached->shows_overlap = object_find_item(conditions, "type", NEOSET_MULTIPLE_PRIMARIES) != NULL;
     cached->retries_suspended = object_find_item(conditions, "type", NEOSET_RETRIES_SUSPENDED) != NULL;
     read_retries(cached, status);
@@ -226,11 +231,12 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
 
 static void forget_changing(struct cached_set *cached)
 {
-    char **const texts[] = {
-        &cached->version,     &cached->summary,    &cached->conditions, &cached->available_revisions,
-        &cached->last_update, &cached->failed_pod, &cached->refusal,    &cached->accepted_sizes};
+    char **const texts[] = {&cached->version,       &cached->summary,    &cached->conditions,
+                            &cached->last_update,   &cached->failed_pod, &cached->refusal,
+                            &cached->accepted_sizes};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(texts[i], NULL);
+    json_delete(STEAL(cached->completed_revisions));
     rollout_status_done(&cached->rollout);
 }
 
@@ -278,11 +284,7 @@ bool cached_set_renew(struct cached_set *cached, const cJSON *object)
 
 bool cached_set_was_available_on(const struct cached_set *cached, const char *revision)
 {
-    CLEANUP_JSON cJSON *names = NULL;
-    if (cached->available_revisions)
-        ENSURE(json_parse(cached->available_revisions, strlen(cached->available_revisions), &names, NULL) ==
-               0);
-    return json_has_str(names, revision) ||
+    return json_has_str(cached->completed_revisions, revision) ||
            (cached->rollout.current_was_available && str_equal(cached->rollout.current_revision, revision));
 }
 
@@ -328,6 +330,7 @@ void cached_set_free(struct cached_set *cached)
     }
     free(cached->claim_templates);
     free(cached->unmounted);
+    json_delete(cached->group);
     for (size_t i = 0; i < HOOK_KIND_COUNT; i++) {
         free(cached->hooks[i].template_text);
         free(cached->hooks[i].from_container);

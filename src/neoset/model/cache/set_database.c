@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Reads the parts of a NeoSet's spec that describe its database: the primary, the hooks and the
+ * Reads the parts of a NeoSet's spec that describe its database: the primary, the order, the hooks and the
  * PodDisruptionBudget. None belongs to a revision. */
 #include "base/json_make.h"
 #include "base/sha256.h"
 #include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/selector.h"
+#include "neoset/model/rules/turn.h"
 
 enum { HOOK_TIMEOUT_S = 600, HOOK_TIMEOUT_MAX_S = 7 * 86400 };
 
@@ -48,6 +49,17 @@ static void read_budget(struct cached_set *cached, const cJSON *spec)
     else
         spec_complain(&cached->bad_setting, "spec.updateStrategy.podDisruptionBudget must be the name of a "
                                             "PodDisruptionBudget in this namespace.");
+}
+
+static void read_order(struct cached_set *cached, const cJSON *spec)
+{
+    const cJSON *order = json_path(spec, "updateStrategy", "order", NULL);
+    cached->group = order_group(order, cached->name);
+    if (order && !cJSON_IsNull(order) && !order_is_valid(order))
+        spec_complain(&cached->bad_setting,
+                      "spec.updateStrategy.order must list %d to %d distinct endings of NeoSets' names, such "
+                      "as [secondary, primary].",
+                      ORDER_MIN, ORDER_MAX);
 }
 
 static bool check_hook(struct cached_set *cached, const cJSON *spec, const char *name, const cJSON *template)
@@ -169,6 +181,7 @@ void object_read_database(struct cached_set *cached, const cJSON *spec)
 {
     read_primary(cached, spec);
     read_budget(cached, spec);
+    read_order(cached, spec);
     for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
         read_hook(cached, spec, kind);
     read_primary_only(cached, spec);

@@ -20,8 +20,8 @@ static const struct kube_known_fields objects[] = {
     {"spec.ordinals", " start "},
     {"spec.persistentVolumeClaimRetentionPolicy", " whenDeleted whenScaled "},
     {"spec.selector", " matchExpressions matchLabels "},
-    {"spec.updateStrategy",
-     " inPlaceUpdateStrategy maxUnavailable partition pause podDisruptionBudget primary rollingUpdate type "},
+    {"spec.updateStrategy", " inPlaceUpdateStrategy maxUnavailable order partition pause podDisruptionBudget "
+                            "primary rollingUpdate type "},
     {"spec.updateStrategy.inPlaceUpdateStrategy",
      " gracePeriodSeconds keepInitResults onChecksumChange prefetch readiness readinessGate"
      " readinessTimeoutSeconds resize "},

@@ -37,10 +37,18 @@ bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us)
     return at != NULL;
 }
 
+/* Kubernetes finds the NeoSets through their pods, so it forgets one that has none. */
+static bool expects_too_few(const struct budget *budget)
+{
+    return !cJSON_IsNumber(json_path(budget->object, "spec", "minAvailable", NULL)) &&
+           json_int64_or(json_get(budget->object, "status"), "expectedPods", 0) < budget->shared_by;
+}
+
 bool budget_is_exceeded(const struct budget *budget)
 {
     const cJSON *status = json_get(budget->object, "status");
-    return json_int64_or(status, "currentHealthy", 0) < json_int64_or(status, "desiredHealthy", 0);
+    return expects_too_few(budget) ||
+           json_int64_or(status, "currentHealthy", 0) < json_int64_or(status, "desiredHealthy", 0);
 }
 
 /* An empty selector selects every pod, and a missing one none. */
@@ -90,7 +98,7 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
         return xasprintf("the status of the PodDisruptionBudget %s is out of date. If that lasts, check "
                          "kube-controller-manager.",
                          budget->name);
-    if (json_int64_or(status, "disruptionsAllowed", 0) > 0)
+    if (json_int64_or(status, "disruptionsAllowed", 0) > 0 && !expects_too_few(budget))
         return NULL;
     const cJSON *condition = object_find_item(json_get(status, "conditions"), "type", "DisruptionAllowed");
     const char *cause = json_str(condition, "message");
@@ -101,6 +109,11 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
             "count its pods (SyncFailed): %.300s. Once that cause is gone, have them counted again: "
             "kubectl annotate pdb %s -n %s --overwrite retry=$RANDOM.",
             budget->name, cause && *cause ? cause : "no reason given", word, pod->namespace);
+    if (expects_too_few(budget))
+        return xasprintf("the PodDisruptionBudget %s counts fewer than the %lld replicas of the NeoSets that "
+                         "name it, because one of them has no pod that it selects. Give it an integer "
+                         "minAvailable, which also protects drains.",
+                         budget->name, (long long)budget->shared_by);
     long long healthy = json_int64_or(status, "currentHealthy", 0);
     long long needed = json_int64_or(status, "desiredHealthy", 0);
     bool is_full = healthy >= json_int64_or(status, "expectedPods", 0);

@@ -15,9 +15,10 @@
 struct budget {
     char *name;
     int64_t read_boot_us;
-    int http;      /* of a GET that failed; 0 if it got no response */
-    char *error;   /* NULL if the GET succeeded */
-    cJSON *object; /* NULL if it failed */
+    int http;          /* of a GET that failed; 0 if it got no response */
+    char *error;       /* NULL if the GET succeeded */
+    cJSON *object;     /* NULL if it failed */
+    int64_t shared_by; /* the summed replicas of the NeoSets that name it, if there are several; or 0 */
 };
 
 /* object is NULL after an error. */
@@ -27,7 +28,8 @@ void budget_free(struct budget *budget);
 
 /* Whether disruptedPods lists the pod, and since when on the wall clock. budget and ret_us may be NULL. */
 bool budget_lists(const struct budget *budget, const char *pod, int64_t *ret_us);
-/* Fewer pods are healthy than it needs. Kubernetes does not count those in disruptedPods. */
+/* Fewer pods are healthy than it needs, or it does not count them all. Kubernetes does not count those in
+ * disruptedPods. */
 bool budget_is_exceeded(const struct budget *budget);
 /* Why the pod can have no entry, with the remedy and a full stop; or NULL. The caller frees it. */
 char *budget_why_not_listed(const struct budget *budget, const struct cached_pod *pod);

@@ -17,6 +17,7 @@
 #define WAIT_HOOK "hook"                /* a hook pod runs */
 #define WAIT_PRIMARY "primary"          /* a Ready pod gets the primary's label */
 #define WAIT_SWITCHOVER "switchover"    /* a pod loses that label */
+#define WAIT_TURN "turn"                /* the other NeoSets of its group allow an update */
 #define WAIT_BUDGET "disruption-budget" /* the PodDisruptionBudget allows a disruption */
 
 enum { RETRIES_MAX = 3 };

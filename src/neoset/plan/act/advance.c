@@ -56,6 +56,10 @@ static char *describe(const struct plan *plan)
         return xasprintf("%zu hooks remain", next->hooks.count);
     if (!ordinals_equal(&stored->postponed, &next->postponed))
         return xasprintf("%zu pods remain postponed", next->postponed.count);
+    if (str_equal(rollout_status_difference(stored, next), "turn"))
+        return plan->turn == TURN_GO
+                   ? xstrdup("it is the turn of this NeoSet")
+                   : xasprintf("record the order of the NeoSets (%s)", turn_rule_word(plan->turn));
     if (stored->collision_count == next->collision_count)
         return xstrdup(stored->previous_start != next->previous_start
                            ? "record ordinals.start"
@@ -136,11 +140,13 @@ static void report_pruned_field(struct plan *plan, const struct step_request *re
         !str_equal(refusal->fingerprint, request->fingerprint))
         return;
     plan_report(plan, MESSAGE_REFUSED,
-                "the API server drops status.%s: the NeoSet CRD is older than this controller. Apply "
-                "deploy/crd.yaml of this version.",
+                "the API server drops status.%s: the NeoSet CRD is older than this controller. Upgrade "
+                "neoset's Helm release, or without Helm apply /usr/share/neoset/crd.yaml.",
                 field);
     plan_event(plan, -1, true, "StatusNotKept", NULL,
-               "The API server drops status.%s: apply deploy/crd.yaml of this version.", field);
+               "The API server drops status.%s: upgrade neoset's Helm release, or without Helm apply "
+               "/usr/share/neoset/crd.yaml.",
+               field);
 }
 
 static bool has_replacement(const struct hook_runs *runs)

@@ -433,7 +433,7 @@ void plan_prefetch_pods(struct plan *plan)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
     CLEANUP_FREE bool *kept = xcalloc(snapshot->prefetch_count + 1, sizeof(*kept));
-    if (is_rolling_out(plan))
+    if (is_rolling_out(plan) && plan->turn == TURN_GO)
         keep_needed(plan, kept);
     for (size_t i = 0; i < snapshot->prefetch_count; i++) {
         const struct cached_pod *pod = snapshot->prefetches[i];

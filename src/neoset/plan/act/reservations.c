@@ -39,7 +39,9 @@ static bool is_rejected(struct plan *plan, const struct slot *slot, enum step_ki
                    "the API server rejected step %s for %s on the PodDisruptionBudget %s: %s.%s",
                    step_kind_info(kind)->text, slot->pod->name, plan->set->budget,
                    *refusal->message ? refusal->message : "no reason given",
-                   refusal->http == 403 ? " Apply deploy/rbac.yaml of this version." : "");
+                   refusal->http == 403
+                       ? " Upgrade neoset's Helm release, or without Helm apply /usr/share/neoset/rbac.yaml."
+                       : "");
     plan_requeue_at(plan, refusal->again_boot_us);
     return plan->snapshot->boot_us < refusal->again_boot_us;
 }
@@ -146,7 +148,7 @@ static const struct slot *find_waiting(const struct plan *plan)
         if (slot->wants_reservation)
             return slot;
         if (is_waiting && !selected && slot_awaits_downtime(slot) && slot_is_available(slot) &&
-            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot))
+            !plan_is_held_back(plan, slot) && !plan_holds_pod(plan, slot) && !plan_awaits_turn(plan, slot))
             selected = slot;
     }
     return selected;

@@ -129,16 +129,7 @@ static void renumber(struct plan *plan)
 
 void plan_template_revision(struct plan *plan)
 {
-    const struct neoset_snapshot *snapshot = plan->snapshot;
-    /* Prefer the stored revisions, so that adopting an equal one starts no rollout. */
-    const struct cached_revision *stored =
-        revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.update_revision);
-    if (!revision_matches(stored, plan->set))
-        stored = revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.current_revision);
-    plan->template_revision =
-        revision_matches(stored, plan->set)
-            ? stored
-            : revision_find_equal(snapshot->revisions, snapshot->revision_count, plan->set->template_digest);
+    plan->template_revision = plan_find_template_revision(plan);
     if (plan->template_revision)
         renumber(plan);
     else if (!plan->template_revision_pending)

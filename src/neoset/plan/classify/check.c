@@ -121,6 +121,8 @@ struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum sto
         return hold_if(plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
                            plan_primary_skipped_hook(plan, slot),
                        HOLD_ROLE);
+    if (plan_awaits_turn(plan, slot))
+        return (struct hold){.reason = HOLD_TURN};
     /* A failing pod is down already, so only updates count. They do, so that a bad revision cannot spread. */
     struct hold hold = cause == STOP_FIX
                            ? hold_if(down->began_unavailable >= plan->spec->max_unavailable, HOLD_ROOM)
@@ -144,6 +146,7 @@ char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct ho
         [HOLD_SETTING] = "the spec is valid",
         [HOLD_NODE] = "its node is back",
         [HOLD_ROLE] = "the primary's label allows it",
+        [HOLD_TURN] = "it is the turn of this NeoSet",
         [HOLD_STARTING] =
             "it has started, because it may be upgrading its data. To stop it now, roll back or run ",
         [HOLD_ROOM] = "the updated pods are ready",

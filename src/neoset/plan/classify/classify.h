@@ -19,6 +19,7 @@ struct hold {
         HOLD_SETTING, /* a setting is invalid */
         HOLD_NODE,
         HOLD_ROLE,
+        HOLD_TURN,
         HOLD_STARTING, /* after its previous update */
         HOLD_ROOM,     /* under maxUnavailable */
         HOLD_CANARY,
@@ -150,6 +151,9 @@ bool plan_retries_were_used(const struct plan *plan, const struct slot *slot);
 void plan_follow_scaled_away(struct plan *plan);
 /* Selects such an ordinal again once it has a pod. */
 void plan_select_returned(struct plan *plan);
+
+/* turn.c */
+void plan_turn(struct plan *plan);
 
 /* update_hooks.c */
 /* Drops the hooks of updates that are over, and starts afterUpdate. */

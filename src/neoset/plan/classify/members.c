@@ -134,8 +134,9 @@ void plan_withdraw_clearances(struct plan *plan)
 /* Its own revision does not work, so it need not wait for room to return on the update revision. */
 static bool awaits_fix(struct plan *plan, const struct slot *slot)
 {
-    return plan->may_update && !plan->refused && slot->is_desired && slot_is_live(slot) &&
-           !slot_is_healthy(slot) && !plan_is_held_back(plan, slot) && !plan_is_rolling_back(plan) &&
+    return plan->may_update && !plan->refused && !plan_awaits_turn(plan, slot) && slot->is_desired &&
+           slot_is_live(slot) && !slot_is_healthy(slot) && !plan_is_held_back(plan, slot) &&
+           !plan_is_rolling_back(plan) &&
            (slot_is_failing(slot) ||
             (slot->pod->node && !slot_lost_node(slot) && slot_has_trouble(plan, slot)));
 }

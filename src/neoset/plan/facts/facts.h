@@ -98,6 +98,11 @@ bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot);
 /* The pod was Ready before its update, and another controller's readiness gate now holds it. */
 bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 
+/* peer.c */
+void plan_as_peer(const struct plan *plan, struct peer *peer);
+/* updateStrategy.order keeps the update of this pod from starting. */
+bool plan_awaits_turn(const struct plan *plan, const struct slot *slot);
+
 /* preparation.c */
 /* The outdated pod has a hook or is resizing, and goes before all other healthy pods. */
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
@@ -149,6 +154,8 @@ bool plan_template_is_new(const struct plan *plan);
 bool plan_update_revision_is_outdated(const struct plan *plan);
 /* A rollout is in progress, and its revision is that of the template. */
 bool plan_is_rolling_out(const struct plan *plan);
+/* NULL until it exists. */
+const struct cached_revision *plan_find_template_revision(const struct plan *plan);
 /* The update revision is the current one. */
 bool plan_is_rolling_back(const struct plan *plan);
 /* The member was selected, but has not left the current revision. */

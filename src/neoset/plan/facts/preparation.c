@@ -31,10 +31,20 @@ bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
                         plan_has_passed(plan, pod->created_us + UNSEEN_US));
 }
 
+/* beforeUpdate may itself unsettle another NeoSet's pod for a moment, so its result lasts until it expires.
+ */
+static bool has_lost_turn(const struct plan *plan, const struct slot *slot)
+{
+    const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
+    bool may_pass = plan->turn == TURN_UNAVAILABLE || plan->turn == TURN_SETTLING || !slot_is_healthy(slot);
+    return plan_awaits_turn(plan, slot) && !(run && may_pass);
+}
+
 bool plan_is_called_off(const struct plan *plan, const struct slot *slot)
 {
-    return !slot_update_began(slot) && (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) ||
-                                        plan_holds_pod(plan, slot) || slot_lost_node(slot));
+    return !slot_update_began(slot) &&
+           (plan_is_held_back(plan, slot) || plan_primary_is_early(plan, slot) ||
+            plan_holds_pod(plan, slot) || slot_lost_node(slot) || has_lost_turn(plan, slot));
 }
 
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot)

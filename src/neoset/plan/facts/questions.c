@@ -134,3 +134,17 @@ bool plan_was_never_cleared(const struct plan *plan, const struct slot *slot)
     const char *own = own_revision_of(&plan->next.own, slot->ordinal);
     return own && str_equal(own, plan->next.current_revision);
 }
+
+const struct cached_revision *plan_find_template_revision(const struct plan *plan)
+{
+    const struct neoset_snapshot *snapshot = plan->snapshot;
+    /* Prefer the stored revisions, so that adopting an equal one starts no rollout. */
+    const struct cached_revision *stored =
+        revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.update_revision);
+    if (!revision_matches(stored, plan->set))
+        stored = revision_find(snapshot->revisions, snapshot->revision_count, plan->stored.current_revision);
+    return revision_matches(stored, plan->set)
+               ? stored
+               : revision_find_equal(snapshot->revisions, snapshot->revision_count,
+                                     plan->set->template_digest);
+}

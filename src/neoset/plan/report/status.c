@@ -173,10 +173,7 @@ static void add_available_revisions(const struct plan *plan, cJSON *status)
     const struct neoset_snapshot *snapshot = plan->snapshot;
     /* The rollout status that is stored once this write is. */
     const struct rollout_status *stored = plan->advance ? &plan->next : &plan->stored;
-    CLEANUP_JSON cJSON *old = NULL;
-    if (plan->set->available_revisions)
-        ENSURE(json_parse(plan->set->available_revisions, strlen(plan->set->available_revisions), &old,
-                          NULL) == 0);
+    const cJSON *old = plan->set->completed_revisions, *name = NULL;
     CLEANUP_FREE const struct cached_revision **available =
         xcalloc(snapshot->revision_count + 1, sizeof(*available));
     size_t count = 0;
@@ -191,6 +188,14 @@ static void add_available_revisions(const struct plan *plan, cJSON *status)
     cJSON *array = json_add_array(status, "provenRevisionNames");
     for (size_t i = 0; i < MIN(count, (size_t)AVAILABLE_REVISIONS_MAX); i++)
         json_append_str(array, available[i]->name);
+    /* A rollback renumbers a revision, and a restore resets its age. */
+    cJSON *ordered = json_add_array(status, "completedRevisionNames");
+    cJSON_ArrayForEach (name, old)
+        if (json_has_str(array, name->valuestring))
+            json_append_str(ordered, name->valuestring);
+    cJSON_ArrayForEach (name, array)
+        if (!json_has_str(old, name->valuestring))
+            json_append_str(ordered, name->valuestring);
 }
 
 static void add_primaries(const struct plan *plan, cJSON *status)

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Decides whether it is this NeoSet's turn (model/rules/turn.h), and stores what it waits for in status.turn.
+ */
+#include "neoset/plan/classify/classify.h"
+
+/* The other NeoSets' changes do not enqueue this one. */
+#define POLL_US (1 * US_PER_S)
+
+/* The first pod whose update has yet to start, or NULL. */
+static const struct slot *find_outdated(const struct plan *plan)
+{
+    for (int i = 0; i < plan->spec->replicas; i++)
+        if (slot_is_live(plan->order[i]) && !plan->order[i]->updated && !slot_update_began(plan->order[i]))
+            return plan->order[i];
+    return NULL;
+}
+
+static cJSON *images_left(const struct plan *plan, const struct slot *slot)
+{
+    cJSON *left = json_new_object();
+    const cJSON *images = slot && slot->revision ? slot->revision->images : NULL, *image = NULL;
+    cJSON_ArrayForEach (image, images) {
+        const char *next = json_str(plan->update_revision->images, image->string);
+        if (next && !str_equal(next, image->valuestring))
+            json_add_str(left, image->string, image->valuestring);
+    }
+    return left;
+}
+
+static struct turn check(struct plan *plan, const struct slot *next, cJSON *awaited)
+{
+    struct peer peers[ORDER_MAX];
+    CLEANUP_JSON cJSON *leaving = images_left(plan, next);
+    struct turn_input input = {
+        .peers = peers, .leaving = leaving, .awaited = awaited, .boot_us = plan->snapshot->boot_us};
+    const cJSON *name = NULL;
+    cJSON_ArrayForEach (name, plan->set->group) {
+        if (str_equal(name->valuestring, plan->set->name))
+            input.own = input.count;
+        peers[input.count] = (struct peer){.name = name->valuestring};
+        plan->snapshot->peer(plan->snapshot->context, &peers[input.count++]);
+    }
+    turn_note_awaited(&input, awaited);
+    plan_requeue_at(plan, plan->snapshot->boot_us + POLL_US);
+    return turn_check(&input);
+}
+
+/* Each cause is a wait of its own in the journal. */
+static void await(struct plan *plan, struct turn turn, bool is_stored)
+{
+    CLEANUP_FREE char *cause = xasprintf("%s %s", turn.peer, turn_rule_text(turn.rule));
+    bool is_late =
+        is_stored && plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, cause);
+    bool may_last = turn.rule == TURN_SETTLING || turn.rule == TURN_AHEAD || turn.rule == TURN_HELD;
+    bool is_stalled = turn.rule == TURN_STALLED || turn.rule == TURN_WENT_BACK || (is_late && !may_last);
+    plan_report_as(plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
+                   "waiting for its turn: %s. To update %s regardless, remove its spec.updateStrategy.order.",
+                   cause, plan->set->name);
+}
+
+void plan_turn(struct plan *plan)
+{
+    bool is_ordered = plan->set->group && plan->active && plan->snapshot->peer;
+    if (!is_ordered || !str_equal(plan->stored.update_revision, plan->next.update_revision))
+        json_delete(STEAL(plan->next.turn));
+    if (!is_ordered || !plan_is_rolling_out(plan))
+        return;
+    cJSON *status = plan->next.turn = plan->next.turn ? plan->next.turn : json_new_object();
+    const struct slot *next = find_outdated(plan);
+    struct turn turn = check(plan, next, json_ensure_object(status, "awaited"));
+    plan->turn = turn.rule;
+    plan->release_began_us = turn_release_began_us(json_get(status, "awaited"));
+    bool waits = next && plan_awaits_turn(plan, next) && !plan_is_held_back(plan, next) && !plan->spec->pause;
+    bool is_stored = waits && str_equal(json_str(status, "neoSet"), turn.peer) &&
+                     str_equal(json_str(status, "rule"), turn_rule_word(turn.rule));
+    json_set_str(status, "neoSet", waits ? turn.peer : "");
+    json_set_str(status, "rule", waits ? turn_rule_word(turn.rule) : "");
+    if (!is_stored)
+        plan_end_wait(plan, WAIT_TURN, KUBE_NEOSET, plan->set->name);
+    if (waits)
+        await(plan, turn, is_stored);
+}

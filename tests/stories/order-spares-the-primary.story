@@ -1,0 +1,32 @@
+# Under updateStrategy.order, a bad release stops at one replica, and neither an undo nor a rollback restarts the primary.
+needs behaviours
+
+Given a primary and its replicas as two NeoSets
+neoset db-primary replicas=1 timeout=20 "$(order secondary primary)"
+neoset db-secondary replicas=2 timeout=20 "$(order secondary primary)"
+for set in db-primary db-secondary; do wait_until settled "$set"; done
+When a bad image reaches the NeoSet of the primary long before the other
+set_image db-primary app:unready
+wait_until waits_for db-primary db-secondary OldImage
+set_image db-secondary app:unready
+Then it stops at one replica
+wait_until 150 waits_for db-primary db-secondary Stalled
+check reports db-primary Stalled AwaitingTurn
+check images_are db-secondary app:v1 app:unready
+[[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'
+And a primary that fails because of it keeps its revision
+behave db-primary-0 never-ready
+stays 25 images_are db-primary app:v1
+behave db-primary-0 ''
+When only the replicas are rolled back, while no controller runs
+kill_controller
+set_image db-secondary app:v1
+start_controller
+Then the primary still waits
+wait_until completed db-secondary
+wait_until waits_for db-primary db-secondary RolledBack
+And its own rollback restarts nothing
+set_image db-primary app:v1
+wait_until completed db-primary
+check never_ran db-primary-0 app:unready
+check status_is db-primary turn null
