@@ -28,3 +28,19 @@ behave db-0 node-lost
 wait_until 120 status_is db readyReplicas 2
 Then undo names that pod
 check undo_says 'will wait: .*db-0 is '
+
+When the readiness gate of a load balancer keeps such a pod unready
+balancer() {
+    must "the gate of $1" PATCH "$(path_of pod "$1" status)" \
+        "{\"status\":{\"conditions\":[{\"type\":\"lb.example/healthy\",\"status\":\"$2\"}]}}" application/strategic-merge-patch+json
+}
+neoset web replicas=2 partition=1 'template.spec.readinessGates=[{"conditionType":"lb.example/healthy"}]'
+wait_until status_is web currentRevisionProven true
+balancer web-0 True
+balancer web-1 True
+set_image web app:v2
+wait_until reports web Ready PartitionReached
+balancer web-0 False
+wait_until status_is web readyReplicas 1
+Then undo names it too
+check matches 'will wait: web-1: .*once web-0 is Ready' "$(neosetctl undo web --dry-run 2>&1)"

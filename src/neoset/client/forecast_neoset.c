@@ -33,6 +33,7 @@ static void note_hold(struct plan *plan, const struct slot *slot, enum stop_caus
     CLEANUP_FREE char *until = lasts ? plan_hold_text(plan, slot, hold) : NULL;
     if (until)
         forecast_note(row, "only %s", until);
+    row->waits |= lasts && cause != STOP_REMOVAL; /* an update may repair what holds a removal */
 }
 
 /* --- volumes -------------------------------------------------------------------------------------------- */
