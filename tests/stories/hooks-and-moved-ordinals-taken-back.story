@@ -32,7 +32,7 @@ When the move is taken back, and the hook is corrected
 from_now
 edit one 'ordinals={"start":0}' "$(hook beforeScaleDown "done")"
 Then the only member that works stays
-wait_until message_says one 'one-0 will be deleted once one-1 is available'
+wait_until message_says one 'one-0 will be deleted once another pod is Ready'
 stays 5 steps_were one
 When the successor recovers
 behave one-1 ''

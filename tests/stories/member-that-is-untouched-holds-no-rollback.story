@@ -20,3 +20,15 @@ check not phase_is db Failed
 edit db "$(hook afterUpdate "done" 15)"
 wait_until 120 completed db
 check always_ready db 2
+
+When the next release is undone while the second pod has left service, but is not patched yet
+edit db partition=2 image=app:v3
+wait_until images_are db app:v1 app:v1 app:v3
+wait_until reports db Ready PartitionReached
+edit db partition=0 grace=60 "$(hook afterUpdate hang 15)"
+wait_until pod_ready db-1 False
+edit db image=app:v1 grace=0
+Then that pod does not hold the rollback either
+wait_until images_are db app:v1 app:v1 app:v1
+edit db "$(hook afterUpdate "done" 15)"
+wait_until 120 completed db

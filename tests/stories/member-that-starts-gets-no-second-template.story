@@ -22,3 +22,15 @@ delete pod patched-1
 set_image recreated app:v1
 for set in patched recreated; do wait_until completed "$set"; done
 check images_are patched app:v3 app:v3
+
+When an exporter crashes beside a starting database
+neoset db replicas=1 timeout=300 'template.spec.containers.1={"name":"exporter","image":"exporter:v1"}'
+wait_until settled db
+edit db image=app:unready template.spec.containers.1.image=exporter:crash
+wait_until message_says db 'exporter keeps exiting'
+edit db image=app:v3 template.spec.containers.1.image=exporter:v3
+Then the database still goes on starting
+wait_until message_says db 'upgrading its data'
+stays 3 images_are db app:unready
+delete pod db-0
+wait_until completed db

@@ -311,7 +311,8 @@ struct pod_change pod_change_classify(const struct change_input *input)
         check_pre_stop(&change, input);
     }
     method = MAX(method, resize_method(&change));
-    if (method == CHANGE_RESTART && change.reason_count == 0)
+    bool is_restarting = input->resize.state == RESIZE_PENDING && input->resize.restarts;
+    if (method == CHANGE_RESTART && change.reason_count == 0 && !is_restarting)
         check_restarted_pod(&change, input);
     change.method = change.reason_count > 0 ? CHANGE_RECREATE : method;
     change.leaves_service = change.method >= CHANGE_RESTART || input->is_unverified;

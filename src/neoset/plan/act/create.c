@@ -3,6 +3,7 @@
  * Creates missing pods and their PVCs, and deletes pods that have ended so that they are created again. */
 #include "neoset/plan/act/act.h"
 
+#include "neoset/model/rules/quota.h"
 #include "neoset/model/rules/selector.h"
 
 enum { BATCH_MAX = 500 };
@@ -131,7 +132,10 @@ static void clear_if_rejected(struct plan *plan, const struct slot *slot, const 
             plan, MESSAGE_REFUSED,
             "the API server rejected %s on the current revision: %s. If the new template fixes that, %s.",
             request->name, refusal->message, remedy);
-    if (remedy || !plan_new_pod_fits(plan))
+    /* Without room, a passing rejection, as by a quota, must not spread a bad release. */
+    bool is_confirmed = refusal->count > 1 && !strstr(refusal->message, QUOTA_EXCEEDED);
+    bool has_room = plan->disruptions.began_unavailable < spec->max_unavailable && plan->turn == TURN_GO;
+    if (remedy || !(has_room || is_confirmed) || !plan_new_pod_fits(plan))
         return;
     (void)plan_clear(plan, slot);
     plan->disruptions.began_unavailable++;

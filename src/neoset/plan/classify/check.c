@@ -38,10 +38,8 @@ static struct hold check_scale_down(struct plan *plan, const struct slot *victim
             return (struct hold){HOLD_TERMINATING, slot};
         if (!is_ordered && slot->is_desired && !slot_is_ours(slot))
             return (struct hold){HOLD_MISSING, slot};
-        /* Two failing pods that are scaled away would wait for each other. But a victim that is wanted again
-         * may have only such pods beside it. */
-        bool counts =
-            is_ordered && (slot->is_desired || victim->is_desired) && !waits_for_removal(plan, slot, victim);
+        /* Two failing pods that are scaled away would wait for each other. */
+        bool counts = is_ordered && slot->is_desired && !waits_for_removal(plan, slot, victim);
         if (counts && hold_by(plan, slot).reason)
             return hold_by(plan, slot);
     }
@@ -58,7 +56,7 @@ static struct hold check_taken_back(const struct plan *plan, const struct slot *
         if (waits_for_removal(plan, slot, victim))
             continue;
         struct hold hold = hold_by(plan, slot);
-        if (hold.reason && --room == 0)
+        if (hold.reason && slot->is_desired && --room == 0)
             return hold;
         ready += !hold.reason;
     }
@@ -77,6 +75,19 @@ static struct hold check_removal(struct plan *plan, const struct slot *slot)
 
 /* --- updates -------------------------------------------------------------------------------------------- */
 
+/* A starting container has restarted less often than another one, such as an exporter that cannot connect. */
+static bool only_another_crashes(const struct cached_pod *pod)
+{
+    int most = 0, of_starting = INT32_MAX;
+    for (size_t i = 0; i < pod->container_count; i++) {
+        const struct cached_container *container = &pod->containers[i];
+        most = MAX(most, container->restart_count);
+        if (container->state == CONTAINER_RUNNING && !container->ready)
+            of_starting = MIN(of_starting, container->restart_count);
+    }
+    return of_starting < most;
+}
+
 /* The previous update has restarted a container, which may be upgrading its files. */
 static bool is_starting(struct plan *plan, const struct slot *slot)
 {
@@ -84,7 +95,7 @@ static bool is_starting(struct plan *plan, const struct slot *slot)
     bool is_restarted = pod->state ? !slot_is_verified(slot)
                                    : !pod->was_ready && !slot_has_revision(slot, plan->next.current_revision);
     if (plan->spec->management != NEOSET_ORDERED_READY || slot->state == MEMBER_WAITING || !is_restarted ||
-        slot->has_crashed || !completion_is_starting(pod) ||
+        (slot->has_crashed && !only_another_crashes(pod)) || !completion_is_starting(pod) ||
         cached_set_was_available_on(plan->set, plan->next.update_revision))
         return false;
     for (size_t i = 0; i < pod->container_count; i++)

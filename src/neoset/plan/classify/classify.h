@@ -34,7 +34,7 @@ struct hold {
 /* Why the pod's containers may not be stopped now. down includes the pods that this reconcile has chosen. */
 struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
                             const struct disruptions *down);
-/* The same as a permission, without which plan_emit() refuses such a write. */
+/* The same as a permission, which emit.c asserts for every such write. */
 bool plan_permit_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
                       const struct disruptions *down);
 /* When the hold ends, and what a person can do about it: "once db-0 is available". */

@@ -40,7 +40,7 @@ static void follow_start(struct plan *plan)
     /* Outside a rollout, an older controller's status lists every member as done. */
     if (next->previous_start < 0 && next->done.count > 0 && next->selected.count == 0)
         next->previous_start = next->done.items[0];
-    if (next->previous_start < plan->spec->start || !plan_has_extra_pods(plan))
+    if ((next->previous_start >= 0 && next->previous_start < plan->spec->start) || !plan_has_extra_pods(plan))
         next->previous_start = plan->spec->start;
 }
 

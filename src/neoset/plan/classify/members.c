@@ -122,7 +122,10 @@ void plan_withdraw_clearances(struct plan *plan)
         const struct slot *slot = &plan->slots[i];
         if (!ordinals_has(&plan->next.selected, slot->ordinal))
             continue;
-        if (goes_back && !plan_was_never_cleared(plan, slot))
+        bool is_unpatched = slot_is_verified(slot) && slot_has_revision(slot, plan->next.current_revision);
+        if (goes_back && is_unpatched)
+            keep_on_own_revision(plan, slot);
+        else if (goes_back && !plan_was_never_cleared(plan, slot))
             own_revision_set(&plan->next.own, slot->ordinal, NULL);
         else if (slot_is_healthy(slot) && slot_is_verified(slot))
             keep_on_own_revision(plan, slot);
@@ -138,16 +141,20 @@ static bool awaits_fix(struct plan *plan, const struct slot *slot)
            slot_is_live(slot) && !slot_is_healthy(slot) && !plan_is_held_back(plan, slot) &&
            !plan_is_rolling_back(plan) &&
            (slot_is_failing(slot) ||
-            (slot->pod->node && !slot_lost_node(slot) && slot_has_trouble(plan, slot)));
+            (slot->pod->node && !slot_lost_node(slot) &&
+             (slot_has_trouble(plan, slot) || (slot->has_crashed && !slot->pod->was_ready))));
 }
 
 /* A member that is scaled away untouched, or has recovered, is no longer cleared, except for a rollback. */
 static void follow_outdated(struct plan *plan, const struct slot *slot)
 {
+    bool is_halted =
+        slot_is_healthy(slot) && !slot->updating_now && (plan->spec->pause || plan->failure != FAILURE_NONE);
     if (awaits_fix(plan, slot))
         (void)plan_clear(plan, slot);
     else if (slot_is_verified(slot) && rollout_status_is_cleared(&plan->next, slot->ordinal) &&
-             (!slot->is_desired || (slot->state == MEMBER_CLEARED && lacks_before_update(plan, slot))) &&
+             (!slot->is_desired ||
+              (slot->state == MEMBER_CLEARED && (is_halted || lacks_before_update(plan, slot)))) &&
              (slot_has_revision(slot, plan->next.current_revision) ||
               (slot_is_healthy(slot) && !cached_set_was_available_on(plan->set, plan->next.update_revision))))
         keep_on_own_revision(plan, slot);

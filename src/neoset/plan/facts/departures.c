@@ -58,7 +58,9 @@ bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot
     if (spec->management != NEOSET_ORDERED_READY || !(plan->canary_due || plan_template_is_new(plan)) ||
         spec->replicas == 0 || slot->is_desired || plan_is_held_back(plan, plan->order[0]))
         return false;
-    return slot->ordinal < spec->start || plan->next.previous_start > spec->start;
+    /* An older CRD or controller did not store the start, and a deleted PVC cannot be made again. */
+    bool may_have_moved = plan->next.previous_start < 0 && spec->delete_claims_scaled;
+    return slot->ordinal < spec->start || may_have_moved || plan->next.previous_start > spec->start;
 }
 
 bool plan_has_extra_pods(const struct plan *plan)

@@ -57,7 +57,8 @@ bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
 {
     /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
     return plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS &&
-           slot->pod->foreign_gate_down && ordinals_has(&plan->stored.selected, slot->ordinal) &&
+           slot->pod->foreign_gate_down && rollout_status_is_updating(&plan->stored, slot->ordinal) &&
+           rollout_status_is_cleared(&plan->stored, slot->ordinal) &&
            !ordinals_has(&plan->stored.gated, slot->ordinal);
 }
 

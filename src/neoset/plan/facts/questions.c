@@ -107,6 +107,8 @@ const struct cached_revision *plan_revision_for(const struct plan *plan, const s
 {
     if (plan->spec->strategy == NEOSET_ON_DELETE)
         return plan->update_revision;
+    if (str_equal(own_revision_of(&plan->stored.own, slot->ordinal), plan->next.current_revision))
+        return plan->current_revision; /* which may be an orphan */
     if (slot->is_desired && plan_is_held_back(plan, slot))
         return plan->current_revision;
     bool is_updated = !plan->stored.current_was_available ||
