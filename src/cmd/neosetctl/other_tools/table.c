@@ -375,7 +375,7 @@ static const struct {
     const char *remedy;
 } table[] = {
     {check_rollout_operator, "Leave it a StatefulSet, or set spec.updateStrategy.type to RollingUpdate and "
-                             "update one zone at a time"},
+                             "list the zones in spec.updateStrategy.order"},
     {check_role, "Check what uses the Role. If it restarts or scales the pods, as for a new certificate, do "
                  "that another way or keep the StatefulSet"},
     {check_budget, "Create it, or correct spec.updateStrategy.podDisruptionBudget"},
