@@ -201,7 +201,7 @@ static const struct exemption exemptions[] = {
     {"primaryOnly", WORLDS_DATABASE, has_primary_only, NULL},
     {"optional", WORLDS_DATABASE, has_optional_primary, NULL},
     {"postponeExitCode", WORLDS_DATABASE, has_postponement, NULL},
-    {"returning", WORLDS_COUPLED, may_return_above_partition, NULL},
+    {"returning", WORLDS_DATABASE, may_return_above_partition, NULL},
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},
