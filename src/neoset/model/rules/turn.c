@@ -59,16 +59,22 @@ const char *turn_rule_text(enum turn_rule rule)
     return rules[rule].text;
 }
 
-bool turn_goes_back(const struct cached_set *set, const char *revision)
+/* The revision is that one, or first completed a rollout before it. */
+static bool is_no_later(const struct cached_set *set, const char *revision, const char *than)
 {
-    bool is_earlier = str_equal(revision, set->rollout.current_revision);
+    bool is_earlier = str_equal(revision, than);
     const cJSON *name = NULL;
     cJSON_ArrayForEach (name, set->completed_revisions) {
-        if (str_equal(name->valuestring, set->rollout.current_revision))
+        if (str_equal(name->valuestring, than))
             break;
         is_earlier |= str_equal(name->valuestring, revision);
     }
     return is_earlier;
+}
+
+bool turn_goes_back(const struct cached_set *set, const char *revision)
+{
+    return is_no_later(set, revision, set->rollout.current_revision);
 }
 
 /* --- what a rollout remembers --------------------------------------------------------------------------- */
@@ -113,7 +119,10 @@ static bool goes_before(const struct peer *peer, const struct peer *other)
 
 static enum turn_rule check_earlier(const struct turn_input *input, const struct peer *peer)
 {
-    if (str_equal(json_path_str(input->awaited, peer->name, "revision", NULL), peer->revision->name))
+    const char *before = json_path_str(input->awaited, peer->name, "revision", NULL);
+    bool is_listed = before && json_has_str(peer->set->completed_revisions, before);
+    if (is_listed ? is_no_later(peer->set, peer->revision->name, before)
+                  : str_equal(before, peer->revision->name))
         return TURN_WENT_BACK;
     const cJSON *image = NULL;
     cJSON_ArrayForEach (image, input->leaving)
