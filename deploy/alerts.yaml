@@ -115,7 +115,9 @@ groups:
           summary: NeoSet {{ $labels.namespace }}/{{ $labels.name }} has pods that are not Ready.
           runbook: Run `neosetctl -n {{ $labels.namespace }} why {{ $labels.name }}`, then describe the pods.
       - alert: NeoSetRolloutSlow
-        expr: max by (namespace, name) (neoset_set_rollout_age_seconds * neoset_set_progressing) > 3600
+        expr: >-
+          max by (namespace, name) (neoset_set_rollout_age_seconds * neoset_set_progressing) > 3600
+          unless max by (namespace, name) (neoset_set_awaiting_turn) == 1
         for: 15m
         labels: {severity: warning}
         annotations:

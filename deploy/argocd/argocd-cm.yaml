@@ -21,6 +21,8 @@ data:
         health.status = "Healthy"
       elseif condition.type == "Ready" and condition.reason == "Paused" then
         health.status = "Suspended"
+      elseif condition.type == "Ready" and condition.reason == "AwaitingTurn" and (obj.status.turn or {}).rule == "Held" then
+        health.status = "Suspended"
       end
     end
     return health

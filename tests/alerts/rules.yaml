@@ -197,6 +197,9 @@ tests:
     input_series:
       - {series: 'neoset_set_rollout_age_seconds{namespace="shop",name="db"}', values: 20000x29 20000x40}
       - {series: 'neoset_set_progressing{namespace="shop",name="db"}', values: 0x29 1x40}
+      - {series: 'neoset_set_rollout_age_seconds{namespace="shop",name="next"}', values: 20000x70}
+      - {series: 'neoset_set_progressing{namespace="shop",name="next"}', values: 1x70}
+      - {series: 'neoset_set_awaiting_turn{namespace="shop",name="next"}', values: 1x70}
     alert_rule_test:
       - {alertname: NeoSetRolloutSlow, eval_time: 44m, exp_alerts: []}
       - alertname: NeoSetRolloutSlow

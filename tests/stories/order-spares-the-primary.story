@@ -14,6 +14,7 @@ wait_until 150 waits_for db-primary db-secondary Stalled
 check reports db-primary Stalled AwaitingTurn
 check images_are db-secondary app:v1 app:unready
 [[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'
+check matches 'db-secondary still has this release' "$(neosetctl undo db-primary --dry-run 2>&1)"
 And a primary that fails because of it keeps its revision
 behave db-primary-0 never-ready
 stays 25 images_are db-primary app:v1

@@ -92,7 +92,8 @@ void events_add_wait(struct events *events, const struct model_operation *operat
         events_add(events, event, "%s", text_or(begin->reason, "No reason recorded"));
     }
     bool holds_rollout = str_equal(begin->action, WAIT_PRIMARY) ||
-                         str_equal(begin->action, WAIT_SWITCHOVER) || str_equal(begin->action, WAIT_BUDGET);
+                         str_equal(begin->action, WAIT_SWITCHOVER) || str_equal(begin->action, WAIT_BUDGET) ||
+                         str_equal(begin->action, WAIT_TURN);
     if (!holds_rollout || wait->end_us - begin->at_us < LONG_WAIT_US)
         return;
     event_set_problem(&event, EVENT_WARNING, "long wait");

@@ -3,7 +3,9 @@
  * The first screen of a postmortem. */
 #include "audit/postmortem/sections.h"
 #include "audit/report/rows.h"
+#include "base/time_text.h"
 #include "journal/history.h"
+#include "neoset/model/observed/waits.h"
 
 enum { CHANGES_SHOWN = 3, EVENTS_SHOWN = 3, HEADLINE_BYTES_MAX = 64 };
 
@@ -308,6 +310,23 @@ static void say_start(struct answer *answer, const struct incident *incident)
             failover && failover->bound != BOUND_EXACT ? " or earlier" : "");
 }
 
+/* The journal does not list a group's members, but they share a namespace. */
+static void say_group(struct answer *answer, const struct incident *incident)
+{
+    for (size_t i = 0; !incident_is_wide(incident) && i < incident->activity_count; i++) {
+        const struct journal_entry *begin = incident->activities[i].begin;
+        if (!str_equal(begin->action, WAIT_TURN))
+            continue;
+        char since[TIME_TEXT_SIZE];
+        time_format_seconds(begin->at_us, since);
+        CLEANUP_FREE char *namespace = str_shell_word(text_or(begin->namespace, ""));
+        say(answer,
+            "This NeoSet took turns with others. To see them all: neoset-audit postmortem -n %s --since %s",
+            namespace, since);
+        return;
+    }
+}
+
 static void answer_how_long(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
@@ -332,6 +351,7 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
         say(answer, "The %s took %s", phrase_kind(focus), phrase_took(incident, focus).text);
     if (!has_outages && !overlap && !(focus && model_failover_of(focus)))
         say(answer, "%s", incident->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
+    say_group(answer, incident);
 }
 
 static void add_subtitle(struct document *document, const struct incident *incident)

@@ -5,11 +5,14 @@
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/status/leader.h"
 #include "cmd/neosetctl/write.h"
+#include "kube/object.h"
 #include "neoset/client/forecast.h"
 #include "neoset/client/standing.h"
 #include "neoset/client/undo.h"
 #include "neoset/client/view.h"
 #include "neoset/model/bodies/body.h"
+#include "neoset/model/observed/admission.h"
+#include "neoset/model/rules/turn.h"
 
 #include <inttypes.h>
 
@@ -101,6 +104,64 @@ static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, con
     warnings_print(&server->warnings, line);
 }
 
+/* --- the other NeoSets of its order --------------------------------------------------------------------- */
+
+/* Whether the NeoSet's template has one of these images, in the container of that name. */
+static bool has_any_image(const cJSON *set, const cJSON *images)
+{
+    const cJSON *template = json_path(set, "spec", "template", NULL), *image = NULL;
+    CLEANUP_JSON cJSON *own = admission_images(template, template);
+    cJSON_ArrayForEach (image, images)
+        if (str_equal(image->valuestring, json_str(own, image->string)))
+            return true;
+    return false;
+}
+
+static cJSON *images_left(const cJSON *set, const struct ctl_undo *undo)
+{
+    const cJSON *from = json_path(set, "spec", "template", NULL), *image = NULL;
+    CLEANUP_JSON cJSON *to = body_parse(undo->template_text), *kept = admission_images(to, to);
+    cJSON *left = admission_images(from, from);
+    cJSON_ArrayForEach (image, kept)
+        if (str_equal(image->valuestring, json_str(left, image->string)))
+            json_remove(left, image->string);
+    return left;
+}
+
+/* Its template is newer than every revision that it has completed, or the newest of several. */
+static bool has_gone_forward(const cJSON *set)
+{
+    const cJSON *completed = json_path(set, "status", "completedRevisionNames", NULL);
+    const char *revision = json_path_str(set, "status", "updateRevisionName", NULL);
+    int count = cJSON_GetArraySize(completed);
+    return !revision || !json_has_str(completed, revision) ||
+           (count > 1 && str_equal(revision, cJSON_GetStringValue(cJSON_GetArrayItem(completed, count - 1))));
+}
+
+/* Without a changed image, only a wait proves that two templates belong to one release. */
+static void warn_of_group(struct ctl_server *server, const cJSON *set, const struct ctl_undo *undo)
+{
+    const char *own = kube_object_name(set);
+    CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
+    CLEANUP_JSON cJSON *left = images_left(set, undo);
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, group) {
+        const char *name = entry->valuestring;
+        CLEANUP_JSON cJSON *other = NULL;
+        if (str_equal(name, own) || ctl_get_set(server, name, &other, NULL) < 0)
+            continue;
+        bool is_certain =
+            has_any_image(other, left) || json_path(other, "status", "turn", "awaited", own, NULL);
+        if (!is_certain && (left->child || !has_gone_forward(other)))
+            continue;
+        CLEANUP_FREE char *line =
+            xasprintf("NeoSet %s %s this release. To roll it back too: neosetctl undo %s -n %s%s", name,
+                      is_certain ? "still has" : "may still have", name, server->namespace,
+                      is_certain ? "" : " (try --dry-run first)");
+        warnings_print(&server->warnings, line);
+    }
+}
+
 /* --- the command ---------------------------------------------------------------------------------------- */
 
 static int choose_revision(struct ctl_server *server, const char *name, const struct options *options,
@@ -116,8 +177,10 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
     if (r == 0)
         r = ctl_undo_choose(set, revisions, number, ret, err);
-    if (r == 0 && !ret->is_there)
+    if (r == 0 && !ret->is_there) {
         other_tools_warn_of_gitops(server, set);
+        warn_of_group(server, set, ret);
+    }
     if (r == 0)
         warn_of_obstacle(server, set, revisions, ret);
     return r;

@@ -90,5 +90,6 @@ void forecast_done(struct forecast *forecast)
         free(forecast->rows[i].hint);
     }
     free(forecast->rows);
+    free(forecast->group);
     *forecast = (struct forecast){0};
 }

@@ -43,6 +43,8 @@ struct forecast {
     size_t count;
     bool is_unchecked;        /* a dry run was not possible */
     unsigned waiting_actions; /* a bit for each action that is held only until a pod is Ready */
+    char *group;              /* the first NeoSet of its updateStrategy.order, or NULL */
+    int turn;                 /* within that group, the lowest goes first */
 };
 /* Copies target. The row is valid until the next one is added. */
 struct forecast_row *forecast_add(struct forecast *forecast, enum forecast_action action, const char *target,

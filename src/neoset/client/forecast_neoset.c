@@ -424,6 +424,23 @@ static bool goes_first(const struct plan *plan, const struct slot *slot)
     return plan_needs_fix(plan, slot) && !plan_is_held_back(plan, slot);
 }
 
+/* The first update from this row on waits for the NeoSet before this one. */
+static void note_turn(const struct plan *plan, struct forecast *forecast, size_t row)
+{
+    const cJSON *group = plan->set->group;
+    if (!group)
+        return;
+    int index = 0;
+    for (const cJSON *name = group->child; !str_equal(name->valuestring, plan->set->name); name = name->next)
+        index++;
+    bool goes_back = turn_goes_back(plan->set, plan->update_revision->name);
+    str_replace(&forecast->group, group->child->valuestring);
+    forecast->turn = goes_back ? -1 - index : index;
+    const char *ahead = cJSON_GetStringValue(cJSON_GetArrayItem(group, goes_back ? index + 1 : index - 1));
+    if (ahead && row < forecast->count)
+        forecast_note(&forecast->rows[row], "waits for its turn after %s", ahead);
+}
+
 static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
 {
     const struct plan *plan = &rehearsal->plan;
@@ -440,9 +457,11 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
         if (goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
     updates.batches.room = 0;
+    size_t after_repairs = forecast->count;
     for (int i = 0; passes && i < plan->spec->replicas; i++)
         if (!goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
+    note_turn(plan, forecast, after_repairs);
     template_diff_done(&updates.diff);
     budget_free(updates.budget);
     free(updates.budget_obstacle);

@@ -575,7 +575,7 @@ static bool is_same_limit(const cJSON *a, const cJSON *b)
 
 void migration_lost_on_return(const cJSON *neoset, const cJSON *statefulset, struct migration_list *ret)
 {
-    static const char *const fields[] = {"primary", "podDisruptionBudget"};
+    static const char *const fields[] = {"primary", "podDisruptionBudget", "order"};
     const cJSON *strategy = json_path(neoset, "spec", "updateStrategy", NULL);
     *ret = (struct migration_list){0};
     const cJSON *hook = NULL;

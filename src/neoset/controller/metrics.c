@@ -113,6 +113,11 @@ static int64_t awaits_budget(const struct cached_set *set)
     return set->budget ? is_waiting_for(set, NEOSET_DISRUPTION_BUDGET) : UNUSED;
 }
 
+static int64_t awaits_turn(const struct cached_set *set)
+{
+    return set->group ? is_waiting_for(set, NEOSET_AWAITING_TURN) : UNUSED;
+}
+
 static void write_primaries(const struct controller *controller, struct buf *text)
 {
     metrics_describe(text, "neoset_set_primary_missing", "gauge",
@@ -142,6 +147,7 @@ static void write_databases(const struct controller *controller, struct buf *tex
         {"neoset_set_awaiting_switchover", "1 while the primary waits for a switchover.", awaits_switchover},
         {"neoset_set_awaiting_disruption_budget", "1 while an update waits for its PodDisruptionBudget.",
          awaits_budget},
+        {"neoset_set_awaiting_turn", "1 while an update waits for another NeoSet of its order.", awaits_turn},
     };
     bool leads = manager_may_reconcile(controller->manager);
     for (size_t i = 0; i < ARRAY_SIZE(gauges); i++) {

@@ -26,3 +26,20 @@ spec:
           image: witness:1
           resources: {limits: {cpu: 100m, memory: 64Mi}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+---
+apiVersion: apps.neo.io/v1alpha1
+kind: NeoSet
+metadata: {name: arbiter}
+spec:
+  replicas: 0
+  updateStrategy: {order: [arbiter, db]}
+  selector: {matchLabels: {app: arbiter}}
+  template:
+    metadata: {labels: {app: arbiter}}
+    spec:
+      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: arbiter
+          image: arbiter:1
+          resources: {limits: {cpu: 100m, memory: 64Mi}}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

@@ -53,7 +53,7 @@ spec:
     maxUnavailable: 2
     rollingUpdate: {partition: 0, maxUnavailable: 70%}
     podDisruptionBudget: shared
-    order: [secondary, primary]
+    order: [arbiter, db]
     primary:
       selector:
         matchLabels: {role: primary}

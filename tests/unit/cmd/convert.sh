@@ -191,6 +191,16 @@ service() { printf -- '---\n{apiVersion: v1, kind: Service, metadata: {name: %s,
 } | convert >/dev/null
 is "each set finds its own Service" "d e" "$(sed -n 's/.*no Service selects the pods of NeoSet \(.\),.*/\1/p' "$scratch/errors" | xargs)"
 
+roles=$(set_of db-primary && set_of db-read && set_of exporter)
+ordered() { echo "--patch=spec: {updateStrategy: {order: $1}}"; }
+is "an order" "NeoSet NeoSet NeoSet" "$(convert "$(ordered '[read, primary]')" <<<"$roles" | values kind)$(cat "$scratch/errors")"
+refuses "an entry that matches no set" "no set whose name ends in replica" "$roles" "$(ordered '[replica, primary]')"
+for order in '[]' '[read]' '[read, read]' '[read, ""]' '[Read, primary]' "[$(seq -s, -f 'z%g' 17)]"; do
+    refuses "the order $order" "must list 2 to 16 distinct endings" "$roles" "$(ordered "$order")"
+done
+convert db-primary "$(ordered '[read, primary]')" <<<"$roles" >/dev/null
+is "a member that stays a StatefulSet" "0 1" "$? $(grep -c 'NeoSet db-read is not in the output' "$scratch/errors")"
+
 refuses "a name that no NeoSet may have" "has a dot" "$(set_of a && set_of b.c)"
 refuses "a set without a name" "metadata.name is missing" '{apiVersion: apps/v1, kind: StatefulSet}'
 refuses "a set without a spec" "spec is missing" '{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: a}}'

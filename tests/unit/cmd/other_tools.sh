@@ -104,6 +104,15 @@ adopt_warns "no pod to switch to" "" "$postpones | .spec.replicas = 1"
 zone='.metadata.labels["rollout-group"] = "db"'
 warns "a zone" "Grafana's rollout-operator ignores the label rollout-group on NeoSet db" "$zone | $on_delete"
 warns "a zone that updates itself" "" "$zone"
+zones="$zone | $on_delete"' | ("b", "c", "a") as $zone |
+    (.metadata.name, .spec.selector.matchLabels.app, template.metadata.labels.app) = "shop-db-zone-\($zone)"'
+zone_patch='spec: {updateStrategy: {type: RollingUpdate, order: [zone-a, zone-b, zone-c]}}'
+patches_printed() { warnings "$@" >/dev/null; grep -cF -- "--patch '$zone_patch'" "$scratch/said"; }
+is "convert prints the zones' patch" 3 "$(manifests "$zones" | patches_printed convert)"
+is "which ends the warning" 0 "$(manifests "$zones" | warnings convert -p "$zone_patch")"
+manifests "$zones" | "$build/neosetctl" apply -f - >/dev/null
+is "adopt prints it too" 1 "$(patches_printed adopt statefulset/shop-db-zone-b --dry-run)"
+is "and takes it" "0 NeoSet shop-db-zone-a is missing" "$(warnings adopt statefulset/shop-db-zone-b --dry-run -p "$zone_patch" | sed -n 1p)"
 
 for rule in '{}' '{resourceNames: ["web", "db"]}' '{resources: ["statefulsets/scale"]}'; do
     warns "a Role with $rule" "Role other gives access to StatefulSet db" "., role($rule)"

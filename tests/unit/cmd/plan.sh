@@ -67,6 +67,18 @@ is "a setting alone" "patch: spec.minReadySeconds changes; no pod changes" "$(fi
 is "two settings" "patch: spec.minReadySeconds changes, and 1 more; no pod changes" \
     "$(first '.spec.minReadySeconds = 5 | .spec.revisionHistoryLimit = 3')"
 
+roles='("primary", "read") as $role | (.metadata.name, .spec.selector.matchLabels.app, .spec.template.metadata.labels.app) = "shop-\($role)" |
+    .spec.replicas = 1 | del(.spec.volumeClaimTemplates)'
+deploy() {
+    manifest "$1" | "$build/neosetctl" apply -f - >/dev/null 2>&1
+    "$build/neoset-controller" --once --no-lease --listen none --journal "$scratch/journal.db" 2>"$scratch/said"
+}
+turns() { rows "$1"' | strategy.order = ["read", "primary"]' '\(.target) \(.why | sub(".*canary"; ""))'; }
+deploy "$roles"
+is "NeoSets in their order" "shop-read-0 |shop-primary-0 ; waits for its turn after shop-read|" "$(turns "$roles | v2")"
+deploy "$roles | v2"
+is "and in reverse for a rollback" "shop-primary-0 |shop-read-0 ; waits for its turn after shop-primary|" "$(turns "[$roles] | reverse[]")"
+
 write() { curl -fsS --noproxy '*' -o /dev/null -X "$1" -H "Content-Type: application/$2" -d "$4" "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$3"; }
 write PATCH merge-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db '{"spec": {"newVolumesMayBeSmaller": true}}'
 is "another manager's newVolumesMayBeSmaller stays" "[[]]" "$(plan . -o json)"

@@ -81,6 +81,10 @@ static void gauges_follow_roles_the_budget_and_hooks(void **state)
     assert_int_equal(value(scene, SET("hook_failures", "")), 3);
     assert_int_equal(value(scene, SET("hooks_running", "")), 0);
     assert_int_equal(value(scene, SET("stalled", "")), 1);
+    assert_int_equal(value(scene, SET("awaiting_turn", "")), NO_SERIES);
+    patch_set(scene, "{\"spec\":{\"hooks\":null,\"updateStrategy\":{\"order\":[\"other\",\"mysql\"]}}}");
+    pass(scene, 30 * US_PER_S);
+    assert_int_equal(value(scene, SET("awaiting_turn", "")), 1);
 }
 
 static void a_standby_names_no_set(void **state)

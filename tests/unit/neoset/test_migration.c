@@ -313,7 +313,7 @@ static void what_only_a_neoset_has_is_left_out_and_named(void **state)
         "{'kind':'NeoSet','metadata':{'name':'db','namespace':'prod','annotations':{'helm.sh/"
         "resource-policy':"
         "'keep'}},'spec':{'hooks':{'afterUpdate':{'template':{}}},'updateStrategy':{'type':'InPlace','pause':"
-        "true,"
+        "true,'order':['cache','db'],"
         "'maxUnavailable':'50%','podDisruptionBudget':'db','primary':{'update':'Last'}},'template':{'spec':{"
         "'readinessGates':[{'conditionType':'" NEOSET_GATE "'},{'conditionType':'a.b/c'}]}}}}");
     CLEANUP_JSON cJSON *made = migration_statefulset(neoset, NULL);
@@ -326,7 +326,8 @@ static void what_only_a_neoset_has_is_left_out_and_named(void **state)
     CLEANUP_FREE char *text = migration_list_text(&lost);
     migration_list_done(&lost);
     assert_string_equal(text, "spec.hooks.afterUpdate; spec.updateStrategy.primary; "
-                              "spec.updateStrategy.podDisruptionBudget; spec.updateStrategy.pause; "
+                              "spec.updateStrategy.podDisruptionBudget; spec.updateStrategy.order; "
+                              "spec.updateStrategy.pause; "
                               "spec.updateStrategy.maxUnavailable; the template's readiness gate " NEOSET_GATE
                               ": remove it from your manifest too");
 }

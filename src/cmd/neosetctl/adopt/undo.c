@@ -9,6 +9,7 @@
 #include "cmd/neosetctl/status/leader.h"
 #include "cmd/neosetctl/yaml.h"
 #include "neoset/model/observed/waits.h"
+#include "neoset/model/rules/turn.h"
 
 #include <inttypes.h>
 
@@ -57,9 +58,11 @@ static bool is_progressing(const struct adoption *adoption, const cJSON *neoset)
     bool is_away = leader.away != NULL;
     bool will_observe = !is_observed(neoset) && (leader.is_here || has_just_begun(adoption));
     ctl_leader_done(&leader);
+    const char *turn = json_path_str(neoset, "status", "turn", "rule", NULL);
     bool is_reconciling = kube_object_condition_is_true(neoset, "Reconciling") &&
                           !has_reason(neoset, NEOSET_AWAITING_SWITCHOVER) &&
-                          !has_reason(neoset, NEOSET_NODE_LOST);
+                          !has_reason(neoset, NEOSET_NODE_LOST) &&
+                          !str_equal(turn, turn_rule_word(TURN_HELD));
     return !is_away && (will_observe || is_reconciling);
 }
 

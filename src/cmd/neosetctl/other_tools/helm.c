@@ -141,11 +141,9 @@ const char *other_tools_folded_templates(struct other_tools *tools, const cJSON 
 /* --- fields that an upgrade skips ----------------------------------------------------------------------- */
 
 /* What makes a rollout safe for a database. A StatefulSet has none of them. */
-static const char *const safety_fields[][2] = {{"hooks", "beforeUpdate"},
-                                               {"hooks", "afterUpdate"},
-                                               {"hooks", "beforeScaleDown"},
-                                               {"updateStrategy", "primary"},
-                                               {"updateStrategy", "podDisruptionBudget"}};
+static const char *const safety_fields[][2] = {
+    {"hooks", "beforeUpdate"},     {"hooks", "afterUpdate"},    {"hooks", "beforeScaleDown"},
+    {"updateStrategy", "primary"}, {"updateStrategy", "order"}, {"updateStrategy", "podDisruptionBudget"}};
 
 static bool has_field(const cJSON *set, const char *const field[2])
 {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * table.c has the warnings, objects.c finds the objects that they depend on, helm.c reads a chart's
- * output and release, network.c evaluates NetworkPolicies, and argocd.c reads Argo CD's Applications. */
+ * output and release, network.c evaluates NetworkPolicies, zones.c orders a rollout group, and argocd.c reads
+ * Argo CD's Applications. */
 #pragma once
 
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "kube/object.h"
 
+#define ROLLOUT_GROUP_LABEL "rollout-group"
 #define ARGOCD_COMPARE_OPTIONS "argocd.argoproj.io/compare-options"
 
 /* The cluster's objects of a kind, or NULL if they cannot be listed. The caller frees the array. */
@@ -32,6 +34,10 @@ const cJSON *other_tools_config_map(struct other_tools *tools, const char *names
 
 /* The name of a NetworkPolicy that keeps this member of spec.hooks from the set's pods, or NULL. */
 const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSON *set, const cJSON *hook);
+
+/* The updateStrategy.order for the set's rollout group, as "[zone-a, zone-b]". NULL if the group has too few
+ * or too many sets for one. The caller frees it. */
+char *other_tools_zone_order(struct other_tools *tools, const cJSON *set);
 
 /* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
  */

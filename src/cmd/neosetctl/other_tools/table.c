@@ -5,6 +5,7 @@
 
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/selector.h"
+#include "neoset/model/rules/turn.h"
 
 #define SAFE_TO_EVICT "cluster-autoscaler.kubernetes.io/safe-to-evict"
 
@@ -183,15 +184,31 @@ static char *check_network_policy(struct other_tools *tools, const cJSON *set)
     return NULL;
 }
 
+static char *check_order(struct other_tools *tools, const cJSON *set)
+{
+    const char *own = kube_object_name(set);
+    CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
+    const cJSON *name = NULL;
+    cJSON_ArrayForEach (name, group) {
+        const cJSON *all =
+            other_tools_objects(tools, kube_resource_info(KUBE_NEOSET), kube_object_namespace(set));
+        if (all && !str_equal(name->valuestring, own) && !kube_object_find(all, name->valuestring))
+            return xasprintf("NeoSet %s %s, and rollouts of NeoSet %s wait until it exists",
+                             name->valuestring, tools->server ? "is missing" : "is not in the output", own);
+    }
+    return NULL;
+}
+
 static char *check_rollout_operator(struct other_tools *tools, const cJSON *set)
 {
-    (void)tools;
-    if (!kube_object_label(set, "rollout-group") ||
+    if (!kube_object_label(set, ROLLOUT_GROUP_LABEL) ||
         !str_equal(json_path_str(set, "spec", "updateStrategy", "type", NULL), "OnDelete"))
         return NULL;
+    CLEANUP_FREE char *order = other_tools_zone_order(tools, set);
     return xasprintf("Grafana's rollout-operator ignores the label rollout-group on NeoSet %s, so under "
-                     "OnDelete no upgrade reaches its pods, although the set is Ready",
-                     kube_object_name(set));
+                     "OnDelete no upgrade reaches its pods, although the set is Ready. Give each zone "
+                     "--patch 'spec: {updateStrategy: {type: RollingUpdate%s%s}}'",
+                     kube_object_name(set), order ? ", order: " : "", order ? order : "");
 }
 
 /* A Role for all StatefulSets may be meant for people, so it counts only if it is deployed with the set. */
@@ -374,8 +391,8 @@ static const struct {
     char *(*check)(struct other_tools *tools, const cJSON *set);
     const char *remedy;
 } table[] = {
-    {check_rollout_operator, "Leave it a StatefulSet, or set spec.updateStrategy.type to RollingUpdate and "
-                             "list the zones in spec.updateStrategy.order"},
+    {check_rollout_operator, "Or leave the zones StatefulSets"},
+    {check_order, "Convert or adopt that set too, or correct spec.updateStrategy.order"},
     {check_role, "Check what uses the Role. If it restarts or scales the pods, as for a new certificate, do "
                  "that another way or keep the StatefulSet"},
     {check_budget, "Create it, or correct spec.updateStrategy.podDisruptionBudget"},

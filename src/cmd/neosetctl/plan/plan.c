@@ -8,6 +8,7 @@
 
 struct planned {
     char *object; /* "neoset/db" */
+    const char *namespace;
     struct forecast forecast;
     struct downtime downtimes[FORECAST_ACTION_COUNT];
 };
@@ -131,6 +132,7 @@ static int plan_all(struct apply *apply, struct audit *journals, struct planned 
     }
     for (size_t i = 0; r == 0 && i < apply->count; i++) {
         const struct apply_item *item = &apply->items[i];
+        planned[i].namespace = item->namespace;
         if (!is_workload(item)) {
             planned[i].object = apply_object_text(item);
             r = may_roll_out(item) ? plan_deployment(&shared, item, &planned[i].forecast, err) : 0;
@@ -146,6 +148,21 @@ static int plan_all(struct apply *apply, struct audit *journals, struct planned 
     json_delete(shared.lists);
     other_tools_done(&shared.tools);
     return r;
+}
+
+/* The NeoSets of one updateStrategy.order swap places; all else keeps the order of the input. */
+static void sort_groups(struct planned *planned, size_t count)
+{
+    for (struct planned *a = planned; a < planned + count; a++) {
+        for (struct planned *b = a + 1; a->forecast.group && b < planned + count; b++) {
+            if (b->forecast.turn >= a->forecast.turn || !str_equal(a->forecast.group, b->forecast.group) ||
+                !str_equal(a->namespace, b->namespace))
+                continue;
+            struct planned later = *a;
+            *a = *b;
+            *b = later;
+        }
+    }
 }
 
 /* --- output --------------------------------------------------------------------------------------------- */
@@ -175,8 +192,7 @@ static char *downtime_text(const struct forecast_row *row, const struct downtime
     return xasprintf("%s (max %s, n=%d)", median, max, down->count);
 }
 
-static void show_row(struct sheet *sheet, const struct planned *planned, const char *namespace,
-                     const struct forecast_row *row)
+static void show_row(struct sheet *sheet, const struct planned *planned, const struct forecast_row *row)
 {
     const struct forecast *forecast = &planned->forecast;
     const struct downtime *down =
@@ -185,7 +201,7 @@ static void show_row(struct sheet *sheet, const struct planned *planned, const c
     CLEANUP_FREE char *why = xasprintf("%s%s", row->why, is_marked ? "; unchecked" : "");
     CLEANUP_FREE char *down_text = downtime_text(row, down);
     struct sheet_cell cells[] = {cell_text(planned->object),
-                                 cell_text(namespace),
+                                 cell_text(planned->namespace),
                                  cell_number_or_null(row->batch),
                                  cell_text(row->target),
                                  cell_text(forecast_action_text(row->action)),
@@ -228,7 +244,7 @@ static void show(const struct apply *apply, const struct planned *planned)
     for (size_t i = 0; i < apply->count; i++) {
         const struct forecast *forecast = &planned[i].forecast;
         for (size_t k = 0; k < forecast->count && (k == 0 || look->format != SHEET_NAME); k++)
-            show_row(sheet, &planned[i], apply->items[i].namespace, &forecast->rows[k]);
+            show_row(sheet, &planned[i], &forecast->rows[k]);
     }
     (void)sheet_end(sheet);
     for (size_t i = 0; i < apply->count && (look->format == SHEET_TABLE || look->format == SHEET_WIDE); i++)
@@ -288,6 +304,7 @@ int ctl_plan(const struct ctl_apply *command, struct audit *journals, bool *ret_
         ctl_session_close(&apply.session, "apply", NULL, NULL);
     }
     if (r == 0) {
+        sort_groups(planned, apply.count);
         show(&apply, planned);
         r = conclude(&apply, planned, fail_on, ret_fails, err);
     } else if (r == -ERROR_FORBIDDEN) {

@@ -49,14 +49,15 @@ static struct turn check(struct plan *plan, const struct slot *next, cJSON *awai
 /* Each cause is a wait of its own in the journal. */
 static void await(struct plan *plan, struct turn turn, bool is_stored)
 {
-    CLEANUP_FREE char *cause = xasprintf("%s %s", turn.peer, turn_rule_text(turn.rule));
+    CLEANUP_FREE char *reason = xasprintf("for %s, which %s", turn.peer, turn_rule_text(turn.rule));
     bool is_late =
-        is_stored && plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, cause);
+        is_stored && plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
     bool may_last = turn.rule == TURN_SETTLING || turn.rule == TURN_AHEAD || turn.rule == TURN_HELD;
     bool is_stalled = turn.rule == TURN_STALLED || turn.rule == TURN_WENT_BACK || (is_late && !may_last);
-    plan_report_as(plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
-                   "waiting for its turn: %s. To update %s regardless, remove its spec.updateStrategy.order.",
-                   cause, plan->set->name);
+    plan_report_as(
+        plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
+        "waiting for its turn: %s %s. To update %s regardless, remove its spec.updateStrategy.order.",
+        turn.peer, turn_rule_text(turn.rule), plan->set->name);
 }
 
 void plan_turn(struct plan *plan)
