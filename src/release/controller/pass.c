@@ -179,6 +179,7 @@ static const struct {
     {task_await_secrets, SCOPE_CONVERGE},
     {task_run_hooks, SCOPE_CONVERGE},
     {task_await_migration, SCOPE_CONVERGE},
+    {task_check_selected, SCOPE_CONVERGE},
     {task_plan, SCOPE_CONVERGE},
     {task_list, SCOPE_OBSERVE},
     {task_apply, SCOPE_REPAIR},

@@ -58,9 +58,10 @@ struct response {
     bool is_known;
     cJSON *body; /* NULL: not found, or failed */
     int http;
-    char *problem;     /* NULL: it succeeded */
-    bool is_immutable; /* a dry run was refused for changing an immutable field */
-    cJSON *causes;     /* of a dry run that found the object invalid; see plan/refusal.h */
+    char *problem;            /* NULL: it succeeded */
+    bool is_immutable;        /* a dry run was refused for changing an immutable field */
+    bool is_manifest_invalid; /* a dry run was refused, whatever other objects exist */
+    cJSON *causes;            /* of a dry run that found the object invalid; see plan/refusal.h */
     struct kube_call *call;
     struct kube_list *list;
     UT_hash_handle hh;
@@ -104,7 +105,8 @@ struct pass {
     int pending;
     struct env_timer *timer;
     char *why;
-    bool is_invalid; /* the last write was refused with 422 */
+    bool is_invalid;          /* the last write was refused with 422 */
+    bool is_manifest_invalid; /* of the last dry run */
 
     struct response *objects;
     struct response *whole_objects;
@@ -250,7 +252,7 @@ enum progress obstacles_take_additions(struct pass *pass, const struct release_o
 void obstacles_report_foreign(struct pass *pass, bool is_complete);
 /* After the server refused the object. DONE: no obstacle explains that. */
 enum progress obstacles_remove(struct pass *pass, const struct release_object *object, const cJSON *live);
-/* After a dry run was refused. DONE: obstacles_remove() would find something. */
+/* A dry run. Also DONE if it is refused, and obstacles_remove() would find something. */
 enum progress obstacles_explain(struct pass *pass, const struct release_object *object);
 
 /* backup.c: the snapshot to use with a render; the caller frees it. A stable render leaves *ret alone. */
@@ -325,6 +327,7 @@ char *rendering_omissions(const struct pass *pass);
 typedef bool pass_task(struct pass *pass);
 pass_task task_choose_version, task_render, task_preflight, task_render_running; /* version.c */
 pass_task task_compose_values, task_check_takeover, task_check_last_apply;       /* version.c */
+pass_task task_check_selected;                                                   /* version.c */
 pass_task task_check_suspend, task_record_spec;                                  /* suspend.c */
 pass_task task_keep_additions;                                                   /* obstacles.c */
 pass_task task_back_up;                                                          /* backup.c */

@@ -254,6 +254,8 @@ static void tried(void *context, const struct kube_answer *answer)
     struct response *response = context;
     response->is_immutable = is_immutable(response->ref.resource, answer);
     response->causes = refusal_causes(answer);
+    response->is_manifest_invalid = kube_answer_is_unreadable(answer) ||
+                                    (response->causes && !refusal_is_about_addresses(response->causes));
     arrived(response, answer, answer->outcome == KUBE_OK, "apply");
 }
 
@@ -279,6 +281,7 @@ static const struct response *dry_run(struct pass *pass, const struct release_ob
         pass->pending++;
         unjournaled_write(pass->services->unjournaled, &request, tried, response);
     }
+    pass->is_manifest_invalid = response->is_manifest_invalid;
     return response;
 }
 

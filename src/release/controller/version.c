@@ -7,6 +7,8 @@
 #include "release/plan/prepare.h"
 #include "release/plan/unstable.h"
 #include "release/plan/volumes.h"
+#include "release/plan/workload.h"
+#include "volume/converge/recreate.h"
 
 /* After this long the pass goes on without the render, and a later pass collects it. */
 #define RENDER_PATIENCE_US (3 * US_PER_S)
@@ -355,30 +357,48 @@ bool task_check_takeover(struct pass *pass)
 
 /* --- the dry run before an upgrade --- */
 
+/* A resize takes care of the sizes, so only another immutable field refuses the StatefulSet. */
+static enum progress try_with_live_sizes(struct pass *pass, const struct release_object *object,
+                                         const cJSON *live)
+{
+    CLEANUP_JSON cJSON *tree = release_object_tree(object);
+    recreate_put_sizes(tree, live);
+    CLEANUP_OBJECT_SET struct object_set *same = object_set_make();
+    object_set_add(same, release_object_make(KUBE_STATEFULSET, object->role, tree, false));
+    bool is_immutable = false;
+    enum progress progress = pass_dry_run(pass, same->items[0], NULL, &is_immutable);
+    if (!is_immutable)
+        return progress == FAILED ? obstacles_explain(pass, same->items[0]) : progress;
+    CLEANUP_FREE char *fields = recreate_changed_fields(tree, live);
+    return pass_because(pass, FAILED,
+                        "It changes %s of StatefulSet %s, which is immutable. Restore the previous value in "
+                        "spec.chart.values, or %srun `kubectl delete statefulset %s -n %s --cascade=orphan` "
+                        "to have it recreated.",
+                        *fields ? fields : "spec.volumeClaimTemplates", object->name,
+                        pass->target.is_unattended ? "select this version with Static and " : "",
+                        object->name, object->namespace);
+}
+
 static enum progress try_object(struct pass *pass, const struct release_object *object)
 {
     AWAIT(permissions_require(pass, &(struct write){.ref = &object->ref}));
     if (object->role == ROLE_HOOK || object->ref.resource == KUBE_JOB)
         return job_try_replacement(pass, object);
     const cJSON *live = NULL;
-    if (object->ref.resource == KUBE_CLAIM)
+    if (object->ref.resource == KUBE_CLAIM || object->ref.resource == KUBE_STATEFULSET)
         AWAIT(pass_get(pass, &object->ref, &live));
+    if (live && object->ref.resource == KUBE_STATEFULSET)
+        return try_with_live_sizes(pass, object, live);
     CLEANUP_OBJECT_SET struct object_set *kept = live ? volumes_keep_request(object, live) : NULL;
-    if (kept)
-        object = kept->items[0];
-    bool is_immutable = false;
-    enum progress progress = pass_dry_run(pass, object, NULL, &is_immutable);
-    if (!is_immutable)
-        return progress == FAILED ? obstacles_explain(pass, object) : progress;
-    AWAIT(pass_get(pass, &object->ref, &live));
-    return resize_changes_sizes(object, live) ? DONE : progress;
+    return obstacles_explain(pass, kept ? kept->items[0] : object);
 }
 
-static enum progress try_chart(struct pass *pass)
+static enum progress
+try_chart(struct pass *pass, enum progress (*try_one)(struct pass *pass, const struct release_object *object))
 {
     AWAIT(apply_check_served(pass, pass->chart));
     for (; pass->cursor < pass->chart->count; pass->cursor++)
-        AWAIT(try_object(pass, pass->chart->items[pass->cursor]));
+        AWAIT(try_one(pass, pass->chart->items[pass->cursor]));
     return DONE;
 }
 
@@ -388,7 +408,7 @@ static enum progress try_candidate(struct pass *pass)
     struct preflight *preflight = &pass->release->preflight;
     if (!str_equal(preflight->render_key, pass->chart->render_key) ||
         pass->started_us >= preflight->expires_us) {
-        enum progress progress = try_chart(pass);
+        enum progress progress = try_chart(pass, try_object);
         if (progress == PENDING || progress == WAITING)
             return progress;
         str_replace(&preflight->render_key, pass->chart->render_key);
@@ -410,6 +430,43 @@ bool task_preflight(struct pass *pass)
     if (progress == FAILED)
         reject_candidate(pass, pass->why);
     return progress != PENDING;
+}
+
+/* A dry run sees each object without the rest of its chart, which may bring the namespace, ServiceAccount,
+ * quota or webhook that it needs. So only an invalid manifest counts, or a refused update of a workload. */
+static enum progress try_selected_object(struct pass *pass, const struct release_object *object)
+{
+    if (object->role == ROLE_HOOK || (object->role == ROLE_WAIT && target_skips_batched_check(pass->core)))
+        return DONE;
+    const cJSON *live = NULL;
+    AWAIT(permissions_require(pass, &(struct write){.ref = &object->ref}));
+    if (workload_is_kind(object->ref.resource))
+        AWAIT(pass_get(pass, &object->ref, &live));
+    if (kube_object_is_deleting(live))
+        return DONE;
+    pass->is_manifest_invalid = false;
+    enum progress progress = try_object(pass, object);
+    return progress == PENDING || live || pass->is_manifest_invalid ? progress : DONE;
+}
+
+/* The dry run of a Static version follows the hooks, which may delete an object that cannot be updated. The
+ * user may delete it too, so the result is not kept: a repair would restore the old object first. */
+bool task_check_selected(struct pass *pass)
+{
+    if (!pass->is_hop || pass->target.is_unattended || has_begun_hop(pass))
+        return true;
+    enum progress progress = try_chart(pass, try_selected_object);
+    if (progress == PENDING || progress == DONE)
+        return progress == DONE;
+    if (progress == FAILED) {
+        json_remove(pass->conditions, UPGRADEABLE);
+        reject_candidate(pass, pass->why);
+    }
+    pass_condition(pass, PROGRESSING, progress == WAITING,
+                   progress == WAITING ? "CheckingCandidate" : "CandidateRejected",
+                   "The upgrade to %s has not begun. %s", pass->target.next.text, pass->why);
+    pass_limit(pass, SCOPE_REPAIR);
+    return true;
 }
 
 /* --- an apply that is failing --- */

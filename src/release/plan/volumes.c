@@ -19,6 +19,11 @@ static const cJSON *capacity_of(const cJSON *claim)
     return json_path(claim, "status", "capacity", "storage", NULL);
 }
 
+static bool is_bound(const cJSON *claim)
+{
+    return str_equal(json_path_str(claim, "status", "phase", NULL), "Bound");
+}
+
 /* A missing or invalid size counts as 0. */
 static struct quantity size_of(const cJSON *node)
 {
@@ -82,8 +87,11 @@ static void add_claim(struct volume_survey *survey, const cJSON *claim, const cJ
     survey->count++;
     if (growth == GROWTH_INFEASIBLE && compare(size, request_of(claim)) >= 0)
         survey->renders_infeasible = true;
-    if (!str_equal(json_path_str(claim, "status", "phase", NULL), "Bound")) {
-        keep_first(&survey->unbound, xasprintf("PVC %s is not Bound", name));
+    if (!is_bound(claim)) {
+        keep_first(
+            &survey->unbound,
+            xasprintf("PVC %s is not Bound%s", name,
+                      compare(request_of(claim), size) < 0 ? ", and cannot be expanded until it is" : ""));
     } else if (compare(capacity_of(claim), size) >= 0) {
         survey->done++;
         if (growth != GROWTH_DONE)
@@ -184,12 +192,13 @@ struct object_set *volumes_keep_request(const struct release_object *claim, cons
     CLEANUP_JSON cJSON *tree = release_object_tree(claim);
     cJSON *requests = json_path(tree, "spec", "resources", "requests", NULL);
     int above_capacity = compare(request_of(tree), capacity_of(live));
-    bool is_large_enough = compare(request_of(tree), request_of(live)) > 0 && above_capacity <= 0;
-    if (!is_lowered(tree, live) && !is_large_enough)
+    bool skips_raise =
+        live && compare(request_of(tree), request_of(live)) > 0 && (above_capacity <= 0 || !is_bound(live));
+    if (!is_lowered(tree, live) && !skips_raise)
         return NULL;
     if (!owns_request(live))
         json_remove(requests, "storage");
-    else if (is_large_enough || above_capacity == 0) /* the API server lowers a request only to above that */
+    else if (skips_raise || above_capacity == 0) /* the API server lowers a request only to above that */
         json_set_item(requests, "storage", json_copy(request_of(live)));
     else
         return NULL;

@@ -30,8 +30,9 @@ void volume_survey_add(struct volume_survey *survey, const struct object_set *pl
  */
 bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, const cJSON *claims);
 
-/* A set of the one object to apply instead of a rendered PVC whose live request stays, because it is larger
- * or the volume has the rendered size already; else NULL. The caller drops the reference. */
+/* A set of the one object to apply instead of a rendered PVC whose live request stays, because it is larger,
+ * the volume has the rendered size already, or the PVC is not Bound yet; else NULL. The caller drops the
+ * reference. */
 struct object_set *volumes_keep_request(const struct release_object *claim, const cJSON *live);
 /* NULL, unless the chart lowers our own request below the PVC's capacity. The caller frees the sentence. */
 char *volumes_why_shrink(const struct release_object *claim, const cJSON *live);

@@ -300,6 +300,64 @@ SCENARIO(an_unattended_upgrade_needs_a_clean_dry_run)
     assert_string_equal(status_of("rejectedVersion"), "");
 }
 
+static void assert_static_upgrade_is_rejected(const char *cause)
+{
+    install("9.8.4");
+    set_version("9.9.1");
+    await_status("conditions.Upgradeable.reason", "CandidateRejected");
+    restart_controller();
+    assert_drift_is_repaired();
+    assert_contains(message_of("Upgradeable"), cause);
+    assert_string_equal(status_of("phase"), "Running");
+    assert_string_equal(status_of("conditions.Ready.status"), "False");
+    assert_string_equal(status_of("upgrade"), "");
+    assert_string_equal(field(SETTINGS, "metadata.labels.chart"), "gitlab-9.8.4");
+    assert_int_equal(hook_runs(), 2);
+}
+
+SCENARIO(a_rejected_static_upgrade_can_be_withdrawn)
+{
+    chart_replace("9.9.1", "replicas: 2", "replicas: two");
+    assert_static_upgrade_is_rejected("Deployment gitlab-webservice");
+    set_version("9.8.4");
+    await_status("conditions.Ready.status", "True");
+    assert_null(strstr(history(), "open"));
+}
+
+SCENARIO(a_rejected_static_upgrade_starts_once_the_object_is_deleted)
+{
+    chart_replace("9.9.1", "serviceName: gitlab-gitaly", "serviceName: other");
+    chart_replace("9.9.1", "storage: 1Gi", "storage: 2Gi");
+    assert_static_upgrade_is_rejected("spec.serviceName of StatefulSet gitlab-gitaly");
+    request("DELETE", GITALY, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Orphan}");
+    await_status("version", "9.9.1");
+}
+
+SCENARIO(a_hook_may_delete_what_a_static_upgrade_cannot_update)
+{
+    chart_replace("9.9.1", "serviceName: gitlab-gitaly", "serviceName: other");
+    hold_hook("9.9.1");
+    install("9.8.4");
+    set_version("9.9.1");
+    run_for(30);
+    delete_object(GITALY);
+    finish_job(HOOK, true);
+    await_status("version", "9.9.1");
+}
+
+SCENARIO(a_static_upgrade_may_raise_the_quota_that_it_needs)
+{
+#define QUOTA                                                                                                \
+    "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {requests.storage: %s}}}"
+    chart_add("9.8.4", TEXT(QUOTA, "1Gi"));
+    chart_add("9.9.1", TEXT(QUOTA, "9Gi"));
+    chart_add("9.9.1", "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: more}, spec: "
+                       "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}}");
+    install("9.8.4");
+    set_version("9.9.1");
+    await_status("version", "9.9.1");
+}
+
 static void lose_end_of_hop(void *context, const struct env_sim_call *call, struct env_sim_route *route)
 {
     static const char part[] = "\"upgrade\":null";
@@ -427,6 +485,10 @@ int main(int argc, char **argv)
         release_test(an_unattended_upgrade_keeps_its_target),
         release_test(an_unattended_upgrade_never_skips_the_confirmation),
         release_test(an_unattended_upgrade_needs_a_clean_dry_run),
+        release_test(a_rejected_static_upgrade_can_be_withdrawn),
+        release_test(a_rejected_static_upgrade_starts_once_the_object_is_deleted),
+        release_test(a_hook_may_delete_what_a_static_upgrade_cannot_update),
+        release_test(a_static_upgrade_may_raise_the_quota_that_it_needs),
         release_test(a_lost_response_between_hops_does_not_roll_rails_back),
         release_test(dependencies_are_not_restarted_under_a_running_migration),
         release_test(a_newer_patch_replaces_a_hop_that_cannot_finish),

@@ -340,7 +340,7 @@ SCENARIO(larger_pvcs_are_left_alone_also_by_an_upgrade)
     assert_int_equal(entries("action = 'repair'"), 0);
     assert_no_writes_for(120);
     restart_controller();
-    edit(CORE, "spec: {version: {type: Latest, major: 9, version: null}}"); /* this one has a dry run */
+    edit(CORE, "spec: {version: {type: Latest, major: 9, version: null}}");
     await_status("version", "9.9.1");
     assert_converged();
     assert_string_equal(field(OBJECTS, REQUEST), "20Gi");
@@ -360,6 +360,22 @@ SCENARIO(a_volume_that_has_the_new_size_is_left_alone)
     assert_string_equal(field(OBJECTS, REQUEST), "10Gi");
     assert_string_equal(field(CLAIM, REQUEST), "1Gi");
     assert_contains(field(GITALY, "spec.volumeClaimTemplates"), "5Gi");
+}
+
+SCENARIO(a_larger_size_waits_until_the_pvc_is_bound)
+{
+    chart_add("9.9.1", "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: objects}, spec: "
+                       "{storageClassName: simulated, "
+                       "accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}}");
+    install("9.9.1");
+    set_size("10Gi", "50Gi");
+    assert_string_equal(status_of("phase"), "Running");
+    assert_contains(message_of("VolumesConverged"), "objects is not Bound, and cannot be expanded until");
+    assert_no_writes_for(60);
+    run_volumes();
+    run_for(120);
+    assert_string_equal(field(OBJECTS, REQUEST), "50Gi");
+    assert_converged();
 }
 
 SCENARIO(the_values_cannot_shrink_a_rendered_pvc)
@@ -661,6 +677,7 @@ int main(int argc, char **argv)
         release_test(a_write_of_a_resize_that_keeps_getting_a_5xx_is_shown),
         release_test(a_failed_list_of_pvcs_does_not_end_an_expansion),
         release_test(larger_pvcs_are_left_alone_also_by_an_upgrade),
+        release_test(a_larger_size_waits_until_the_pvc_is_bound),
         release_test(the_values_cannot_shrink_a_rendered_pvc),
         release_test(a_rendered_pvc_reports_a_failed_expansion_too),
         release_test(no_hop_starts_while_an_apply_is_failing),
