@@ -112,13 +112,28 @@ enum step_verdict step_resolve_recreate(const struct step_doubt *doubt, const cJ
     return resolve_create(doubt, object, true);
 }
 
+static enum step_verdict unconfirmed_or(const struct step_doubt *doubt, enum step_verdict verdict)
+{
+    return doubt->may_have_landed ? STEP_UNCONFIRMED : verdict;
+}
+
+/* A neosetctl with another journal may have replaced our key. Pods are the controller's, whose Lease shows
+ * that. */
+static bool has_key_of_another_run(const struct step_doubt *doubt, const cJSON *object)
+{
+    const char *key = step_key_on(object);
+    return doubt->resource != KUBE_POD && key && strncmp(key, doubt->key, strcspn(doubt->key, "-")) != 0;
+}
+
 enum step_verdict step_resolve_patch(const struct step_doubt *doubt, const cJSON *object)
 {
     if (is_another(doubt, object))
         return STEP_OVERTAKEN;
     if (str_equal(step_key_on(object), doubt->key))
         return STEP_APPLIED;
-    return open_or_absent(doubt, object);
+    enum step_verdict verdict = open_or_absent(doubt, object);
+    return verdict == STEP_ABSENT && has_key_of_another_run(doubt, object) ? unconfirmed_or(doubt, verdict)
+                                                                           : verdict;
 }
 
 static const char *storage_of(const cJSON *claim)
@@ -182,11 +197,6 @@ enum step_verdict step_resolve_advance(const struct step_doubt *doubt, const cJS
     if (wanted->child && step_is_contained(wanted, json_get(object, "status")))
         return STEP_APPLIED;
     return open_or_absent(doubt, object);
-}
-
-static enum step_verdict unconfirmed_or(const struct step_doubt *doubt, enum step_verdict verdict)
-{
-    return doubt->may_have_landed ? STEP_UNCONFIRMED : verdict;
 }
 
 /* Only an apply by our field manager sets the time of its entry; other writers can only take fields out of

@@ -258,16 +258,34 @@ int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const s
     return ctl_session_is_over(ret) ? ctl_session_over(ret, err) : 0;
 }
 
-void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)
+/* An operation ends only after its last step, and a create of a killed run stays open until its horizon. */
+static void end_operation(struct ctl_session *session, const char *kind, const char *outcome,
+                          const char *reason)
 {
     const struct kube_ref *object = &session->object;
-    env_timer_cancel(session->server->env, &session->timer);
+    int64_t until_us = env_boot_us(session->server->env) + 2 * HORIZON_US;
+    gateway_end_operation(session->gateway, kind, object->resource, object->namespace, object->name, outcome,
+                          reason);
+    while (!ctl_session_is_over(session) && env_boot_us(session->server->env) < until_us &&
+           journal_health(session->journal) == JOURNAL_WELL) {
+        const struct journal_open_operation *open = journal_open_operation_find(
+            session->journal, kind, kube_resource_id(object->resource), object->namespace, object->name);
+        if (!open || ctl_session_is_elsewhere(session, open))
+            return;
+        gateway_settle_unwanted(session->gateway, object->resource, object->namespace, object->name);
+        journal_commit(session->journal);
+        ctl_session_pause(session, REFUSED_POLL_US);
+    }
+}
+
+void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)
+{
     if (session->unjournaled)
         unjournaled_free(session->unjournaled);
+    if (session->gateway && outcome)
+        end_operation(session, kind, outcome, reason);
+    env_timer_cancel(session->server->env, &session->timer);
     if (session->gateway) {
-        if (outcome)
-            gateway_end_operation(session->gateway, kind, object->resource, object->namespace, object->name,
-                                  outcome, reason);
         gateway_stop(session->gateway, STOP_WAIT_US, stopped, session);
         while (!session->is_stopped)
             env_run(session->server->env);

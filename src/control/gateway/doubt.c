@@ -142,6 +142,8 @@ static const char *verdict_reason(const struct flight *flight, enum step_verdict
         return flight->last_summary;
     if (verdict == STEP_OVERTAKEN)
         return object ? "another writer made the change or replaced the object" : "gone";
+    if (verdict == STEP_ABSENT && !object)
+        return "not found: never created, or deleted since";
     return verdict == STEP_ABSENT ? "not applied, and the request can no longer succeed" : NULL;
 }
 

@@ -3,12 +3,31 @@
  * Ends operations, and cleans up after a deleted NeoSet. */
 #include "neoset/controller/internal.h"
 
+#include "control/identity.h"
+
+/* A new NeoSet of the same name does not complete what a deleted one began. */
+static bool cancel_if_of_predecessor(struct controller *controller, const struct set_group *group,
+                                     const char *kind)
+{
+    const struct journal_open_operation *open =
+        journal_open_operation_find(controller->journal, kind, "NeoSet", group->namespace, group->name);
+    if (!operation_is_of_predecessor(open, group->set->uid))
+        return false;
+    gateway_end_operation(controller->gateway, kind, KUBE_NEOSET, group->namespace, group->name, "cancelled",
+                          "the NeoSet was deleted");
+    return true;
+}
+
 void follow_ends(struct controller *controller, struct set_group *group,
                  const struct neoset_decision *decision, bool before_steps)
 {
+    static const char *const kinds[] = {"rollout", "scale", "resize"};
+    for (size_t i = 0; before_steps && i < ARRAY_SIZE(kinds); i++)
+        (void)cancel_if_of_predecessor(controller, group, kinds[i]);
     for (size_t i = 0; i < decision->end_count; i++) {
         const struct neoset_operation_end *operation_end = &decision->ends[i];
-        if (operation_end->before_steps != before_steps)
+        if (operation_end->before_steps != before_steps ||
+            cancel_if_of_predecessor(controller, group, operation_end->kind))
             continue;
         gateway_end_operation(controller->gateway, operation_end->kind, KUBE_NEOSET, group->namespace,
                               group->name, operation_end->outcome, operation_end->reason);

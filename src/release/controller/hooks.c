@@ -121,6 +121,11 @@ static enum progress delete_by_policy(struct pass *pass, const struct hook_run *
 static enum progress replace_leftover(struct pass *pass, const struct release_object *hook, const cJSON *live)
 {
     const char *kind = kind_of(&hook->ref);
+    /* A GitLabCore of this name that was deleted by force has left its finalizer. */
+    if (kube_object_is_deleting(live) &&
+        str_equal(kube_object_label(live, RELEASE_NAME_LABEL), pass->release->name) &&
+        str_equal(kube_object_label(live, RELEASE_NAMESPACE_LABEL), pass->release->namespace))
+        AWAIT(hooks_remove_finalizer(pass, OPERATION_HOOKS, &hook->ref, live));
     if (kube_object_is_deleting(live))
         return pass_because(pass, WAITING, "The previous hook %s %s is terminating.", kind, hook->name);
     AWAIT(apply_check_owner(pass, &hook->ref, live));

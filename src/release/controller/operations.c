@@ -3,6 +3,7 @@
  * Groups a release's writes into the operations that neoset-audit lists. */
 #include "release/controller/pass.h"
 
+#include "control/identity.h"
 #include "control/trouble.h"
 #include "journal/history.h"
 #include "release/plan/workload.h"
@@ -112,17 +113,31 @@ void operations_end(struct pass *pass, const char *kind, const char *outcome, co
                           pass->release->name, outcome, reason);
 }
 
+static const struct journal_open_operation *find_open(const struct pass *pass, const char *kind)
+{
+    return journal_open_operation_find(pass->services->journal, kind, kube_resource_id(KUBE_GITLABCORE),
+                                       pass->release->namespace, pass->release->name);
+}
+
 static bool has_reached(const struct pass *pass, const char *kind)
 {
-    const struct journal_open_operation *open =
-        journal_open_operation_find(pass->services->journal, kind, kube_resource_id(KUBE_GITLABCORE),
-                                    pass->release->namespace, pass->release->name);
+    const struct journal_open_operation *open = find_open(pass, kind);
     return open && str_equal(open->go_to, json_str(pass_status(pass), "version"));
+}
+
+/* Cancels the operations of a deleted GitLabCore, also if a new one has its name. */
+static void cancel_deleted(struct pass *pass, bool is_gone)
+{
+    static const char *const kinds[] = {"install", "upgrade", "apply", "hooks", "repair", "cleanup"};
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        if (is_gone || operation_is_of_predecessor(find_open(pass, kinds[i]), pass->release->uid))
+            operations_end(pass, kinds[i], "cancelled", "the GitLabCore was deleted");
 }
 
 void operations_follow_status(struct pass *pass)
 {
     observe_edit(pass);
+    cancel_deleted(pass, false);
     if (json_str(pass_status(pass), "version"))
         operations_end(pass, "install", has_reached(pass, "install") ? "completed" : "superseded", NULL);
     if (has_reached(pass, "upgrade"))
@@ -133,8 +148,6 @@ void operations_follow_status(struct pass *pass)
 
 void operations_end_all(struct pass *pass)
 {
-    static const char *const kinds[] = {"install", "upgrade", "apply", "hooks", "repair", "cleanup"};
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
-        operations_end(pass, kinds[i], "cancelled", "the GitLabCore was deleted");
+    cancel_deleted(pass, true);
     operations_end(pass, "uninstall", "completed", NULL);
 }

@@ -770,6 +770,28 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
                NULL);
 }
 
+static bool has_no_pods(const struct stage *stage)
+{
+    CLEANUP_JSON cJSON *pods = stage_get(stage, PODS);
+    return cJSON_GetArraySize(json_get(pods, "items")) == 0;
+}
+
+static void a_resume_starts_a_deleted_statefulset_only_on_request(void **state)
+{
+    struct stage *stage = *state;
+    begin(stage);
+    stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
+    wait_until(stage, "the pods are gone", has_no_pods);
+    start_controller(stage);
+    expect_run(stage, ADOPT, 2, NULL, "may have been deleted on purpose");
+    assert_true(has_no_pods(stage));
+    const char *value = strstr(stage->run.errors, "adopts=") + strlen("adopts=");
+    CLEANUP_FREE char *remedy = xasprintf("{'metadata':{'annotations':{'apps.neo.io/adopts':'%.*s'}}}",
+                                          (int)strcspn(value, "`"), value);
+    stage_write(stage, "PATCH", NEOSETS "/db", remedy);
+    expect_run(stage, ADOPT, 0, "neoset/db adopted", NULL);
+}
+
 static void a_statefulset_that_changes_meanwhile_is_followed(void **state)
 {
     struct stage *stage = *state;
@@ -972,6 +994,7 @@ int main(void)
         stage_test(what_still_names_the_statefulset_that_is_gone_names_it_no_more),
         stage_test(a_statefulset_that_goes_with_its_pods_is_an_alarm),
         stage_test(a_statefulset_that_changes_meanwhile_is_followed),
+        stage_test(a_resume_starts_a_deleted_statefulset_only_on_request),
         cmocka_unit_test_setup_teardown(pods_that_were_looked_at_long_ago_are_looked_at_again,
                                         setup_with_late_proofs, stage_teardown),
         stage_test(a_neoset_that_was_there_before_is_not_touched),

@@ -21,10 +21,10 @@ static int refuse_taken(const struct adoption *adoption, const struct sight *sig
     const char *name = adoption->wanted->name;
     const char *adopts = kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION);
     if (!adopts)
-        return error_set(
-            err, ERROR_REFUSED,
-            "NeoSet %s already exists and was not created by adopting StatefulSet %s: delete one of them",
-            name, name);
+        return error_set(err, ERROR_REFUSED,
+                         "NeoSet %s already exists and was not created by adopting StatefulSet %s: delete "
+                         "the one without pods, with `kubectl delete KIND/%s -n %s --cascade=orphan`",
+                         name, name, name, adoption->wanted->server->namespace);
     return error_set(err, ERROR_REFUSED,
                      "NeoSet %s was created for another StatefulSet of this name (uid %s), which has since "
                      "been recreated (uid %s): `neosetctl adopt --undo %s` removes the NeoSet",
@@ -127,7 +127,9 @@ static int prove_neoset(struct adoption *adoption, const struct sight *sight, st
 {
     CLEANUP_JSON cJSON *neoset = migration_neoset(sight->set), *answered = NULL;
     int r = sight->neo ? 0 : try_neoset(adoption, neoset, &answered, err);
-    if (r == 0)
+    /* A NeoSet from before a change of the StatefulSet is updated first, and checked then. */
+    CLEANUP_JSON cJSON *update = sight->neo ? patch_follow(sight) : NULL;
+    if (r == 0 && !update)
         r = check_revision(adoption, sight, sight->neo ? sight->neo : answered, err);
     return r < 0 ? r : prove_patch(adoption, sight, sight->set, err);
 }
@@ -246,7 +248,7 @@ static int before(struct adoption *adoption, const struct sight *sight, enum tur
         return r;
     if (!sight->neo)
         return create_neoset(adoption, sight->set, err);
-    cJSON *patch = migration_neoset_patch(sight->neo, sight->set);
+    cJSON *patch = patch_follow(sight);
     if (patch)
         return patch_neoset(adoption, sight, patch, err);
     int64_t seen = json_int64_or(json_get(sight->neo, "status"), "observedGeneration", 0);
@@ -310,6 +312,16 @@ static int note_gone(struct adoption *adoption, const struct sight *sight, const
 {
     const char *name = adoption->wanted->name;
     CLEANUP_FREE char *value = migration_adopts_gone(uid);
+    const char *namespace = adoption->wanted->server->namespace;
+    if (!adoption->seen && pods_are_gone(sight->neo, sight->pods))
+        return error_set(err, ERROR_REFUSED,
+                         "StatefulSet %s and its pods are gone, so it may have been deleted on purpose. To "
+                         "leave it deleted, run "
+                         "`kubectl delete neoset %s -n %s --cascade=orphan`. To start it again, check that "
+                         "the NeoSet's template is current, run "
+                         "`kubectl annotate --overwrite neoset %s -n %s " NEOSET_ADOPTS_ANNOTATION
+                         "=%s`, and rerun this command",
+                         name, name, namespace, name, namespace, value);
     struct step_request *request =
         adoption_step(adoption, STEP_PATCH, KUBE_NEOSET, name, sight->neo, "gone",
                       xasprintf("StatefulSet %s is gone; NeoSet %s can adopt its pods", name, name));
@@ -318,6 +330,15 @@ static int note_gone(struct adoption *adoption, const struct sight *sight, const
     json_add_str(annotations, NEOSET_ADOPTS_ANNOTATION, value);
     bool again = false;
     return adoption_send(adoption, request, &again, err);
+}
+
+/* The NeoSet got another template after the backup. Its rollout cannot start until the adoption unpauses it.
+ */
+static bool was_redeployed(const struct sight *sight, const char *adopts, const char *update_revision)
+{
+    const cJSON *revision = sight_revision(sight, update_revision);
+    return revision && str_equal(kube_object_label(sight->original, BACKUP_LABEL), adopts) &&
+           !migration_means(revision, backup_manifest(sight->original));
 }
 
 static int arriving(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
@@ -332,7 +353,8 @@ static int arriving(struct adoption *adoption, const struct sight *sight, enum t
     if (!is_gone)
         return note_gone(adoption, sight, adopts, err);
     const char *target = json_path_str(sight->neo, "status", "updateRevisionName", NULL);
-    char *phrase = target ? adoption_not_quiet(adoption, sight->neo, sight, target)
+    char *phrase = target ? adoption_not_quiet(adoption, sight->neo, sight,
+                                               was_redeployed(sight, adopts, target) ? NULL : target)
                           : xstrdup("the NeoSet has no revision yet");
     if (!phrase)
         return finish(adoption, sight, err);
@@ -398,7 +420,7 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
                kube_object_annotation(sight.neo, NEOSET_ADOPTS_ANNOTATION)) {
         r = arriving(adoption, &sight, ret, err);
     } else if (!sight.neo && sight.kept) {
-        r = handover_check_backup(&sight, backup_manifest(sight.kept), err);
+        r = handover_check_backup(adoption, &sight, backup_manifest(sight.kept), err);
         if (r == 0)
             r = create_neoset(adoption, backup_manifest(sight.kept), err);
     } else if (!sight.kept && !(sight.neo && adoption->has_written)) {

@@ -31,8 +31,21 @@ static bool was_added(const struct sight *sight, const cJSON *set, const cJSON *
     return pod_is_surplus(set, pod) && !is_known;
 }
 
-int handover_check_backup(const struct sight *sight, const cJSON *set, struct error **err)
+int handover_check_backup(const struct adoption *adoption, const struct sight *sight, const cJSON *set,
+                          struct error **err)
 {
+    const char *name = kube_object_name(set), *namespace = kube_object_namespace(sight->kept);
+    /* No proof is needed if this run deleted the NeoSet, or if it had no pods at the backup. */
+    bool had_pods =
+        !str_equal(json_path_str(backup_manifest(sight->kept), "status", "updateRevision", NULL), "");
+    if (!adoption->seen && had_pods && pods_are_gone(set, sight->pods))
+        return error_set(err, ERROR_REFUSED,
+                         "neither set nor any pod of %s exists, so it may have been deleted on purpose. To "
+                         "start it again, "
+                         "apply its manifest and rerun this command; `neosetctl adopt --undo %s -n %s "
+                         "--dry-run -o yaml` prints the backup, which may be outdated. "
+                         "To leave it deleted, run `kubectl delete controllerrevision %s -n %s`",
+                         name, name, namespace, kube_object_name(sight->kept), namespace);
     const cJSON *pod = NULL;
     cJSON_ArrayForEach (pod, sight->pods) {
         const char *problem = runs_other_template(sight, pod) ? "does not run the template"
@@ -84,7 +97,7 @@ int handover_create(struct adoption *adoption, const struct sight *sight, struct
     bool any = false;
     int r = adoption_release(adoption, sight, "NeoSet", NULL, &any, err);
     if (r == 0 && !any)
-        r = handover_check_backup(sight, set, err);
+        r = handover_check_backup(adoption, sight, set, err);
     if (r == 0 && !any)
         r = drop_left_overs(adoption, sight, &any, err);
     if (r < 0 || any)

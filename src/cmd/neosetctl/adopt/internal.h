@@ -96,9 +96,10 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
 int adoption_plan_back(struct adoption *adoption, struct error **err);
 int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct error **err);
 
-/* While neither set exists: refuses to create `set` from the backup if that would change or delete a pod.
- * Another client may have deleted the NeoSet long after the backup was made. */
-int handover_check_backup(const struct sight *sight, const cJSON *set, struct error **err);
+/* While neither set exists: refuses to create `set` from the backup if that would change or delete a pod, or
+ * restart a deleted workload. Another client may have deleted the NeoSet long after the backup was made. */
+int handover_check_backup(const struct adoption *adoption, const struct sight *sight, const cJSON *set,
+                          struct error **err);
 /* One pass of an undo while neither set exists, and one while the new StatefulSet and a backup do. */
 int handover_create(struct adoption *adoption, const struct sight *sight, struct error **err);
 int handover_finish(struct adoption *adoption, const struct sight *sight, enum turn_end *ret,
@@ -108,6 +109,8 @@ int handover_finish(struct adoption *adoption, const struct sight *sight, enum t
 bool pod_is_member(const cJSON *set, const cJSON *pod);
 /* It is also neither terminating nor terminated. */
 bool pod_is_live_member(const cJSON *set, const cJSON *pod);
+/* The set has replicas, but none of its pods remains: nothing shows that it is still wanted. */
+bool pods_are_gone(const cJSON *set, const cJSON *pods);
 /* The set would delete the pod, and under `whenScaled: Delete` its PVCs. */
 bool pod_is_surplus(const cJSON *set, const cJSON *pod);
 /* Refuses, with the remedy, to undo a NeoSet that is in mid-rollout or owes a hook. */
@@ -124,6 +127,8 @@ int cleanup_delete_helper_pod(struct adoption *adoption, bool *ret_any, struct e
 void patch_store(const struct adoption *adoption, cJSON *neoset);
 /* Applies the recorded patches to set, or the command's if no adoption is under way. */
 int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSON *set, struct error **err);
+/* The merge patch that makes a waiting NeoSet match its StatefulSet, or NULL. The caller frees it. */
+cJSON *patch_follow(const struct sight *sight);
 /* The merge patch that ends the adoption: it unpauses and patches the NeoSet. The caller frees *ret. */
 int patch_finish(const struct adoption *adoption, const struct sight *sight, cJSON **ret, struct error **err);
 /* Refuses patches that would be ignored, because the NeoSet exists without them. */

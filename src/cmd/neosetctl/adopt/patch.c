@@ -64,6 +64,17 @@ static cJSON *difference(const cJSON *from, const cJSON *to)
     return patch;
 }
 
+cJSON *patch_follow(const struct sight *sight)
+{
+    cJSON *patch = migration_neoset_patch(sight->neo, sight->set);
+    /* A merge patch has to name what the template has lost. */
+    const cJSON *template = json_path(patch, "spec", "template", NULL);
+    if (template)
+        json_set_item(json_get(patch, "spec"), "template",
+                      difference(json_path(sight->neo, "spec", "template", NULL), template));
+    return patch;
+}
+
 int patch_finish(const struct adoption *adoption, const struct sight *sight, cJSON **ret, struct error **err)
 {
     CLEANUP_JSON cJSON *finished = json_copy(sight->neo);

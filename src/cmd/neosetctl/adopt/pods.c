@@ -36,6 +36,15 @@ bool pod_is_live_member(const cJSON *set, const cJSON *pod)
            !str_equal(phase, "Succeeded");
 }
 
+bool pods_are_gone(const cJSON *set, const cJSON *pods)
+{
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, pods)
+        if (pod_is_member(set, pod) && !kube_object_is_deleting(pod))
+            return false;
+    return json_int64_or(json_get(set, "spec"), "replicas", 1) > 0;
+}
+
 bool pod_is_surplus(const cJSON *set, const cJSON *pod)
 {
     const cJSON *spec = json_get(set, "spec");
