@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Kills each operation at each kind of write, changes the cluster as a person would, and checks the resume."""
+import argparse
+import itertools
+import multiprocessing
+import shutil
+import signal
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Callable
+from concurrent.futures import Future, ProcessPoolExecutor, as_completed
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+from cluster import Cluster, Failure, Kubesim, RealCluster, interrupted, require
+from commands import Adopt, Apply, Command, Replace, Resize, Undo
+from operation import Operation
+from rollouts import GitLabCore, Hook, InPlace
+
+OPERATIONS = {"resize": Resize, "apply": Apply, "adopt": Adopt, "undo": Undo, "replace": Replace, "hook": Hook,
+              "in-place": InPlace, "gitlabcore": GitLabCore}
+EDGES = {"before": "send", "after": "outcome"}  # src/control/crash.h
+SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delete.StatefulSet/after/newer",
+           "adopt/create-neoset.NeoSet/after/delete", "undo/orphan-delete.NeoSet/after/lose-pod",
+           "replace/delete.PersistentVolumeClaim/after/lose-pod", "hook/create-pod.Pod/after/newer",
+           "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old"]
+serials = itertools.count(1)
+
+
+def switch_cluster(operation: Operation) -> set[str]:
+    """Runs the same operation in a second cluster, with the same journal."""
+    first, journal = operation.cluster, operation.journal
+    operations, steps = journal.operations(), journal.steps()
+    with Kubesim(first.folder / "second", first.namespace) as cluster:
+        cluster.start()
+        other = type(operation)(cluster)
+        other.install()
+        cluster.home = first.home
+        if isinstance(operation, Command):
+            cluster.neosetctl("continue")
+            require(journal.steps() == steps, "continue took or closed a step in the second cluster")
+        other.run()
+        now = journal.operations()[:len(operations)]
+        if isinstance(operation, Command):
+            require(now == operations and journal.steps()[:len(steps)] == steps,
+                    "the second cluster closed an operation or step of the first")
+        else:
+            # A controller's journal is for one cluster. Another looks like a failover, or like a recreated object.
+            require(all(new == old or new["outcome"] in ("superseded", "cancelled") for old, new in zip(operations, now)),
+                    "the second cluster completed an operation of the first")
+            journal.check_steps(first.accepted_steps() | cluster.accepted_steps())
+            operation.open_journal()
+        return cluster.accepted_steps()
+
+
+# Each may return the steps that another cluster accepted.
+CHANGES: dict[str, Callable[[Operation], set[str] | None]] = {
+    "same": lambda operation: operation.deploy(operation.same),
+    "newer": lambda operation: operation.deploy(operation.newer),
+    "old": lambda operation: operation.deploy(operation.old),
+    "scale": lambda operation: operation.scale(),
+    "delete": lambda operation: operation.delete(),
+    "recreate": lambda operation: operation.recreate(),
+    "lose-pod": lambda operation: operation.lose_pod(),
+    "other-cluster": switch_cluster,
+}
+
+
+def begin(cluster: Cluster, name: str, crash: str = "") -> Operation:
+    cluster.start()
+    operation = OPERATIONS[name](cluster)
+    operation.install()
+    operation.open_journal()
+    operation.run(crash)
+    return operation
+
+
+def find_cells(cluster: Cluster, name: str) -> dict[str, str]:
+    """The crash point of each cell, from the journal of an uninterrupted run."""
+    with cluster:
+        operation = begin(cluster, name)
+    cells: dict[str, str] = {}
+    actions: Counter[str] = Counter()
+    repeats: Counter[tuple[str, str]] = Counter()
+    for step in operation.journal.steps():
+        if step["outcome"] != "applied":  # a conflict need not recur
+            continue
+        write = f"{step['action']}.{step['object']}"
+        actions[step["action"]] += 1
+        if step["action"] == "apply" and step["is_same"]:  # a new controller applies every object once
+            continue
+        if step["action"] == "advance" and step["reason"].endswith("is applied"):
+            write += ".version"
+        repeats[write, step["name"]] += 1
+        # A command's patches of one object each have another purpose.
+        if isinstance(operation, Command) and repeats[write, step["name"]] > 1:
+            write += f".{repeats[write, step['name']]}"
+        for moment, change in itertools.product(EDGES, CHANGES):
+            crash = f"{EDGES[moment]}:{step['action']}:{actions[step['action']]}"
+            cells.setdefault(f"{name}/{write}/{moment}/{change}", crash)
+    return cells
+
+
+def play(cluster: Cluster, cell: str, crash: str) -> None:
+    name, _, _, change = cell.split("/")
+    with cluster:
+        operation = begin(cluster, name, crash)
+        accepted_elsewhere = CHANGES[change](operation) or set()
+        operation.remember()
+        operation.resume()
+        operation.journal.check_steps(cluster.accepted_steps() | accepted_elsewhere)
+    shutil.rmtree(cluster.folder)
+
+
+def report(name: str, error: BaseException | None) -> bool:
+    problem = error if isinstance(error, Failure) else repr(error)
+    print(f"FAIL {name}: {problem}" if error else f"ok   {name}", flush=True)
+    return not error
+
+
+def matches(name: str, pattern: str) -> bool:
+    return all(fnmatchcase(part, glob) for part, glob in zip(name.split("/"), pattern.split("/")))
+
+
+def run_cells(options: argparse.Namespace, folder: Path) -> list[bool]:
+    patterns = options.patterns or (SAMPLES if options.real else ["*"])
+    server = RealCluster if options.real else Kubesim
+    results: list[bool] = []
+    selected: list[str] = []
+    plays: dict[Future, str] = {}
+    with ProcessPoolExecutor(options.jobs, multiprocessing.get_context("fork")) as pool:
+        searches = {pool.submit(find_cells, Kubesim(folder / name / "uninterrupted", "db"), name): name
+                    for name in OPERATIONS if any(matches(name, pattern) for pattern in patterns)}
+        for search in as_completed(searches):
+            if search.exception():
+                results.append(report(searches[search], search.exception()))
+                continue
+            for cell, crash in search.result().items():
+                if any(matches(cell, pattern) for pattern in patterns):
+                    selected.append(cell)
+                    if not options.list:
+                        plays[pool.submit(play, server(folder / cell, f"cell-{next(serials)}"), cell, crash)] = cell
+        results += [report(plays[done], done.exception()) for done in as_completed(plays)]
+    if options.list:
+        print(*selected, sep="\n")
+    return results + [report(pattern, Failure("no cell has this name; see --list")) for pattern in patterns
+                      if not any(matches(cell, pattern) for cell in selected)]
+
+
+def interrupt(*_: object) -> None:
+    interrupted[0] = 1
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="tests/resume/run", description=__doc__, allow_abbrev=False)
+    parser.add_argument("patterns", nargs="*", metavar="OPERATION[/WRITE[/MOMENT[/CHANGE]]]", help="each part is a glob")
+    parser.add_argument("--list", action="store_true", help="print the cells' names")
+    parser.add_argument("--real", action="store_true", help="use a real API server; by default, one cell of each operation")
+    parser.add_argument("--jobs", type=int, default=40, help="cells at a time (40); they mostly wait")
+    options = parser.parse_args()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, interrupt)
+    folder = Path(tempfile.mkdtemp(prefix="neoset-resume."))
+    results = run_cells(options, folder)
+    if all(results):
+        shutil.rmtree(folder)
+    else:
+        print(f"The logs and journals of the failed cells are in {folder}")
+    if not options.list:
+        print(f"{results.count(True)} passed, {results.count(False)} failed")
+    return int(not all(results))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
