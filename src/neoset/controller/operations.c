@@ -18,6 +18,22 @@ static bool cancel_if_of_predecessor(struct controller *controller, const struct
     return true;
 }
 
+static bool names_template(const struct cached_set *set, const char *text)
+{
+    return str_equal(text, set->first_image) || str_equal(text, set->rollout.update_revision);
+}
+
+/* A template that is reverted before it has a revision needs no step, so nothing supersedes its rollout. */
+static bool was_reverted(struct controller *controller, const struct set_group *group,
+                         const struct neoset_operation_end *end)
+{
+    if (end->before_steps || !str_equal(end->kind, "rollout") || !str_equal(end->outcome, "completed"))
+        return false;
+    const struct journal_open_operation *open = journal_open_operation_find(
+        controller->journal, end->kind, kube_resource_id(KUBE_NEOSET), group->namespace, group->name);
+    return open && names_template(group->set, open->come_from) && !names_template(group->set, open->go_to);
+}
+
 void follow_ends(struct controller *controller, struct set_group *group,
                  const struct neoset_decision *decision, bool before_steps)
 {
@@ -29,8 +45,11 @@ void follow_ends(struct controller *controller, struct set_group *group,
         if (operation_end->before_steps != before_steps ||
             cancel_if_of_predecessor(controller, group, operation_end->kind))
             continue;
+        bool is_reverted = was_reverted(controller, group, operation_end);
         gateway_end_operation(controller->gateway, operation_end->kind, KUBE_NEOSET, group->namespace,
-                              group->name, operation_end->outcome, operation_end->reason);
+                              group->name, is_reverted ? "cancelled" : operation_end->outcome,
+                              is_reverted ? "the template was reverted before any pod was updated"
+                                          : operation_end->reason);
     }
 }
 
