@@ -150,7 +150,7 @@ static void discard_backup(struct converge *converge, enum error_code code, char
 static bool choose_outdated(struct converge *converge)
 {
     const struct converge_options *options = &converge->options;
-    if (options->trusts_backup || (converge->went && !converge->was_made))
+    if (options->trusts_backup || converge->owns_absence)
         return false;
     CLEANUP_FREE char *why =
         backup_why_outdated(converge->backup, converge->snapshot->pods, converge->snapshot->revisions);

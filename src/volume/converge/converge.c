@@ -267,6 +267,8 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
     converge->lacks_pods = false;
     converge->seemed_outdated &= !snapshot->set;
+    if (snapshot->set && !str_equal(kube_object_uid(snapshot->set), converge->check_uid))
+        converge->owns_absence = false;
     converge_choose(converge);
 }
 
@@ -421,10 +423,12 @@ static void take_applied(struct converge *converge, int64_t boot_us)
         break;
     case CONVERGE_DELETE:
         converge->went = true;
+        converge->owns_absence = true;
         converge->lacks_set = true;
         break;
     case CONVERGE_RECREATE:
         converge->was_made = true;
+        converge->owns_absence = false;
         converge->lacks_set = false;
         break;
     case CONVERGE_CATCH_UP:

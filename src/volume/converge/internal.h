@@ -75,6 +75,7 @@ struct converge {
     int conflicts, restarts;
     int outdated;                                 /* snapshots that were too old for the delete */
     bool went;                                    /* this run deleted the StatefulSet */
+    bool owns_absence;                            /* and has seen none in its place since */
     bool was_made;                                /* this run recreated it */
     bool is_complete;                             /* only the backup remains to be deleted */
     const char *owner_uid;                        /* for RELEASE; points into the snapshot */

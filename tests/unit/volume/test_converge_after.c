@@ -690,6 +690,24 @@ static void pods_that_another_run_has_just_adopted_do_not_outdate_the_backup(voi
     expect(scene, CONVERGE_RESTORE_MANAGERS);
 }
 
+static void a_running_resize_does_not_undo_the_deletion_of_a_later_set(void **state)
+{
+    struct scene *scene = *state;
+    begin_desired(scene);
+    reach_gap(scene);
+    CLEANUP_JSON cJSON *body = json_copy(scene->turn.step->body);
+    tell(scene, JOURNAL_OVERTAKEN);
+    set_comes(scene, body, "u2");
+    look(scene);
+    expect(scene, CONVERGE_RESTORE_MANAGERS);
+    tell(scene, JOURNAL_OVERTAKEN);
+    json_delete(STEAL(scene->set));
+    look(scene);
+    expect(scene, CONVERGE_READ);
+    look(scene);
+    expect_end(scene, ERROR_FAILED, "deleted on purpose");
+}
+
 static void an_owner_that_restores_the_old_sizes_ends_the_resize_at_once(void **state)
 {
     struct scene *scene = *state;
@@ -964,6 +982,7 @@ int main(void)
         RULE(another_finalizer_is_waited_for_by_name),
         RULE(a_pod_that_names_the_set_that_is_gone_is_let_go_first),
         RULE(pods_that_another_run_has_just_adopted_do_not_outdate_the_backup),
+        RULE(a_running_resize_does_not_undo_the_deletion_of_a_later_set),
         RULE(an_owner_that_is_gone_does_not_come_back_with_it),
         RULE(another_process_makes_it_again_from_what_is_kept),
         RULE(what_is_decided_again_is_said_once),
