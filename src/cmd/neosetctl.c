@@ -423,6 +423,8 @@ static int run_continue(struct program *program, struct error **err)
         (only_shows || program->server.all_namespaces))
         return error_set(err, ERROR_USAGE,
                          "--recreate and --forget cannot be combined with -A, --dry-run or -o");
+    if (forgets && option_text(program->options, "recreate"))
+        return error_set(err, ERROR_USAGE, "--recreate cannot be combined with --forget");
     int elsewhere = ctl_elsewhere(&program->server, forgets, notice, program, err);
     if (elsewhere < 0 || forgets)
         return MIN(elsewhere, 0);

@@ -324,6 +324,9 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
         return phase_of_leaving(set, kept, recovers);
     if (kept && !backup_is_of(kept, set))
         return phase_of_made_again(all->server, set, kept, begins);
+    if (!kept && one->come_from && kube_object_uid(set) && !strstr(one->come_from, kube_object_uid(set)))
+        return (struct phase){xstrdup("the StatefulSet was recreated since"),
+                              xstrdup("closes the operation in your journal, and changes no size")};
     return (struct phase){xstrdup("the StatefulSet exists and owns its pods"), xstrdup(begins)};
 }
 

@@ -109,6 +109,8 @@ static void an_uninstalled_set_returns_only_on_request(void **state)
     start_controller(stage);
     wait_until(stage, "the controller warns", has_warning);
     stage_end(&stage->controller);
+    expect_run(stage, "continue -n other --recreate db", 1, "", "no manifest backup in namespace other");
+    expect_run(stage, "continue --recreate db --forget db", 64, "", "cannot be combined");
     assert_true(set_is_gone(stage));
     expect_run(stage, "continue -n default --recreate db", 0, "recreated", NULL);
     assert_int_equal(count_kept(stage), 0);
@@ -170,6 +172,18 @@ static void a_new_installation_is_not_resized(void **state)
     expect_run(stage, "continue", 0, "leaving it unchanged", NULL);
     assert_int_equal(count_kept(stage), 0);
     assert_non_null(strstr(audit(stage, "list -o csv"), "cancelled"));
+}
+
+static void a_resize_without_a_backup_says_that_it_is_cancelled(void **state)
+{
+    struct stage *stage = *state;
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "to resume");
+    uninstall(stage);
+    write_manifest(stage, 1, "1Gi", THREE);
+    kubectl_apply(stage, "me");
+    expect_run(stage, "continue --dry-run", 0, "was recreated since", NULL);
+    expect_run(stage, "continue", 0, "the resize to data=2Gi is cancelled", NULL);
+    assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
 }
 
 /* --- other clusters --- */
@@ -336,6 +350,7 @@ int main(int argc, char **argv)
         SCENE(orphans_are_not_scaled_back, setup),
         SCENE(apply_uses_its_manifest_instead, setup),
         SCENE(a_new_installation_is_not_resized, setup),
+        SCENE(a_resize_without_a_backup_says_that_it_is_cancelled, setup),
         SCENE(an_uninstalled_set_returns_only_on_request, setup),
         SCENE(the_controller_deletes_the_backup_of_a_changed_set, setup),
         SCENE(a_report_follows_the_cluster_of_the_controller, setup),

@@ -112,9 +112,22 @@ static void count_rest(size_t rest, struct error **err)
               rest == 1 ? " was" : "s were");
 }
 
+static bool has_name(const struct half_resizes *resizes, const char *name)
+{
+    for (size_t i = 0; i < resizes->count; i++)
+        if (str_equal(resizes->items[i].name, name))
+            return true;
+    return false;
+}
+
 int half_resizes_end(const struct half_resizes *resizes, const struct half_resizes_end *how,
                      struct error **err)
 {
+    if (how->recreates && !has_name(resizes, how->recreates))
+        return error_set(err, ERROR_NOT_FOUND,
+                         "StatefulSet %s has no manifest backup in namespace %s: `neosetctl continue -A "
+                         "--dry-run` lists the unfinished resizes",
+                         how->recreates, how->server->namespace);
     int result = 0;
     CLEANUP_ERROR struct error *newest = NULL;
     for (size_t i = 0; i < resizes->count && result != -ERROR_TIMED_OUT; i++) {

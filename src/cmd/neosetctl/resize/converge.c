@@ -303,6 +303,12 @@ int ctl_converge(const struct ctl_converge *wanted, struct error **err)
     r = r == 0 ? check_namespace(&run, err) : r;
     if (r >= 0)
         say(&run, "%s", run.sentence);
+    if (r == 0 && wanted->sizes && str_equal(drive_outcome(run.drive), "cancelled"))
+        say(&run,
+            "the resize to %s is cancelled, because StatefulSet %s has changed since it began; if you still "
+            "want "
+            "these sizes, rerun the original command",
+            wanted->sizes, wanted->name);
     finish(&run);
     return r;
 }
