@@ -47,7 +47,8 @@ PINNED = [
     Situation("second-template-in-slow-start", "replicas=2; image=unready2; env=3; recover"),
     Situation("crashing-exporter", "replicas=1 exporter=1 deadline=10; exporter=crash2; note=0; note=0"),
     Situation("fix-needs-a-majority",
-              "replicas=3 policy=Parallel quorum=majority strategy=OnDelete; image=crash2; delete=0 delete=1 delete=2; recover"),
+              "replicas=3 policy=Parallel quorum=majority strategy=OnDelete; image=crash2; "
+              "delete=0 delete=1 delete=2; recover"),
 
     Situation("new-pod-in-rollout", "replicas=1; image=2 replicas=2", shows=NEW_POD),
     Situation("fix-where-statefulset-is-stuck", "replicas=2 deadline=10; image=unready2; image=3", shows=FIX),

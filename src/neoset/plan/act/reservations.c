@@ -178,6 +178,16 @@ static void keep_waiting(struct plan *plan)
         (void)plan_await(plan, WAIT_BUDGET, plan->spec->readiness_timeout_seconds * US_PER_S, NULL);
 }
 
+/* A read says nothing about a pod that has gone down since. */
+static bool is_read_after_last_loss(struct plan *plan)
+{
+    int64_t age_us = FRESH_US;
+    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
+        if (slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER)
+            age_us = MIN(age_us, plan->snapshot->boot_us - slot->seen->not_ready_boot_us + 1);
+    return is_read_within(plan, age_us);
+}
+
 /* A hook may have taken minutes. The entry may be gone since, or another pod down. */
 bool plan_reserve(struct plan *plan, struct slot *slot)
 {
@@ -188,7 +198,7 @@ bool plan_reserve(struct plan *plan, struct slot *slot)
     if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us) || plan_budget_is_being_written(plan) ||
         llabs(plan->snapshot->wall_us - at_us) >= RESERVATION_TRUSTED_US)
         return false;
-    bool is_fresh = is_read_within(plan, FRESH_US), is_lasting = false;
+    bool is_fresh = is_read_after_last_loss(plan), is_lasting = false;
     if (!budget_is_exceeded(plan_budget(plan)))
         return is_fresh;
     CLEANUP_FREE char *obstacle = budget_obstacle(plan_budget(plan), slot->pod, &is_lasting);
