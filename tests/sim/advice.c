@@ -65,6 +65,8 @@ void advice_follow(struct world *world)
         return;
     if (strcasestr(message, "raise maxUnavailable"))
         act(world, &(struct operation){.kind = DO_BUDGET, .text = "\"100%\""});
+    else if (strstr(message, "remove its spec.updateStrategy.order"))
+        act(world, &(struct operation){.kind = DO_SETTING, .text = "{\"updateStrategy\":{\"order\":null}}"});
     else if (strcasestr(message, "raise readinessTimeoutSeconds"))
         act(world, &(struct operation){.kind = DO_PATIENCE, .a = 120});
 }

@@ -107,7 +107,7 @@ static cJSON *make_hook(const struct world *world, const char *image)
 {
     if (world->draw->database.hooks_inherit)
         return json_make("{timeoutSeconds: %d, fromContainer: db, command: [%s], env: [{name: A, value: b}], "
-                         "labels: {client: hook}, resources: %p}",
+                         "labels: {client: hook}, annotations: {note: hook}, resources: %p}",
                          HOOK_TIMEOUT_S, image,
                          world->draw->seed % 2 ? json_make("{requests: {cpu: 10m}}") : NULL);
     cJSON *hook = json_new_object(), *container = json_new_object();

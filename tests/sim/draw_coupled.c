@@ -154,4 +154,7 @@ void draw_coupled(struct draw *draw)
             draw_operation(&dice, draw);
     }
     add(draw, &(struct operation){.after_us = dice_pause(&dice), .kind = DO_NOISE, .a = 1}, "");
+    /* The other NeoSet of this group does not exist. */
+    if (dice_one_in(&dice, 16))
+        set->setting = "{\"updateStrategy\":{\"order\":[\"db\",\"web\"]}}";
 }

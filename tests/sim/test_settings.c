@@ -15,7 +15,7 @@
 
 #define SETS_PATH "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets"
 
-enum { WORLDS = 400 };
+enum { WORLDS = 400, COUPLED_WORLDS = 60 };
 
 /* Kubernetes' own types count as one setting each. */
 static bool has_own_fields(const cJSON *schema)
@@ -96,8 +96,8 @@ static cJSON *find_never_drawn(struct world *world, const cJSON *schema)
     list_settings(schema, "spec", settings);
     world->draw = &draw;
     world->report = &report;
-    draw_only(WORLDS_DATABASE);
-    for (uint64_t seed = 1; seed <= WORLDS && settings->child; seed++) {
+    for (uint64_t seed = 1; seed <= WORLDS + COUPLED_WORLDS && settings->child; seed++) {
+        draw_only(seed <= WORLDS ? WORLDS_DATABASE : WORLDS_COUPLED);
         draw_make(seed, &draw);
         play_edits(world, schema, settings);
     }
