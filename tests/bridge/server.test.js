@@ -139,3 +139,21 @@ test('refuses a port that is taken or invalid', async (t) => {
     assert.match(output, /--port/);
   }
 });
+
+test('a NeoSet that awaits its turn is blocked only if the other needs help', async (t) => {
+  const objects = ['Held', 'RollingOut'].map((rule) => ({
+    apiVersion: 'apps.neo.io/v1alpha1', kind: 'NeoSet', metadata: { namespace: 'default', name: rule.toLowerCase() },
+    spec: {
+      selector: { matchLabels: { app: 'db' } },
+      template: { metadata: { labels: { app: 'db' } }, spec: { containers: [{ name: 'db', image: 'db:1' }] } },
+    },
+    status: {
+      observedGeneration: 1, phase: 'RollingOut', turn: { neoSet: 'first', rule },
+      conditions: [{ type: 'Ready', status: 'False', reason: 'AwaitingTurn', message: 'Details.', lastTransitionTime: new Date().toISOString() }],
+    },
+  }));
+  const scene = await Scene.make(t, { objects });
+  await until(async () => (await send(scene, 'api/state')).text, /("AwaitingTurn".*){2}/);
+  const { sets } = JSON.parse((await send(scene, 'api/state')).text);
+  assert.deepEqual(Object.fromEntries(sets.rows.map(({ name, blocked }) => [name, blocked])), { held: true, rollingout: false });
+});
