@@ -77,8 +77,11 @@ row_broken() {
 # A member is Ready but frozen, so the PodDisruptionBudget alone would let the quorum go.
 row_silent_member() {
     use_installation
-    lead_from_another_than "$set-1"
+    # A leader on the highest ordinal would be postponed. The frozen pod would then go first, and may restart.
+    lead_from "$set-0"
     signal_member "$set-1" STOP
+    # Kafka takes some seconds to notice, and until then the hook would pass.
+    eventually not in_network python3 "$driver" in-sync "$(address_of "$set-0")"
     expect_held_release 'Waiting for a majority' . signal_member "$set-1" CONT
     keep_installation
 }
