@@ -15,7 +15,8 @@ spec:
           set -eu
           shopt -s lastpipe
           export KAFKA_HEAP_OPTS=${PRESET_KAFKA_HEAP_OPTS:--Xmx256m} # The chart takes 75% of the memory limit, and a hook has none.
-          id=$((${NEOSET_POD##*-} + ${PRESET_KAFKA_MIN_ID:-0})) port=${PRESET_KAFKA_PORT:-9094}
+          min_id=${PRESET_KAFKA_MIN_ID:-0} port=${PRESET_KAFKA_PORT:-9094}
+          id=$((${NEOSET_POD##*-} + min_id))
           password=${KAFKA_INTER_BROKER_PASSWORD:-}
           [ -z "${KAFKA_INTER_BROKER_PASSWORD_FILE:-}" ] || password=$(<"$KAFKA_INTER_BROKER_PASSWORD_FILE")
 
@@ -47,7 +48,9 @@ spec:
               [ "${row[-1]}" != Leader ] || leader=${row[0]}
             done
             [ -n "$leader" ] || waiting "an active controller: $output" || return 1
-            [ -n "${voters[id]:-}" ] || fail "$NEOSET_POD should be node $id, but the voters are ${!voters[*]}. Check PRESET_KAFKA_MIN_ID."
+            # With a small error in $min_id, $id would be another pod's, and the hook would check that pod instead.
+            [[ "${!voters[*]} " = "$min_id "* ]] || fail "The voters are ${!voters[*]}, but the first should be $min_id. Set PRESET_KAFKA_MIN_ID."
+            [ -n "${voters[id]:-}" ] || fail "$NEOSET_POD is node $id, but the voters are ${!voters[*]}. Add it to the controllers' quorum."
             for node in "${!voters[@]}"; do ((voters[leader] - voters[node] > 5000)) || current[node]=yes; done
           }
 
@@ -84,6 +87,8 @@ spec:
           [[ ${KAFKA_CFG_PROCESS_ROLES:-,} = *,* ]] ||
             fail "$NEOSET_POD is only a $KAFKA_CFG_PROCESS_ROLES. This preset needs pods that are both controller and broker."
           [ -n "$NEOSET_POD_HOST" ] || fail "The hooks cannot find the members. Set spec.serviceName."
+          [ -n "$password${PRESET_KAFKA_PROPERTIES:-}" ] ||
+            echo "Connecting without SASL. To log in, set KAFKA_INTER_BROKER_USER and KAFKA_INTER_BROKER_PASSWORD in the hooks' env."
           if [ "$NEOSET_HOOK" = afterUpdate ]; then
             # For some seconds after a crash, the others still list a broker as in sync. It responds only once it has registered again.
             hosts=$NEOSET_POD_HOST

@@ -41,7 +41,27 @@ case_kafka_cannot_check() {
     check "the last property" security.protocol=SSL "$(tail -n 1 "$E2E_STATE/kafka-topics.sh.properties")"
     set_partition unknown unknown
     ends 1 'Cannot read this line' 1
-    ends 1 'should be node 101' 1 PRESET_KAFKA_MIN_ID=100
+    ends 1 'db-3 is node 3, but the voters are 0 1 2' 3
     ends 1 'both controller and broker' 1 KAFKA_CFG_PROCESS_ROLES=broker
     ends 1 'No such file' 1 KAFKA_INTER_BROKER_PASSWORD_FILE=/not/inherited
+}
+
+# The node IDs begin at 1, so db-2 is node 3, which has fallen behind. Node 2 is in sync.
+case_kafka_other_ids() {
+    use_kafka_stubs
+    set_quorum 90000 90000
+    sed -i 's/^0/3/' "$E2E_STATE/kafka-metadata-quorum.sh.out"
+    set_partition 1,2,3 1,2
+    ends 1 'Set PRESET_KAFKA_MIN_ID' 2 NEOSET_HOOK=afterUpdate
+    waits_for 'db-2 to catch up with orders-4' 2 NEOSET_HOOK=afterUpdate PRESET_KAFKA_MIN_ID=1
+    ends 0 'is in sync' 1 NEOSET_HOOK=afterUpdate PRESET_KAFKA_MIN_ID=1
+}
+
+case_kafka_login() {
+    use_kafka_stubs
+    set_quorum 90000 90000
+    set_partition 0,1,2 0,1
+    ends 0 'without SASL.*KAFKA_INTER_BROKER_PASSWORD' 2
+    ends 0 '^db-2 can restart, and node 0 is the active controller.$' 2 KAFKA_INTER_BROKER_{USER=member,PASSWORD=secret}
+    check "the logins in the properties" 1 "$(grep -c 'username="member" password="secret";' "$E2E_STATE/kafka-topics.sh.properties")"
 }
