@@ -219,8 +219,8 @@ size_t text_width(const char *text)
 {
     size_t width = 0;
     while (*text) {
-        size_t columns;
-        text += measure(text, &columns);
+        size_t columns = 1;
+        text += (unsigned char)*text < 0x80 ? 1 : measure(text, &columns);
         width += columns;
     }
     return width;

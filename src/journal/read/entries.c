@@ -150,8 +150,19 @@ int entry_cursor_begin(struct journal_reader *reader, const struct journal_entry
     return by_time ? narrow_by_time(reader, ret, err) : 0;
 }
 
+static bool are_all_responses(unsigned kinds)
+{
+    for (int kind = 0; kind < JOURNAL_KIND_COUNT; kind++)
+        if (kind == JOURNAL_UNKNOWN || journal_kind_is_outcome((enum journal_kind)kind))
+            kinds &= ~JOURNAL_KIND_BIT(kind);
+    return kinds == 0;
+}
+
 static void add_kinds(struct query *query, unsigned kinds)
 {
+    /* The schema implies this, and it rejects the other rows faster than comparing each kind. */
+    if (are_all_responses(kinds))
+        query_add(query, " AND +step <> seq");
     /* SQLite uses a partial index for "=", but not for IN. */
     const char *separator = (kinds & (kinds - 1)) == 0 ? " AND kind = ('" : " AND kind IN ('";
     for (int kind = 0; kind < JOURNAL_KIND_COUNT; kind++) {

@@ -57,12 +57,12 @@ int query_run(struct journal_reader *reader, const struct query *query, query_vi
 
 #define READER_SUMMARY_OF(range)                                                                             \
     "SELECT seq, kind, run, at_us, action, object, namespace, name, reason, detail"                          \
-    " FROM entry AS e WHERE " range " AND action <> 'ready' AND CASE"                                        \
-    " WHEN step IS NULL THEN iif(kind = 'note' OR kind = 'begin' OR kind = 'wait_begin'"                     \
-    " OR (kind = 'end' AND action <> 'completed'), 1, 0)"                                                    \
-    " WHEN action = 'delete' THEN instr(detail, '\"fingerprint\":\"retry/')"                                 \
-    " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied') END AND +operation = ?1 "     \
-    "ORDER BY seq"
+    " FROM entry AS e WHERE " range " AND action <> 'ready' AND (+step IS NULL OR action = 'delete')"        \
+    " AND (+kind = 'note' OR +kind = 'begin' OR +kind = 'wait_begin'"                                        \
+    " OR (+kind = 'end' AND action <> 'completed')"                                                          \
+    " OR (instr(detail, '\"fingerprint\":\"retry/')"                                                         \
+    " AND EXISTS (SELECT 1 FROM entry WHERE step = e.seq AND kind = 'applied')))"                            \
+    " AND +operation = ?1 ORDER BY seq"
 
 /* Queries that are asked for every row of a page: prepared once. Parameters are numbers. */
 #define READER_KEPT(X)                                                                                       \
