@@ -11,8 +11,7 @@
 
 /* --- removals ------------------------------------------------------------------------------------------- */
 
-/* A desired ordinal whose pod has not served since then, or -1. */
-static int find_unavailable(const struct seen_set *set, const struct seen_spec *spec, int64_t since_us)
+int judge_find_unavailable(const struct seen_set *set, const struct seen_spec *spec, int64_t since_us)
 {
     for (int i = spec->start; i < spec->start + spec->replicas; i++)
         if (!set->pods[i].serving && set->pods[i].served_us <= MAX(since_us, 0))
@@ -27,7 +26,7 @@ void judge_removal_order(struct judge *judge, const struct seen_set *set, int or
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;) {
         if (ordinal >= spec->start && ordinal < spec->start + spec->replicas)
             continue;
-        unavailable = spec->is_ordered ? find_unavailable(set, spec, since_us) : -1;
+        unavailable = spec->is_ordered ? judge_find_unavailable(set, spec, since_us) : -1;
         if (unavailable < 0)
             return;
     }

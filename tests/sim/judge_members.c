@@ -138,8 +138,7 @@ static const char *reason_to_keep(const struct judge *judge, int ordinal, int64_
         since_us = judge_since_us(judge, pod->member.hooks[HOOK_BEFORE_SCALE_DOWN].decided_us);
     unsigned at = 0;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;)
-        if (wants(spec, ordinal) || !spec->is_ordered ||
-            count_others_down(judge, spec, ordinal, since_us) == 0)
+        if (wants(spec, ordinal) || !spec->is_ordered || judge_find_unavailable(set, spec, since_us) < 0)
             return NULL;
     return "a member that stays was not Ready";
 }

@@ -360,6 +360,8 @@ void judge_retry(struct judge *judge, const struct seen_set *set, const struct s
 /* judge_data.c */
 void judge_take_data(struct judge *judge, const struct seen_set *set, struct seen_pod *pod,
                      const cJSON *tree);
+/* A desired ordinal whose pod has not served since then, or -1. */
+int judge_find_unavailable(const struct seen_set *set, const struct seen_spec *spec, int64_t since_us);
 /* We scale the pod away. */
 void judge_removal_order(struct judge *judge, const struct seen_set *set, int ordinal, int64_t since_us);
 /* We delete a pod that is on the update revision already. */

@@ -164,7 +164,7 @@ static void look_at_deadlines(struct judge *judge, struct seen_set *set, int64_t
         int64_t due_us =
             (spec->timeout_s + 2 * TRUTHS_MAX) * US_PER_S + EXPIRES_WITHIN_US + judge->thefts * LEASE_TERM_US;
         bool failed = strcmp(set->phase_text, "Failed") == 0;
-        int64_t out_us = judge_now_us(judge) - pod->served_us;
+        int64_t out_us = judge_now_us(judge) - MAX(pod->served_us, pod->gated_until_us);
         if (!pod->waits || pod->serving || out_us < EXPIRES_WITHIN_US || pod->waited_us < due_us || failed ||
             spec->pause || !is_in_reach(spec, i) || !pod->scheduled ||
             !is_owed(judge, MAX(spec->at_us, 0), START_GRACE_US) || judge_has_lost_journal(judge) ||
