@@ -141,24 +141,25 @@ static void add_notes(struct chronology *chronology, int64_t until_us)
 
 static bool is_in_scope(const struct audit_filter *scope, const struct event *event)
 {
-    if (!record_overlaps(scope, event->at_us, MAX(event->at_us, scope->overlaps ? event->until_us : 0)))
+    /* A change of leader stands at the end of the time without one. */
+    bool ends_state = scope->overlaps && event->type == EVENT_LEADER_CHANGED;
+    if (!record_overlaps(scope, event->at_us - (ends_state ? event->duration_us : 0),
+                         MAX(event->at_us, scope->overlaps ? event->until_us : 0)))
         return false;
     return !event->owner || model_filter_covers(scope, event->owner, event->kind, event->name) ||
            event_is_of_owner(event);
 }
 
-/* neosetctl records its edit, and the controller records it too. The row with the person's name stays. */
+/* neosetctl records its edit, and the controller records it too. The row from neosetctl stays. */
 static bool repeats_edit(const struct event *event, const struct event *other)
 {
-    return event->type == other->type && event->journal != other->journal &&
-           str_equal(event->owner, other->owner) && str_equal(event->namespace, other->namespace) &&
-           (str_equal(event->actor, other->actor) ? event > other : str_equal(event->actor, "neosetctl"));
+    return event->type == other->type && event->request.journal == other->operation.journal &&
+           event->request.id == other->operation.id;
 }
 
 static bool is_repeated_edit(const struct events *events, const struct event *event)
 {
-    if (event->type != EVENT_EDIT && event->type != EVENT_UNDO && event->type != EVENT_PAUSE &&
-        event->type != EVENT_RESUME)
+    if (event->request.id == 0)
         return false;
     const struct event *other = event;
     while (other > events->items && event->at_us - other[-1].at_us < REPEAT_US)
@@ -169,20 +170,20 @@ static bool is_repeated_edit(const struct events *events, const struct event *ev
     return false;
 }
 
-static bool removes_pod_of(const struct event *removal, const struct event *pvc)
+static bool is_scale_down_after(const struct event *removal, const struct event *pvc)
 {
     return removal->type == EVENT_POD_REMOVED && !removal->has_duration && removal->at_us >= pvc->at_us &&
-           removal->at_us - pvc->at_us < SETTLE_US && str_ends_with(pvc->name, removal->name) &&
-           str_equal(removal->owner, pvc->owner) && str_equal(removal->namespace, pvc->namespace);
+           removal->at_us - pvc->at_us < SETTLE_US && str_equal(removal->owner, pvc->owner) &&
+           str_equal(removal->namespace, pvc->namespace);
 }
 
-/* The controller gives a PVC to its pod in an operation of its own, just before a scale-down removes the pod.
- */
+/* The controller gives the PVCs to their pods in an operation of its own, just before a scale-down removes
+ * the first pod. */
 static void attribute_to_scale_down(struct events *events, size_t index)
 {
     struct event pvc = events->items[index];
     for (size_t i = 0; i < events->count; i++) {
-        if (!removes_pod_of(&events->items[i], &pvc))
+        if (!is_scale_down_after(&events->items[i], &pvc))
             continue;
         pvc.actor = events->items[i].actor;
         pvc.operation = events->items[i].operation;

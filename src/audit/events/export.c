@@ -80,6 +80,8 @@ static void print_settled(struct stream *stream, int64_t added_us)
     struct audit_row row = {0};
     for (size_t i = 0; i < count; i++) {
         audit_row_of_event(chronology->audit, &events->items[i], &row);
+        if (events->items[i].owner) /* a change of leader is in every selection */
+            chronology->audit->found_nothing = false;
         if (!stream->is_stopped)
             stream->is_stopped =
                 !sheet_row(stream->sheet, row.cells) || ++stream->printed == chronology->scope->limit;
@@ -178,8 +180,10 @@ static int print_hooks(struct audit *audit, const struct audit_filter *filter, s
         const struct hook_attempt *attempt = &hooks.items[i];
         bool is_named = model_filter_covers(filter, attempt->owner, "Pod", attempt->pod) ||
                         model_filter_covers(filter, attempt->owner, attempt->runner_kind, attempt->runner);
-        if (is_named && record_overlaps(filter, attempt->begun_us, attempt->begun_us) &&
-            (!print_attempt(audit, attempt, sheet) || ++printed == filter->limit))
+        if (!is_named || !record_overlaps(filter, attempt->begun_us, attempt->begun_us))
+            continue;
+        audit->found_nothing = false;
+        if (!print_attempt(audit, attempt, sheet) || ++printed == filter->limit)
             break;
     }
     hooks_done(&hooks);
@@ -198,10 +202,13 @@ static int print_sheet(struct audit *audit, const struct audit_filter *filter, c
             "%s have no kind or outcome to select by: filter with --for, --namespace, --since or --until",
             what);
     struct sheet *sheet = sheet_begin(audit->out, &audit->look, columns->columns, columns->count);
+    audit->found_nothing = true;
     int r = print(audit, filter, sheet, err);
-    audit->found_nothing = sheet_end(sheet) == 0 && r == 0;
-    if (audit->found_nothing)
-        audit_say(audit, "no %s were recorded", what);
+    sheet_end(sheet);
+    if (r == 0 && audit->found_nothing)
+        audit_say(audit, "no %s were recorded for these objects%s", what,
+                  filter->since_us ? ". `postmortem -o csv` also shows what began before --since and lasted"
+                                   : "");
     return r < 0 ? r : out_flush(audit->out, err);
 }
 

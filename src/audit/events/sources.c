@@ -20,7 +20,6 @@ static void add_start(struct events *events, const struct model_operation *opera
                  {NULL, "edited", EVENT_EDIT}};
     struct event event = event_of_operation(operation, EVENT_STARTED, operation->record.begun_us);
     event.actor = operation->actor;
-    event.journal = operation->journal;
     CLEANUP_FREE char *change = phrase_changes(operation);
     CLEANUP_FREE char *rest =
         xasprintf("%s%s%s%s", *change ? ": " : "", change, operation->cause ? ". Change cause: " : "",
@@ -34,6 +33,7 @@ static void add_start(struct events *events, const struct model_operation *opera
     while (edits[i].kind && !str_equal(edits[i].kind, operation->record.kind))
         i++;
     event.type = edits[i].type;
+    event.request = operation->request;
     events_add(events, event, "%s %s was %s%s", event.kind, event.name, edits[i].text, rest);
 }
 
@@ -140,6 +140,8 @@ void events_add_hook(struct events *events, const struct hook_attempt *attempt)
     event.at_us = attempt->result == ATTEMPT_RUNNING ? attempt->begun_us : attempt->ended_us;
     event.detail = attempt->failure;
     event_set_problem(&event, ends[attempt->result].severity, ends[attempt->result].label);
+    if (attempt->is_manual && attempt->result == ATTEMPT_FAILED)
+        event.label = "failed";
     /* The controller's reason repeats the title before its colon. */
     const char *why = attempt->failure ? strstr(attempt->failure, "): ") : NULL;
     events_add(events, event, "The %s %s after %s%s%s", title, ends[attempt->result].text,

@@ -98,7 +98,13 @@ static void add_effect(struct events *events, const struct model_operation *oper
         return;
     struct event event = event_of_entry(operation, rule->type, step->begin);
     event.actor = operation->actor;
-    event.journal = step->journal;
+    /* The only trace of a PVC that another client deleted. */
+    if (rule->type == EVENT_PVC_CREATED && str_equal(record->kind, "repair")) {
+        event.type = EVENT_PVC_RECREATED;
+        event.severity = EVENT_WARNING;
+        events_add(events, event, "PVC %s was missing, so its pod got a new one", event.name);
+        return;
+    }
     if (rule->type == EVENT_PVC_DELETED || entry_has_fingerprint(step->begin, "repair"))
         event.severity = EVENT_WARNING;
     CLEANUP_FREE char *reason = rule->has_reason ? phrase_reason(step->begin) : NULL;

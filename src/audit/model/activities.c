@@ -67,9 +67,9 @@ int activities_read(const struct audit *audit, const struct model_operation *ope
     for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
         const struct model_part *part = &operation->parts[i];
         struct reading reading = {.audit = audit, .list = ret, .journal = part->journal};
-        if (i + 1 < operation->part_count)
+        if (operation->takeovers_us)
             reading.taken_over_us = operation->takeovers_us[i];
-        else
+        if (i + 1 == operation->part_count)
             reading.handed_over_us = operation->handed_over_us;
         struct journal_step_filter steps = {.operation = part->id, .name = name};
         struct journal_wait_filter waits = {.operation = part->id, .name = name};

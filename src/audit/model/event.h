@@ -34,6 +34,7 @@
     X(PRIMARY_MISSING, "primary-missing")                                                                    \
     X(PRIMARY_OVERLAP, "primary-overlap")                                                                    \
     X(PVC_CREATED, "pvc-created")                                                                            \
+    X(PVC_RECREATED, "pvc-recreated")                                                                        \
     X(PVC_EXPANDING, "pvc-expanding")                                                                        \
     X(PVC_EXPANDED, "pvc-expanded")                                                                          \
     X(PVC_DELETED, "pvc-deleted")                                                                            \
@@ -74,6 +75,7 @@ struct event {
     enum model_bound bound;
     struct model_part operation;         /* the first part; id 0: none */
     const struct audit_journal *journal; /* that recorded it, where another journal can repeat it */
+    struct model_part request;           /* of an edit: neosetctl's record of the same edit, if any */
     /* Its row in a postmortem's table of errors, if label is set. Without detail, the row has the message. */
     const char *label, *detail;
     enum sheet_tone tone;

@@ -13,6 +13,8 @@
 enum { LOOK_BACK = 4 };
 /* After this many single operations, examining all objects at once is faster. */
 enum { LOOKUPS_MAX = 100 };
+/* A new leader has reconciled a NeoSet within this time. */
+#define FIRST_RECONCILE_US (10 * US_PER_S)
 
 struct known_part {
     int64_t key;
@@ -96,7 +98,9 @@ static int continues(struct candidate *earlier, struct candidate *later, struct 
     const struct journal_operation_record *before = earlier->part.record;
     const struct journal_operation_record *after = later->part.record;
     bool may_repeat = earlier->part.journal != later->part.journal && after->steps == 0;
-    bool may_be_unfinished = !before->outcome || str_equal(before->outcome, "superseded");
+    /* `neosetctl continue` completes a resize even if another process has finished it meanwhile. */
+    bool may_be_unfinished = !before->outcome || str_equal(before->outcome, "superseded") ||
+                             (resize_is_of_statefulset(before) && before->ended_us > after->begun_us);
     if (earlier->is_continued || !str_equal(before->kind, after->kind) || !(may_repeat || may_be_unfinished))
         return 0;
     int r = read_candidate(earlier, err);
@@ -116,15 +120,20 @@ static int continues(struct candidate *earlier, struct candidate *later, struct 
            str_equal(before->go_to, after->go_to);
 }
 
+static struct join *ensure_join(struct joined_object *object, struct candidate *candidate)
+{
+    if (!candidate->join) {
+        candidate->join = xcalloc(1, sizeof *candidate->join);
+        candidate->join->next = object->joins;
+        object->joins = candidate->join;
+        APPEND(candidate->join->parts, candidate->join->count, candidate->part);
+    }
+    return candidate->join;
+}
+
 static void link_candidates(struct joined_object *object, struct candidate *earlier, struct candidate *later)
 {
-    if (!earlier->join) {
-        earlier->join = xcalloc(1, sizeof *earlier->join);
-        earlier->join->next = object->joins;
-        object->joins = earlier->join;
-        APPEND(earlier->join->parts, earlier->join->count, earlier->part);
-    }
-    later->join = earlier->join;
+    later->join = ensure_join(object, earlier);
     APPEND(later->join->parts, later->join->count, later->part);
 }
 
@@ -166,6 +175,47 @@ static int join_request(const struct audit *audit, struct joined_object *object,
     return r;
 }
 
+static bool take_epoch(void *context, const struct journal_entry *entry)
+{
+    *(int64_t *)context = entry->epoch;
+    return true;
+}
+
+/* Only if the very next leader began with another rollout. Otherwise the first may have completed unseen. */
+static int link_replacement(struct joined_object *object, struct candidate *earlier, struct candidate *later,
+                            struct error **err)
+{
+    const struct journal_operation_record *before = earlier->part.record, *after = later->part.record;
+    if (earlier->is_continued || earlier->part.journal == later->part.journal ||
+        !str_equal(before->kind, "rollout") || !str_equal(after->kind, "rollout"))
+        return 0;
+    int r = read_candidate(earlier, err);
+    if (r < 0 || !earlier->identity || (before->outcome && !earlier->is_handed_over))
+        return r;
+    int64_t epoch = 0;
+    struct journal_entry_filter takeover = {.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH),
+                                            .since_us = after->begun_us - FIRST_RECONCILE_US,
+                                            .through_seq = after->id};
+    r = journal_read_entries(later->part.journal->reader, &takeover, take_epoch, &epoch, err);
+    if (r < 0 || epoch != earlier->epoch + 1 || (later->join && later->join->parts[0].record != after))
+        return r;
+    ensure_join(object, earlier)->replaced_by = ensure_join(object, later);
+    later->join->replaces = earlier->join;
+    return 0;
+}
+
+int64_t join_replaced_us(const struct join *join)
+{
+    return join->replaced_by ? join->replaced_by->parts[0].record->begun_us : 0;
+}
+
+struct model_part join_cause_of(const struct join *join, const struct model_outage *outage)
+{
+    if (join->replaces && outage->down_us < join_replaced_us(join->replaces))
+        join = join->replaces;
+    return (struct model_part){join->parts[0].journal, join->parts[0].record->id};
+}
+
 static struct known_part *find_part(struct joins *joins, struct model_part part, bool may_add)
 {
     int64_t key = part.id * AUDIT_JOURNALS_MAX + (part.journal - joins->audit->journals);
@@ -197,6 +247,8 @@ static int examine(struct joins *joins, struct joined_object *object,
         r = join_candidate(object, list.items, i, err);
     for (size_t i = 0; r == 0 && i < list.count; i++)
         r = join_request(audit, object, &list, &list.items[i], err);
+    for (size_t i = 1; r == 0 && i < list.count; i++)
+        r = link_replacement(object, &list.items[i - 1], &list.items[i], err);
     for (size_t i = 0; i < list.count; i++) {
         struct candidate *item = &list.items[i];
         json_delete(item->detail);
@@ -298,7 +350,7 @@ int64_t joins_taken_over_us(struct joins *joins, struct model_part part)
     for (size_t i = 0; join && i + 1 < join->count; i++)
         if (join->parts[i].journal == part.journal && join->parts[i].record->id == part.id)
             return join->parts[i + 1].record->begun_us;
-    return 0;
+    return join ? join_replaced_us(join) : 0;
 }
 
 void joins_done(struct joins *joins)

@@ -11,14 +11,20 @@ struct join_part {
     struct journal_operation_record *record;
 };
 
-/* An operation with two or more parts, oldest first. neosetctl's record of an edit follows the controller's.
- */
+/* An operation's parts, oldest first. neosetctl's record of an edit follows the controller's. */
 struct join {
     struct join_part *parts;
     size_t count;
+    /* The template changed while there was no leader, so no journal has the end of the former rollout. */
+    const struct join *replaces, *replaced_by;
     bool is_visited; /* for the caller's use */
     struct join *next;
 };
+
+/* When a new leader replaced this rollout, or 0. */
+int64_t join_replaced_us(const struct join *join);
+/* The operation that an outage counts towards, if it was noted in this one. */
+struct model_part join_cause_of(const struct join *join, const struct model_outage *outage);
 
 /* Initialize as {.audit = audit}. */
 struct joins {
@@ -31,13 +37,13 @@ struct joins {
     struct error *error; /* the first of joins_first_part() */
 };
 
-/* Uses the id, object, namespace and name of `part`. *ret is NULL if the operation has no other part. */
+/* Uses the id, object, namespace and name of `part`. *ret is NULL if the part stands alone. */
 int joins_find(struct joins *joins, const struct audit_journal *journal,
                const struct journal_operation_record *part, struct join **ret, struct error **err);
 /* The first part of the operation that has this part. After a failure, its id is 0 and joins->error is set.
  */
 struct model_part joins_first_part(struct joins *joins, struct model_part part);
-/* When the operation's next part began, or 0. */
+/* When the operation's next part or its replacement began, or 0. */
 int64_t joins_taken_over_us(struct joins *joins, struct model_part part);
 /* Leaves joins as if it was just initialized. */
 void joins_done(struct joins *joins);

@@ -162,8 +162,16 @@ static void begin_operation(struct model_operation *operation, const struct join
     operation->owner = keep(operation, owner);
 }
 
-static int add_part(struct model_operation *operation, const struct join_part *part, bool is_last,
-                    struct error **err)
+static bool is_resize_taken_over(const struct journal_operation_record *part,
+                                 const struct journal_operation_record *last)
+{
+    return part != last && resize_is_of_statefulset(part) &&
+           (str_equal(part->outcome, "superseded") ||
+            (str_equal(last->outcome, "completed") && last->ended_us < part->ended_us));
+}
+
+static int add_part(struct model_operation *operation, const struct join_part *part,
+                    const struct join_part *last, struct error **err)
 {
     struct journal_operation_record *whole = &operation->record;
     struct summary summary = {.operation = operation, .journal = part->journal};
@@ -174,8 +182,7 @@ static int add_part(struct model_operation *operation, const struct join_part *p
     operation->failures += summary.failures - (inherits_failure && summary.failures > 0);
     whole->steps += part->record->steps;
     whole->attempts += part->record->attempts;
-    summary.is_handed_over |=
-        !is_last && resize_is_of_statefulset(whole) && str_equal(part->record->outcome, "superseded");
+    summary.is_handed_over |= is_resize_taken_over(part->record, last->record);
     operation->handed_over_us = summary.is_handed_over ? part->record->ended_us : 0;
     if (whole->ended_us == 0) {
         whole->ended_us = summary.is_handed_over ? 0 : part->record->ended_us;
@@ -189,20 +196,46 @@ static int add_part(struct model_operation *operation, const struct join_part *p
     return r;
 }
 
-static bool has_part(const struct model_operation *operation, struct model_part part)
+static bool take_outage_note(void *context, const struct journal_entry *entry)
 {
-    for (size_t i = 0; i < operation->part_count; i++)
-        if (operation->parts[i].journal == part.journal && operation->parts[i].id == part.id)
+    const struct summary *summary = context;
+    if (entry->kind == JOURNAL_NOTE && !str_equal(entry->action, HISTORY_NOTE_TROUBLE) &&
+        !str_equal(entry->action, HISTORY_NOTE_STALLED))
+        notes_add(&summary->operation->notes, summary->journal, entry);
+    return true;
+}
+
+/* The new leader noted the outages that it saw as a standby in its own rollout. */
+static int add_replacement(struct model_operation *operation, const struct join *join, struct error **err)
+{
+    const struct join_part *next = &join->replaced_by->parts[0];
+    operation->record.outcome = "superseded";
+    operation->record.ended_us = join_replaced_us(join);
+    operation->handed_over_us = 0;
+    struct summary summary = {.operation = operation, .journal = next->journal};
+    return journal_read_summary(next->journal->reader, next->record->id, take_outage_note, &summary, err);
+}
+
+static bool has_part(const struct join *join, struct model_part part)
+{
+    for (size_t i = 0; join && i < join->count; i++)
+        if (join->parts[i].journal == part.journal && join->parts[i].record->id == part.id)
             return true;
     return false;
 }
 
-static void keep_own_failovers(struct model_operation *operation)
+static bool has_caused(const struct join *join, const struct model_outage *outage)
+{
+    const struct join *noted_in = has_part(join, outage->operation) ? join : join->replaced_by;
+    return has_part(noted_in, outage->operation) && has_part(join, join_cause_of(noted_in, outage));
+}
+
+static void keep_own_failovers(struct model_operation *operation, const struct join *join)
 {
     struct model_notes *notes = &operation->notes;
     size_t kept = 0;
     for (size_t i = 0; i < notes->failover_count; i++) {
-        if (!has_part(operation, notes->failovers[i].operation))
+        if (!has_caused(join, &notes->failovers[i]))
             continue;
         notes->failovers[kept] = notes->failovers[i];
         notes->failovers[kept++].operation = operation->parts[0];
@@ -211,13 +244,13 @@ static void keep_own_failovers(struct model_operation *operation)
 }
 
 /* An outage that spans two operations counts towards the first. */
-static void sum_outages(struct model_operation *operation)
+static void sum_outages(struct model_operation *operation, const struct join *join)
 {
     struct model_notes *notes = &operation->notes;
     size_t kept = 0;
     for (size_t i = 0; i < notes->outage_count; i++) {
         struct model_outage outage = notes->outages[i];
-        if (!has_part(operation, outage.operation))
+        if (!has_caused(join, &outage))
             continue;
         outage.operation = operation->parts[0];
         notes->outages[kept++] = outage;
@@ -225,7 +258,7 @@ static void sum_outages(struct model_operation *operation)
         operation->outage_bound |= outage.bound;
     }
     notes->outage_count = kept;
-    keep_own_failovers(operation);
+    keep_own_failovers(operation, join);
     /* Up to 0.3, only the end of an outage tied it to its repair. */
     bool awaits_outage =
         !operation->record.outcome && str_equal(operation->record.kind, "repair") && kept == 0;
@@ -246,11 +279,15 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
                      struct model_operation *ret, struct error **err)
 {
     begin_operation(ret, &join->parts[0]);
-    for (size_t count = 0; count + 1 < join->count;)
-        APPEND(ret->takeovers_us, count, join->parts[count + 1].record->begun_us);
+    ret->takeovers_us = xcalloc(join->count, sizeof *ret->takeovers_us);
+    for (size_t i = 0; i < join->count; i++)
+        ret->takeovers_us[i] =
+            i + 1 < join->count ? join->parts[i + 1].record->begun_us : join_replaced_us(join);
     int r = 0;
     for (size_t i = 0; r == 0 && i < join->count; i++)
-        r = add_part(ret, &join->parts[i], i + 1 == join->count, err);
+        r = add_part(ret, &join->parts[i], &join->parts[join->count - 1], err);
+    if (r == 0 && join->replaced_by)
+        r = add_replacement(ret, join, err);
     if (r == 0)
         r = notes_finish(audit, &ret->notes, err);
     if (r == 0)
@@ -261,7 +298,7 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
     }
     if (r < 0)
         return r;
-    sum_outages(ret);
+    sum_outages(ret, join);
     return trouble_find(audit, ret, err);
 }
 
@@ -388,6 +425,8 @@ static bool visit_part(void *context, const struct record *record)
         join = &single;
     int64_t begun_us = join->parts[0].record->begun_us;
     int64_t until_us = filter->overlaps ? join->parts[join->count - 1].record->ended_us : begun_us;
+    if (filter->overlaps && join->replaced_by)
+        until_us = join_replaced_us(join);
     if (!is_listed_here(search, join, record) || !record_overlaps(filter, begun_us, until_us))
         return true;
     join->is_visited = true;
@@ -415,8 +454,9 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
     search.causes = (struct causes){.audit = audit, .name = is_of_one_set ? filter->name : NULL};
     struct audit_filter parts = *filter;
     parts.limit = 0;
-    /* The part that has the outcome may have begun after the range. */
-    if (filter->until_us)
+    /* The part that has the outcome may have begun after the range. A replaced rollout can be stored as open.
+     */
+    if (filter->until_us || (audit->count > 1 && str_equal(filter->outcome, "superseded")))
         parts.outcome = NULL;
     else if (str_equal(filter->outcome, MODEL_HANDED_OVER))
         parts.outcome = "superseded";

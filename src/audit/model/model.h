@@ -143,7 +143,7 @@ struct model_operation {
     const struct audit_journal *journal; /* of the first part */
     struct model_part *parts;            /* oldest first */
     size_t part_count;
-    int64_t *takeovers_us;  /* for each part but the last, when the next one began */
+    int64_t *takeovers_us;  /* for each part, when the next one or a replacement began; 0 if none did */
     int64_t handed_over_us; /* when the last part learned of a leader whose journal was not read */
     const char *owner;      /* the record's object as Kind/name */
     struct events events;   /* what went wrong in it; see trouble.h */

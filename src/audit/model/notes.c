@@ -465,7 +465,7 @@ static int name_first_part(struct joins *joins, struct model_outage *outage, str
     struct join *join = NULL;
     int r = joins_find(joins, outage->operation.journal, &part, &join, err);
     if (join)
-        outage->operation = (struct model_part){join->parts[0].journal, join->parts[0].record->id};
+        outage->operation = join_cause_of(join, outage);
     return r;
 }
 

@@ -63,7 +63,7 @@ char *phrase_goal(const struct model_operation *operation)
     if (str_equal(record->kind, HISTORY_KIND_DELETE))
         return xasprintf("it had %s replica%s", record->come_from,
                          str_equal(record->come_from, "1") ? "" : "s");
-    if (resize_is_of_statefulset(record))
+    if (resize_is_of_statefulset(record) || str_equal(record->kind, "replace")) /* `from` holds UIDs */
         return xstrdup(record->go_to);
     if (operation->is_unplanned || !names_revisions(record))
         return phrase_change(record->come_from, record->go_to);

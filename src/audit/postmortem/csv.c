@@ -90,10 +90,14 @@ static bool wait_row(const struct incident *incident, size_t i, struct audit_row
 static bool error_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
     const struct event *problem = incident->problems[i];
-    *row = (struct audit_row){
-        .cells = {cell_number(problem->at_us), cell_text(problem->kind), cell_text(problem->name),
-                  cell_text(problem->tone == TONE_BAD ? "error" : "warning"), cell_text(problem->label),
-                  cell_text(event_detail(problem)), cell_text(problem->namespace)}};
+    /* In this table, a failed run-hook is a failed operation of its NeoSet. */
+    bool is_run_hook = problem->type == EVENT_HOOK_FAILED && str_equal(problem->label, "failed");
+    const char *kind = is_run_hook ? "NeoSet" : problem->kind;
+    const char *name = is_run_hook ? strchr(problem->owner, '/') + 1 : problem->name;
+    *row = (struct audit_row){.cells = {cell_number(problem->at_us), cell_text(kind), cell_text(name),
+                                        cell_text(problem->tone == TONE_BAD ? "error" : "warning"),
+                                        cell_text(problem->label), cell_text(event_detail(problem)),
+                                        cell_text(problem->namespace)}};
     return true;
 }
 

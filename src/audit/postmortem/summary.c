@@ -85,7 +85,8 @@ static void answer_who(struct answer *answer, const struct incident *incident)
         say(answer, "Change cause: %s", focus->cause);
     const struct model_operation *undo = incident_find_undo(incident, focus);
     if (undo)
-        say(answer, "Undone at %s%s%s", phrase_time(incident, undo->record.begun_us).text,
+        say(answer, "Undone at %s%s%s",
+            phrase_time(incident, undo->changed_us ? undo->changed_us : undo->record.begun_us).text,
             undo->actor ? " by " : "", text_or(undo->actor, ""));
 }
 
@@ -94,6 +95,17 @@ static void say_event(struct answer *answer, const struct incident *incident, co
     bool is_apart = incident->focus && !incident_is_of_focus(incident, event);
     say(answer, "%s%s, at %s", is_apart ? "Outside this operation: " : "", event->message,
         phrase_time(incident, event->at_us).text);
+}
+
+/* The scale-down was taken back before the garbage collector could delete the PVC. */
+static bool is_pvc_kept(const struct events *events, const struct event *event)
+{
+    if (event->type != EVENT_PVC_DELETED)
+        return false;
+    for (const struct event *later = event + 1; later < events->items + events->count; later++)
+        if (str_equal(later->name, event->name) && str_equal(later->namespace, event->namespace))
+            return later->type == EVENT_PVC_RETENTION;
+    return false;
 }
 
 /* The first events of one type, of the summary's operation or of the whole scope. */
@@ -105,7 +117,7 @@ static void say_events(struct answer *answer, const struct incident *incident, e
     for (size_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
         if (event->type == type && (!is_of_focus || incident_is_of_focus(incident, event)) &&
-            count++ < EVENTS_SHOWN)
+            !is_pvc_kept(events, event) && count++ < EVENTS_SHOWN)
             say_event(answer, incident, event);
     }
     if (count > EVENTS_SHOWN)
@@ -148,6 +160,7 @@ static void answer_what(struct answer *answer, const struct incident *incident)
         say(answer, "And %s", phrase_count((size_t)more, "more field").text);
     say_events(answer, incident, EVENT_HOOK_POSTPONED, true);
     say_events(answer, incident, EVENT_PVC_DELETED, false);
+    say_events(answer, incident, EVENT_PVC_RECREATED, false);
 }
 
 static const struct event *first_error(const struct incident *incident)

@@ -80,7 +80,7 @@ static int print_operations(struct audit *audit, struct audit_filter filter, boo
     struct printing printing = begin(audit, &audit_operation_sheet);
     filter.ids_only = audit->look.format == SHEET_NAME;
     /* An export selects by start, so that periodic exports count nothing twice. */
-    filter.overlaps = is_list;
+    filter.overlaps |= is_list;
     int r = is_list ? model_each_event(audit, &filter, print_operation, &printing, err)
                     : model_each_operation(audit, &filter, false, print_operation, &printing, err);
     r = finish(&printing, r, nothing_of(&filter), err);

@@ -23,10 +23,11 @@ static void share_axis(struct stories *stories)
 {
     for (size_t i = 0; i < stories->count; i++) {
         struct story *story = &stories->items[i];
-        for (size_t j = 0; i + 1 < stories->count && j < story->part_count; j++) {
+        int64_t next_us = stories->operation.takeovers_us ? stories->operation.takeovers_us[i] : 0;
+        for (size_t j = 0; next_us && j < story->part_count; j++) {
             struct story_part *part = &story->parts[j];
             part->is_handed_over = part->wait && part->is_open;
-            part->end_us = MIN(part->end_us, MAX(stories->items[i + 1].begin_us, part->begin_us));
+            part->end_us = MIN(part->end_us, MAX(next_us, part->begin_us));
         }
         story->begin_us = stories->items[0].begin_us;
         story->end_us = MAX(stories->items[stories->count - 1].end_us, story->begin_us);

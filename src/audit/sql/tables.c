@@ -108,7 +108,10 @@ static int fill_table(struct audit *audit, sqlite3 *db, const struct audit_expor
                                       .local_offset_s = look.local_offset_s,
                                       .take_row = insert_row,
                                       .context = &insert};
-    int r = export->run(audit, filter, err);
+    /* Rows in the range can belong to an operation that began before it, and a join must find that. */
+    struct audit_filter rows = *filter;
+    rows.overlaps |= str_equal(export->name, "operations");
+    int r = export->run(audit, &rows, err);
     audit->look = look;
     if (r == 0 && insert.has_failed)
         r = tables_fail(db, err);

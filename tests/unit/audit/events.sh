@@ -45,6 +45,10 @@ check "a pod has only its own events" "" "$(rows events 'select(.target | IN(nul
 check "list finds what the crash interrupted" 164c:198 "$(audit list --reason Interrupted -o name)"
 check "a switchover names the user of run-hook" admin "$(who 164c:189)"
 check "an earlier hook of a rollout is not blamed" "Not known" "$(who 164c:193)"
+check "a report has the time without a leader that ends after it" 1 \
+    "$(audit postmortem -A -o csv --since 2026-12-29T23:06:50Z --until 2026-12-29T23:07:20Z | grep -c leader-changed)"
+check "a failed run-hook keeps its row in errors.csv" 1 "$(grep -c '"NeoSet","db","error","failed"' "$scratch/csv/errors.csv")"
+check "a change of leader alone is no result" 1 "$(audit export events -n nosuch >/dev/null && grep -c 'no events' "$scratch/errors")"
 check "events have no outcome" "exit 2" "$(audit export events --outcome failed)"
 
 use "$scratch/journal-0.5/controller-0.db"

@@ -47,6 +47,9 @@ is "the manual's queries" "" "$(diff "$top/tests/golden/audit/manual-queries.txt
 
 use journal-0.5/controller-?.db
 is "an operation over a failover has one id" "2" "$(rows 'SELECT count(DISTINCT operation) AS n FROM steps GROUP BY whole_operation HAVING n > 1')"
+is "a join keeps the steps of an operation that began before --since" \
+    "$(rows 'SELECT count(whole_operation) FROM steps' --since 2026-12-29T23:05:40Z)" \
+    "$(rows 'SELECT count(*) FROM steps JOIN operations USING (whole_operation)' --since 2026-12-29T23:05:40Z)"
 is "the schema as data" '{"table":"entries","column":"seq","type":"TEXT"}' "$(audit sql -o jsonl | head -n 1)"
 is "types" "integer real text null 2026" "$(rows "SELECT typeof(steps), typeof(duration_s), typeof(id), typeof(cause), strftime('%Y', begun) FROM operations LIMIT 1")"
 is "count(*) fills its table" 3 "$(rows 'select count(*) from OVERLAPS')"

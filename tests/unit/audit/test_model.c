@@ -3,6 +3,7 @@
  * Incidents as the commands present them, from the journals of two controllers that share one clock. */
 #include "history.h"
 
+#include "audit/events/export.h"
 #include "audit/model/model.h"
 
 enum { A, B, CONTROLLERS };
@@ -655,6 +656,109 @@ static void a_long_export_joins_the_parts_too(void **state)
     }
 }
 
+static void an_undo_without_a_leader_ends_the_rollout(void **state)
+{
+    (void)state;
+    int64_t bad = roll(A, ROLLOUT("2"));
+    begin_wait(A, bad, "ready", 300);
+    at(30);
+    lead(B);
+    int64_t undo = roll(B, ROLLOUT("3"));
+    down(B, undo, 10, "");
+    at(35);
+    up(B, undo, 10, 35, "");
+    at(40);
+    down(B, undo, 38, "");
+    up(B, undo, 38, 40, "");
+    end(B, undo, "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "outcome duration_s outage_s", "superseded 30 25;completed 10 2;");
+    world.filter.outcome = "open";
+    EXPECT(audit_export_waits, "name", "");
+    world.filter.outcome = "superseded";
+    EXPECT(audit_export_operations, "duration_s", "30;");
+    end(A, bad, MODEL_HANDED_OVER);
+    read_journals("BA");
+    EXPECT(audit_export_operations, "duration_s outage_s", "30 25;");
+}
+
+static void a_much_later_rollout_replaces_nothing(void **state)
+{
+    (void)state;
+    roll(A, ROLLOUT("2"));
+    at(30);
+    lead(B);
+    at(600);
+    end(B, roll(B, ROLLOUT("3")), "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "outcome", "open;completed;");
+}
+
+static void apply(int who, int64_t operation, const char *action, const char *object, const char *name,
+                  const char *fingerprint)
+{
+    CLEANUP_FREE char *detail = xasprintf("{\"fingerprint\":\"%s\"}", fingerprint);
+    struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                   .operation = operation,
+                                   .attempt = 1,
+                                   .action = action,
+                                   .object = object,
+                                   .namespace = "db",
+                                   .name = name,
+                                   .detail = detail};
+    journal_fixture_outcome(&world.controllers[who], JOURNAL_APPLIED,
+                            journal_append_intent(world.controllers[who].journal, &intent, "{}", 2, false));
+}
+
+static void a_resize_that_is_continued_after_its_end_is_one_operation(void **state)
+{
+    (void)state;
+    const struct journal_entry resize = {.kind = JOURNAL_BEGIN,
+                                         .action = "resize",
+                                         .object = "StatefulSet",
+                                         .namespace = "db",
+                                         .name = "db",
+                                         .detail = "{\"identity\":\"uid\"}"};
+    int64_t killed = append(B, resize);
+    apply(B, killed, "orphan-delete", "StatefulSet", "db", "");
+    at(40);
+    int64_t resumed = append(A, resize);
+    apply(A, resumed, "create-statefulset", "StatefulSet", "db", "");
+    end(A, resumed, "completed");
+    at(600);
+    end(B, killed, "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "outcome duration_s reason",
+           "completed 40 Interrupted: the StatefulSet was absent or terminating for 40.0s;");
+}
+
+static void a_repair_tells_of_a_missing_pvc(void **state)
+{
+    (void)state;
+    apply(A, begin(A, "repair", "{}"), "create-claim", "PersistentVolumeClaim", "data-db-0", "");
+    read_journals("A");
+    EXPECT(audit_export_events, "event severity", "started info;pvc-recreated warning;");
+}
+
+static void a_slow_scale_down_explains_its_later_pvcs(void **state)
+{
+    (void)state;
+    apply(A, begin(A, "settings", "{}"), "adopt", "PersistentVolumeClaim", "data-db-1", "owners/01");
+    at(1);
+    apply(A, begin(A, "scale", "{\"actor\":\"helm\"}"), "delete", "Pod", "db-2", "scale");
+    read_journals("A");
+    EXPECT(audit_export_events, "event actor", "pvc-deleted helm;started helm;pod-removed helm;");
+}
+
+static void two_edits_by_one_user_are_two_events(void **state)
+{
+    (void)state;
+    apply(A, begin(A, "settings", "{\"actor\":\"admin\"}"), "patch", "NeoSet", "db", "image");
+    apply(B, begin(B, "settings", "{\"actor\":\"admin\"}"), "patch", "NeoSet", "db", "restart");
+    read_journals("AB");
+    EXPECT(audit_export_events, "event", "edit;edit;");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -679,6 +783,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_older_request_is_matched_by_time_unless_two_users_fit, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_long_export_joins_the_parts_too, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_undo_without_a_leader_ends_the_rollout, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_much_later_rollout_replaces_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_resize_that_is_continued_after_its_end_is_one_operation, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_repair_tells_of_a_missing_pvc, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
+        cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

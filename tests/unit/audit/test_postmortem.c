@@ -794,6 +794,52 @@ static void a_label_that_follows_run_hook_names_its_user(void **state)
            "**Who:** on-call", "The beforeUpdate hook for db-0 (run-hook) had just succeeded");
 }
 
+static void an_undo_has_the_time_of_its_edit(void **state)
+{
+    struct history *history = *state;
+    int64_t bad = begin(history, "rollout", "flux", "db:3");
+    crash_pod(history, bad, "db-2");
+    CLEANUP_FREE char *detail = xasprintf("{\"actor\":\"helm\",\"changed_us\":%" PRId64 "}", now(history));
+    CLEANUP_FREE char *second = xasprintf(":%02d by helm", (int)(now(history) / US_PER_S % 60));
+    pass(history, 30);
+    history_end(history, bad, "superseded", NULL);
+    history_end(history, history_begin(history, "undo", "db", detail), "completed", NULL);
+    EXPECT(markdown(history, whole_set), second);
+}
+
+static void write_pvc(struct history *history, int64_t operation, const char *action, const char *name)
+{
+    struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                   .operation = operation,
+                                   .attempt = 1,
+                                   .action = action,
+                                   .object = "PersistentVolumeClaim",
+                                   .namespace = "prod",
+                                   .name = name,
+                                   .detail = "{\"fingerprint\":\"owners/01\"}"};
+    journal_fixture_outcome(&history->fixture, JOURNAL_APPLIED,
+                            journal_append_intent(history->fixture.journal, &intent, "{}", 2, false));
+}
+
+static void a_summary_names_only_the_pvcs_that_were_lost(void **state)
+{
+    int64_t repair = begin(*state, "repair", "helm", "");
+    crash_pod(*state, repair, "db-0");
+    write_pvc(*state, repair, "create-claim", "data-db-0");
+    write_pvc(*state, repair, "adopt", "data-db-2");
+    write_pvc(*state, repair, "adopt", "data-db-1");
+    write_pvc(*state, repair, "release", "data-db-1");
+    history_end(*state, repair, "completed", NULL);
+    EXPECT(markdown(*state, whole_set), "- PVC data-db-0 was missing", "- PVC data-db-2 was left",
+           "!- PVC data-db-1");
+}
+
+static void a_replacement_names_its_pod_without_uids(void **state)
+{
+    history_begin(*state, "replace", "db", "{\"from\":\"NeoSet 7a0b PVCs a0d4\",\"to\":\"db-1\"}");
+    EXPECT(markdown(*state, whole_set), "The replacement began: db-1");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -835,6 +881,9 @@ int main(void)
         TEST(a_summary_says_none_only_without_warnings),
         TEST(a_chart_has_a_row_for_each_attempt_of_its_hook),
         TEST(a_label_that_follows_run_hook_names_its_user),
+        TEST(an_undo_has_the_time_of_its_edit),
+        TEST(a_summary_names_only_the_pvcs_that_were_lost),
+        TEST(a_replacement_names_its_pod_without_uids),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
