@@ -111,6 +111,7 @@ static void start_drive(struct command *command)
                      .sizes = goal->sizes,
                      .allows_unready = goal->allows_unready || wish->flags & CONVERGE_DEGRADED,
                      .waits_for_file_system = goal->waits_for_file_system || wish->flags & CONVERGE_WAITS,
+                     .trusts_backup = wish->flags & CONVERGE_FORCES,
                      .recovers = goal->recovers || wish->kind == COMMAND_RECOVER},
         .come_from = command->come_from,
         .gateway = command->gateway,

@@ -130,7 +130,12 @@ struct resize_draw {
     bool with_controller;
     int retention; /* bits, as DO_RETENTION */
 };
-enum converge_flag { CONVERGE_DEGRADED = 1, CONVERGE_WAITS = 2, CONVERGE_OTHER_SERVICE = 4 };
+enum converge_flag {
+    CONVERGE_DEGRADED = 1,
+    CONVERGE_WAITS = 2,
+    CONVERGE_OTHER_SERVICE = 4,
+    CONVERGE_FORCES = 8,
+};
 
 #define HOOK_IMAGE "hook:switchover"
 

@@ -525,6 +525,14 @@ static void wait_for_commands(struct world *world)
                      (int)(ENDS_WITHIN_US / US_PER_S / 60));
 }
 
+/* That looks like an uninstall, so only `continue --recreate` brings the StatefulSet back. */
+static bool is_gone_with_its_pods(struct world *world)
+{
+    CLEANUP_JSON cJSON *set = sim_server_get(world->server, SET_PATH);
+    CLEANUP_JSON cJSON *pods = sim_server_get(world->server, "/api/v1/namespaces/default/pods");
+    return !set && cJSON_GetArraySize(json_get(pods, "items")) == 0;
+}
+
 /* Whoever began it may never come back: a controller makes the set again, and without one a person goes on.
  */
 static void see_it_whole(struct world *world)
@@ -536,7 +544,11 @@ static void see_it_whole(struct world *world)
         begin_command(world, 0, COMMAND_CONTINUE, "", 0);
         wait_for_commands(world);
     }
-    if (!wait_until(world, is_whole, MADE_WITHIN_US)) {
+    if (!wait_until(world, is_whole, MADE_WITHIN_US) && is_gone_with_its_pods(world)) {
+        begin_command(world, 0, COMMAND_CONTINUE, "", CONVERGE_FORCES);
+        wait_for_commands(world);
+    }
+    if (!is_whole(world)) {
         judge_tell_open(world->judge);
         judge_break(world->judge, 19,
                     "a StatefulSet that was taken from its pods is not there again, or what was kept "
