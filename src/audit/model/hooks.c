@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * No single entry holds an attempt. The step that creates its pod has the start and the number, and a status
- * write has the result in its reason. A status write names only one hook, so the wait for the pod and the
- * HookFailed note stand in for the others. Stored reasons never change, so these patterns must stay. */
+ * write has the result in its reason. A status write names only one success or failure, so the wait for the
+ * pod and the HookFailed note stand in for the others. Stored reasons never change, so these patterns must
+ * stay. */
 #include "audit/model/hooks.h"
 
 #include "audit/model/wording.h"
@@ -192,11 +193,10 @@ static void take_wait(const struct reading *reading, const struct activity *wait
                NULL);
 }
 
-static void take_result(const struct reading *reading, const struct activity *write)
+static void take_result(const struct reading *reading, const struct activity *write, const char *reason)
 {
     struct title title;
-    if (!activity_is_applied(write) || !str_equal(write->begin->action, "advance") ||
-        !parse_title(write->begin->reason, &title))
+    if (!parse_title(reason, &title))
         return;
     bool has_failed = str_starts_with(title.rest, " failed"), is_good = str_equal(title.rest, " succeeded");
     if (!has_failed && !is_good && !str_starts_with(title.rest, " postponed"))
@@ -207,10 +207,22 @@ static void take_result(const struct reading *reading, const struct activity *wr
         attempt->runner = NULL;
     }
     if (has_failed) {
-        finish_by(reading, attempt, ATTEMPT_FAILED, write, write->begin->reason);
+        finish_by(reading, attempt, ATTEMPT_FAILED, write, reason);
         attempt->number = number_after(title.rest, "attempt ");
     } else {
         finish_by(reading, attempt, is_good ? ATTEMPT_SUCCEEDED : ATTEMPT_POSTPONED, write, NULL);
+    }
+}
+
+static void take_results(const struct reading *reading, const struct activity *write)
+{
+    static const char separator[] = " postponed its update; ";
+    if (!activity_is_applied(write) || !str_equal(write->begin->action, "advance"))
+        return;
+    for (const char *reason = write->begin->reason; reason;) {
+        take_result(reading, write, reason);
+        const char *next = strstr(reason, separator);
+        reason = next ? next + strlen(separator) : NULL;
     }
 }
 
@@ -223,7 +235,7 @@ void hooks_add(struct hook_attempts *hooks, const struct audit *audit,
         take_wait(&reading, &activities->items[i]);
     }
     for (size_t i = 0; i < activities->count; i++)
-        take_result(&reading, &activities->items[i]);
+        take_results(&reading, &activities->items[i]);
     for (size_t i = 0; i < operation->notes.trouble_count; i++) {
         const struct model_trouble *trouble = &operation->notes.troubles[i];
         if (!str_equal(trouble->reason, HISTORY_REASON_HOOK_FAILED))

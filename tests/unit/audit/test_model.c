@@ -5,6 +5,7 @@
 
 #include "audit/events/export.h"
 #include "audit/model/model.h"
+#include "neoset/plan/act/act.h"
 
 enum { A, B, CONTROLLERS };
 
@@ -759,6 +760,34 @@ static void two_edits_by_one_user_are_two_events(void **state)
     EXPECT(audit_export_events, "event", "edit;edit;");
 }
 
+static void one_status_write_records_each_postponement(void **state)
+{
+    (void)state;
+    struct hook_run runs[] = {{.kind = HOOK_BEFORE_UPDATE, .ordinal = 1, .state = HOOK_POSTPONED},
+                              {.kind = HOOK_BEFORE_UPDATE, .ordinal = 2, .state = HOOK_POSTPONED}};
+    char name[] = "db";
+    const struct plan plan = {.set = &(struct cached_set){.name = name},
+                              .next.hooks = {.items = runs, .count = ARRAY_SIZE(runs)}};
+    CLEANUP_FREE char *reason = describe_hook_change(&plan);
+    struct journal_entry intent = {.kind = JOURNAL_INTENT,
+                                   .operation = roll(A, ROLLOUT("2")),
+                                   .attempt = 1,
+                                   .action = "advance",
+                                   .object = "NeoSet",
+                                   .namespace = "db",
+                                   .name = name,
+                                   .reason = reason};
+    struct journal *journal = world.controllers[A].journal;
+    journal_wait_end(journal,
+                     journal_wait_begin(journal, intent.operation, "hook", "Pod", "db", "db-hook", 0,
+                                        "for the beforeUpdate hook for db-1"),
+                     "done");
+    journal_fixture_outcome(&world.controllers[A], JOURNAL_APPLIED,
+                            journal_append_intent(world.controllers[A].journal, &intent, "{}", 2, false));
+    read_journals("A");
+    EXPECT(audit_export_hooks, "result exit_code", "postponed -;postponed -;");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -790,6 +819,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_repair_tells_of_a_missing_pvc, setup, teardown),
         cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
         cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),
+        cmocka_unit_test_setup_teardown(one_status_write_records_each_postponement, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

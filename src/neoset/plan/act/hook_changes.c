@@ -11,6 +11,20 @@ static const struct hook_run *changed_run(const struct plan *plan, size_t index)
     return old && old->state == run->state && old->attempt == run->attempt ? NULL : run;
 }
 
+static char *describe_run(const struct plan *plan, const struct hook_run *run)
+{
+    CLEANUP_FREE char *title = hook_title(plan, run);
+    if (run->state == HOOK_FAILED)
+        return xasprintf("%s failed (attempt %d): %s", title, run->attempt, run->failure);
+    if (run->state == HOOK_RUNNING)
+        return xasprintf("%s begins (attempt %d)", title, run->attempt);
+    if (run->state == HOOK_POSTPONED)
+        return xasprintf("%s postponed its update", title);
+    if (run->state == HOOK_DUE)
+        return xasprintf("%s is due%s", title, run->is_replacement ? ", because the pod is replaced" : "");
+    return xasprintf("%s succeeded", title);
+}
+
 char *describe_hook_change(const struct plan *plan)
 {
     const struct hook_run *shown = NULL;
@@ -20,16 +34,18 @@ char *describe_hook_change(const struct plan *plan)
     }
     if (!shown)
         return NULL;
-    CLEANUP_FREE char *title = hook_title(plan, shown);
-    if (shown->state == HOOK_FAILED)
-        return xasprintf("%s failed (attempt %d): %s", title, shown->attempt, shown->failure);
-    if (shown->state == HOOK_RUNNING)
-        return xasprintf("%s begins (attempt %d)", title, shown->attempt);
-    if (shown->state == HOOK_POSTPONED)
-        return xasprintf("%s postponed its update", title);
-    if (shown->state == HOOK_DUE)
-        return xasprintf("%s is due%s", title, shown->is_replacement ? ", because the pod is replaced" : "");
-    return xasprintf("%s succeeded", title);
+    /* Nothing else in the journal tells a postponement from a success, so each one is named. */
+    struct buf text = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = changed_run(plan, i);
+        if (!run || run == shown || run->state != HOOK_POSTPONED)
+            continue;
+        CLEANUP_FREE char *other = describe_run(plan, run);
+        buf_addf(&text, "%s; ", other);
+    }
+    CLEANUP_FREE char *last = describe_run(plan, shown);
+    buf_add_text(&text, last);
+    return buf_take(&text);
 }
 
 void announce_hooks(struct plan *plan, int step)
