@@ -337,7 +337,7 @@ static struct step_request *catch_up_step(const struct converge *converge)
     struct step_request *request =
         converge_step(converge, STEP_GROW_CLAIM, KUBE_CLAIM, claim->name,
                       kube_object_find(converge->snapshot->claims, claim->name),
-                      xasprintf("PVC %s, created during the resize: %s -> %s", claim->name,
+                      xasprintf("PVC %s, smaller than its template: %s -> %s", claim->name,
                                 claim->from ? claim->from : "none", claim->to));
     request->body = growth_patch(claim->to);
     return request;

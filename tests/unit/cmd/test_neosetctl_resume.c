@@ -309,6 +309,17 @@ static void small_claims_are_not_done(void **state)
     expect_resize(stage, "converge", " --wait-for-filesystem", 1, "", "3 PVCs are smaller");
 }
 
+static void continue_names_only_the_patch_for_small_claims(void **state)
+{
+    struct stage *stage = *state;
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "to resume");
+    orphan_pods(stage);
+    write_manifest(stage, 1, "3Gi", THREE);
+    kubectl_apply(stage, "me");
+    expect_run(stage, "continue", 0, "kubectl patch pvc", NULL);
+    assert_null(strstr(stage->run.output, "rerun"));
+}
+
 static void an_owner_is_named_before_any_write(void **state)
 {
     struct stage *stage = *state;
@@ -346,6 +357,7 @@ int main(int argc, char **argv)
         SCENE(a_plan_for_programs_has_no_prose, setup),
         SCENE(an_owner_is_named_before_any_write, setup),
         SCENE(small_claims_are_not_done, setup),
+        SCENE(continue_names_only_the_patch_for_small_claims, setup),
         SCENE(orphans_do_not_get_an_old_image, setup),
         SCENE(orphans_are_not_scaled_back, setup),
         SCENE(apply_uses_its_manifest_instead, setup),

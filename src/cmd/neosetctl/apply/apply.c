@@ -328,7 +328,7 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
     CLEANUP_FREE char *what = manifest_text(item->manifest);
     /* Never "refused", which promises that nothing was written. */
     return error_set(err, r == -ERROR_TIMED_OUT ? ERROR_TIMED_OUT : ERROR_FAILED,
-                     "%s: %s; the objects in the table were applied; rerun to continue", what,
+                     "%s: %s; any objects listed above were applied; rerun to continue", what,
                      error_text(own));
 }
 

@@ -303,7 +303,10 @@ int ctl_converge(const struct ctl_converge *wanted, struct error **err)
     r = r == 0 ? check_namespace(&run, err) : r;
     if (r >= 0)
         say(&run, "%s", run.sentence);
-    if (r == 0 && wanted->sizes && str_equal(drive_outcome(run.drive), "cancelled"))
+    /* PVCs that are smaller than their template have another remedy, which the sentence names. */
+    const struct volume_decision *decision = r == 0 ? converge_decision(drive_converge(run.drive)) : NULL;
+    if (decision && decision->lagging.count == 0 && wanted->sizes &&
+        str_equal(drive_outcome(run.drive), "cancelled"))
         say(&run,
             "the resize to %s is cancelled, because StatefulSet %s has changed since it began; if you still "
             "want "
