@@ -143,7 +143,7 @@ static void note_times(struct judge *judge, struct seen_pod *pod, const struct s
         pod->error_us = now_us;
     if (pod->gate == 1)
         pod->gate_false_since_us = NEVER_US;
-    else if (pod->gate_false_since_us == NEVER_US)
+    else if (pod->gate_false_since_us == NEVER_US || (pod->gate == -1 && before->gate == 0))
         pod->gate_false_since_us = now_us;
     bool seen = pod->is_old || (pod->observed > 0 && pod->observed >= pod->generation);
     if (!seen)
