@@ -86,8 +86,7 @@ void turn_note_awaited(const struct turn_input *input, cJSON *awaited)
         if (!peer->is_pending || peer->goes_back || !peer->revision || !peer->set->rollout.current_revision)
             continue;
         cJSON *entry = json_ensure_object(awaited, peer->name);
-        if (!json_str(entry, "revision"))
-            json_set_str(entry, "revision", peer->set->rollout.current_revision);
+        json_set_str(entry, "revision", peer->set->rollout.current_revision);
         char began[TIME_TEXT_SIZE];
         time_format_seconds(peer->began_us, began);
         if (peer->began_us && !json_str(entry, "began"))
