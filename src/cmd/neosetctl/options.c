@@ -162,8 +162,8 @@ static const struct option_command commands[] = {
              "once the NeoSet has the pods. The plan says if it starts a rollout.\n--undo NAME turns any "
              "NeoSet into a StatefulSet with the same template, also without a restart. It needs neither "
              "neoset-controller nor healthy pods, but no rollout or hook may be unfinished. It waits while "
-             "the controller works on one, and refuses otherwise.\nIn JSON and CSV, the plan's rows checked, "
-             "can start and backup are named `proven`, `quiet` and `kept`.",
+             "the controller works on one, and refuses otherwise.\nIn JSON and CSV, the plan's row `proven` "
+             "has the dry runs, `quiet` says whether it can start, and `kept` names the backup.",
          .arguments_min = 1,
          .arguments_max = 1},
     [INDEX_CONVERT] =

@@ -51,6 +51,10 @@ is "a join keeps the steps of an operation that began before --since" \
     "$(rows 'SELECT count(whole_operation) FROM steps' --since 2026-12-29T23:05:40Z)" \
     "$(rows 'SELECT count(*) FROM steps JOIN operations USING (whole_operation)' --since 2026-12-29T23:05:40Z)"
 is "the schema as data" '{"table":"entries","column":"seq","type":"TEXT"}' "$(audit sql -o jsonl | head -n 1)"
+for table in entries operations steps; do
+    is "the schema documents the columns of export $table" "$(head -n 1 "$top/tests/golden/audit/export-$table.csv" | tr -d '\r')" \
+        "$(audit sql -o jsonl | jq -rs --arg table "$table" 'map(select(.table == $table).column) | @csv')"
+done
 is "types" "integer real text null 2026" "$(rows "SELECT typeof(steps), typeof(duration_s), typeof(id), typeof(cause), strftime('%Y', begun) FROM operations LIMIT 1")"
 is "count(*) fills its table" 3 "$(rows 'select count(*) from OVERLAPS')"
 is "so does a natural join" 3 "$(rows 'SELECT count(*) FROM overlaps a NATURAL JOIN overlaps b')"

@@ -417,36 +417,6 @@ static void man_pages_and_completions_have_every_command_and_option(void **state
     }
 }
 
-/* Columns are an API: they are written down, and the golden files hold the output to it. */
-static void the_columns_of_an_export_are_documented(void **state)
-{
-    (void)state;
-    static const char *const kinds[] = {"entries", "operations", "steps"};
-    const char *more = NULL;
-    for (int i = 0; audit_program.commands[i].name; i++)
-        if (str_equal(audit_program.commands[i].name, "export"))
-            more = audit_program.commands[i].more;
-    assert_non_null(more);
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        CLEANUP_FREE char *path = xasprintf("tests/golden/audit/export-%s.csv", kinds[i]);
-        FILE *file = fopen(path, "re");
-        assert_non_null(file);
-        char line[1024] = "";
-        assert_non_null(fgets(line, sizeof line, file));
-        fclose(file);
-        CLEANUP_BUF struct buf wanted = BUF_INIT(4096);
-        buf_addf(&wanted, "%s: ", kinds[i]);
-        for (const char *at = line; *at && *at != '\r'; at++) {
-            if (*at == ',')
-                buf_add_text(&wanted, ", ");
-            else if (*at != '"')
-                buf_add_char(&wanted, *at);
-        }
-        if (!strstr(more, buf_text(&wanted)))
-            fail_msg("not documented: %s", buf_text(&wanted));
-    }
-}
-
 static int shell(const char *script, const char *input, char *output, size_t size)
 {
     char file[] = "/tmp/neoset-option-XXXXXX";
@@ -624,7 +594,6 @@ int main(void)
         cmocka_unit_test(top_level_help_fits_a_screen),
         cmocka_unit_test(help_lists_each_option_once),
         cmocka_unit_test(man_pages_and_completions_have_every_command_and_option),
-        cmocka_unit_test(the_columns_of_an_export_are_documented),
         cmocka_unit_test(commands_options_and_choices_are_completed),
         cmocka_unit_test(only_plain_names_reach_the_shell),
         cmocka_unit_test(groff_reads_the_man_pages),

@@ -23,8 +23,8 @@ set_fields() { gojq --yaml-input -r 'paths | map(strings) | join("/")' "$set" <(
 is "the fields that $set lacks: only the forbidden ones" "spec/template/spec/activeDeadlineSeconds spec/template/spec/ephemeralContainers" \
     "$(comm -23 <(crd_fields .path) <(set_fields) | xargs)"
 
-# Any free text outside the pod templates may be the name of an object, except for these.
-not_names='/(matchExpressions|metadata)/|/(apiVersion|apiGroup|kind|volumeMode|accessModes|keepInitResults|fromContainer|command|env/name)$'
+# Any free text outside the pod templates may be the name of an object, except for these. The endings in order survive a prefix.
+not_names='/(matchExpressions|metadata)/|/(apiVersion|apiGroup|kind|volumeMode|accessModes|keepInitResults|fromContainer|order|command|env/name)$'
 is "the list of tools/kustomize-references" "" "$(diff <(tools/kustomize-references --fields | sort) <(
     crd_fields 'select(.schema.properties.spec.properties.containers or (.path | test("^spec/hooks/[^/]*/env$")) or
         ((.path | test("/template/|'"$not_names"'") | not) and (.schema.items // .schema | .type == "string" and .enum == null))) | .path'
@@ -32,9 +32,13 @@ is "the list of tools/kustomize-references" "" "$(diff <(tools/kustomize-referen
 is "references.yaml is current" "" "$(tools/kustomize-references | diff - deploy/kustomize/allow-delete/references.yaml)"
 
 spec_of() { gojq --yaml-input -c .spec "$@"; }
-is "a patch sets every field" "$(spec_of $set)" "$("$build/neosetctl" convert -p "{\"spec\": $(spec_of $set)}" \
-    <<<'{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {}}' | spec_of)"
-is "and those of short hooks" "$(spec_of <<<"$short")" "$("$build/neosetctl" convert db -p "{\"spec\": $(spec_of <<<"$short")}" <$set | spec_of)"
+convert_with() { # spec; the input gets the other set of its order
+    { cat && echo --- && gojq --yaml-input -c 'select(.metadata.name == "arbiter")' tests/e2e/every-field-app/others.yaml; } |
+        "$build/neosetctl" convert db -p "{\"spec\": $1}" | gojq --yaml-input -c 'select(.metadata.name == "db").spec'
+}
+is "a patch sets every field" "$(spec_of $set)" \
+    "$(convert_with "$(spec_of $set)" <<<'{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {}}')"
+is "and those of short hooks" "$(spec_of <<<"$short")" "$(convert_with "$(spec_of <<<"$short")" <$set)"
 
 # The values of the set that name an object of others.yaml, after a prefix and the Component.
 names_after_kustomize() { # apiVersion kind [file]
