@@ -283,14 +283,20 @@ quantity: $(BUILD)/quantity ## (test) compare our quantity parser with recorded 
 .PHONY: lint
 lint: ## (develop) check layering, calls and formatting; run clang-tidy, cppcheck, shellcheck, flake8, ESLint and tsc
 	$(call with_deps,lint,lint-now)
-lint-now: $(GENERATED) $(call object,$(filter src/neoset/plan/%,$(LIBRARY_SOURCES)))
+lint-now: $(PROGRAM_FILES) $(GENERATED) $(call object,$(filter src/neoset/plan/%,$(LIBRARY_SOURCES)))
 	@OBJECTS=$(BASE)/obj tools/lint/all
+	@NEOSET_BUILD=$(BUILD) tools/reference-pages --check
 	@tools/lint/reports
 	@tests/lint/run
 
 .PHONY: format
 format: ## (develop) format the C sources with clang-format
 	@tools/lint/format --fix
+
+.PHONY: reference-pages
+reference-pages: ## (develop) write the manual's pages of fields and commands, from the CRDs and --help
+	$(call with_deps,lint,$(PROGRAM_FILES))
+	@NEOSET_BUILD=$(BUILD) tools/reference-pages
 
 .PHONY: chart-manifests
 chart-manifests: ## (develop) copy the CRDs, RBAC and alert rules of deploy/ into the chart
