@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# A patch that teaches Argo CD the health and the actions of a NeoSet. See docs/gitops.md.
+# A patch that teaches Argo CD the health and the actions of a NeoSet. See docs/reference/gitops.md.
 # Do not apply it: that would replace your other settings.
 #
 #     kubectl patch configmap argocd-cm -n argocd --patch-file argocd-cm.yaml

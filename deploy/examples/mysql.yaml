@@ -1,4 +1,4 @@
-# MySQL Group Replication: one primary and two secondaries. See docs/database-examples.md.
+# MySQL Group Replication: one primary and two secondaries. See docs/reference/database-examples.md.
 # It needs a root password of at most 32 characters:
 #   kubectl create secret generic mysql --from-literal=password="$(openssl rand -hex 16)"
 apiVersion: v1

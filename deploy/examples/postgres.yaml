@@ -1,4 +1,4 @@
-# PostgreSQL with Patroni: one primary and two replicas. See docs/database-examples.md.
+# PostgreSQL with Patroni: one primary and two replicas. See docs/reference/database-examples.md.
 # It needs the image of postgres.Dockerfile, and three passwords:
 #   kubectl create secret generic postgres --from-literal=superuser="$(openssl rand -hex 16)" \
 #     --from-literal=replication="$(openssl rand -hex 16)" --from-literal=patroni="$(openssl rand -hex 16)"

@@ -1,4 +1,4 @@
-# Redis with one primary and two replicas, without Sentinel. See docs/database-examples.md. It needs a password:
+# Redis with one primary and two replicas, without Sentinel. See docs/reference/database-examples.md. It needs a password:
 #   kubectl create secret generic redis --from-literal=password="$(openssl rand -hex 16)"
 apiVersion: v1
 kind: Service

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# `neosetctl convert` as a post-renderer for Helm 4; see docs/convert.md. neosetctl must be on PATH.
+# `neosetctl convert` as a post-renderer for Helm 4; see docs/reference/convert.md. neosetctl must be on PATH.
 apiVersion: v1
 type: postrenderer/v1
 name: neoset

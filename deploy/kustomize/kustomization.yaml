@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Turns StatefulSets into NeoSets that Helm, Flux and Argo CD do not delete. See docs/convert.md.
+# Turns StatefulSets into NeoSets that Helm, Flux and Argo CD do not delete. See docs/reference/convert.md.
 #
 # * Adopt a running StatefulSet first, with `neosetctl adopt`.
 # * Use this in an outermost kustomization that has only `resources` and `components`. A patch that runs after it

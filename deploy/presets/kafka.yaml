@@ -1,4 +1,4 @@
-# A patch for `neosetctl adopt` and `convert`: Kafka with KRaft, from Bitnami's chart "kafka". See docs/preset-kafka.md.
+# A patch for `neosetctl adopt` and `convert`: Kafka with KRaft, from Bitnami's chart "kafka". See docs/reference/preset-kafka.md.
 spec:
   updateStrategy:
     podDisruptionBudget: kafka-controller # The chart names it like the StatefulSet. A second --patch can change it.

@@ -1,5 +1,5 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: OpenSearch, from the OpenSearch project's chart "opensearch".
-# docs/preset-opensearch.md lists the variables for another user, port or CA.
+# docs/reference/preset-opensearch.md lists the variables for another user, port or CA.
 spec:
   updateStrategy:
     podDisruptionBudget: opensearch-cluster-master-pdb # The StatefulSet's name, followed by -pdb. A second --patch can change it.

@@ -1,4 +1,4 @@
-# Vault with Raft storage, for HashiCorp's chart. A patch for `neosetctl adopt` and `convert`: see docs/preset-vault.md.
+# Vault with Raft storage, for HashiCorp's chart. A patch for `neosetctl adopt` and `convert`: see docs/reference/preset-vault.md.
 # No hook switches over, because Vault labels its active pod, and hands over when that pod is stopped.
 spec:
   updateStrategy:

@@ -1,5 +1,5 @@
 # A patch for `neosetctl adopt` and `neosetctl convert`: ZooKeeper, from CloudPirates' chart "zookeeper".
-# See docs/preset-zookeeper.md.
+# See docs/reference/preset-zookeeper.md.
 spec:
   updateStrategy:
     podDisruptionBudget: zookeeper # The chart names it like the StatefulSet. A second --patch can change it.

@@ -6,7 +6,7 @@
 #include "audit/audit.h"
 #include "cli/option.h"
 
-/* Exit codes (deploy/docs/audit.md). */
+/* Exit codes (deploy/docs/reference/commands.md). */
 enum {
     AUDIT_EXIT_DONE = 0,
     AUDIT_EXIT_FAILED = 1,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Keeps secrets out of a kubernetes.io/change-cause. deploy/docs/changes.md has the rules. */
+ * Keeps secrets out of a kubernetes.io/change-cause. deploy/docs/reference/changes.md has the rules. */
 #pragma once
 
 #include "base/alloc.h"

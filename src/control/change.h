@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Who changed what in an object's spec, as members of journal/history.h. What the object does not show is
- * left out. deploy/docs/changes.md has the rules. No I/O. */
+ * left out. deploy/docs/reference/changes.md has the rules. No I/O. */
 #pragma once
 
 #include "base/json.h"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The intended differences: the rows of "Differences from a StatefulSet" in deploy/docs/migrating.md, in their order.
+"""The intended differences: the rows of "Differences from a StatefulSet" in deploy/docs/reference/migrating.md,
+in their order.
 
 A row's function says whether it explains a finding. A row that twins cannot show has None, and explains nothing."""
 from compare import Comparison, Harm

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A report on one operation, or on objects or namespaces over a time range (deploy/docs/postmortem.md). */
+ * A report on one operation, or on objects or namespaces over a time range
+ * (deploy/docs/reference/postmortem.md). */
 #pragma once
 
 #include "audit/audit.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `settle`: lets a user state the outcome of a step in doubt that the controller cannot determine
- * (deploy/docs/neosetctl.md). It sets the annotation apps.neo.io/settle on the step's object. The controller
- * reads the annotation, and journals the outcome with the user's name and reason. */
+ * (deploy/docs/reference/neosetctl.md). It sets the annotation apps.neo.io/settle on the step's object. The
+ * controller reads the annotation, and journals the outcome with the user's name and reason. */
 #pragma once
 
 #include "audit/audit.h"

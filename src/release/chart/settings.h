@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Where charts come from, as the controller's environment says (deploy/docs/gitlabcore-charts.md). */
+ * Where charts come from, as the controller's environment says (deploy/docs/reference/gitlabcore-charts.md).
+ */
 #pragma once
 
 #include "env/env.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The stages of one upgrade hop, and what each applies (deploy/docs/gitlabcore-upgrades.md). No I/O. */
+ * The stages of one upgrade hop, and what each applies (deploy/docs/reference/gitlabcore-upgrades.md). No
+ * I/O. */
 #pragma once
 
 #include "release/plan/objects.h"

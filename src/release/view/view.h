@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What Bridge and neosetctl show of a GitLabCore (deploy/docs/bridge.md). No I/O. */
+ * What Bridge and neosetctl show of a GitLabCore (deploy/docs/reference/bridge.md). No I/O. */
 #pragma once
 
 #include "base/json.h"

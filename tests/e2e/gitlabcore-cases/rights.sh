@@ -4,7 +4,7 @@
 
 # Runs the commands of one section of the manual, for this namespace and the user "writer".
 follow_the_manual() { # HEADING
-    sed -n "/^## $1/,/^## /{s/USER/writer/; s/^kubectl -n gitlab/kubectl -n $ns/p}" deploy/docs/gitlabcore-permissions.md | bash -e
+    sed -n "/^## $1/,/^## /{s/USER/writer/; s/^kubectl -n gitlab/kubectl -n $ns/p}" deploy/docs/reference/gitlabcore-permissions.md | bash -e
 }
 # What the writer may do, except with GitLabCores: no shipped role grants those to a release.
 may_render() { # VERB RESOURCE NAMESPACE
@@ -209,7 +209,7 @@ case_a_namespace_of_0_3_keeps_its_routes() {
 
     set_values "$(extras '')"
     eventually prints '' names httproutes
-    sed -n "s/^  kubectl -n gitlab \(.*\(namespace-rbac\|rolebinding\)\)/kubectl -n $ns \1/p" deploy/docs/upgrading.md | bash -e
+    sed -n "s/^  kubectl -n gitlab \(.*\(namespace-rbac\|rolebinding\)\)/kubectl -n $ns \1/p" deploy/docs/reference/upgrading.md | bash -e
     eventually write_as owner ''
     eventually is_settled
 }

@@ -23,7 +23,7 @@ fails() { # EXIT-CODE MESSAGE ARGUMENT...
 
 # --- the tables, and the manual ---
 
-queries=$(sed -n '/^```sql$/,/^```$/{/^```/d; p}' "$top/deploy/docs/audit.md")
+queries=$(sed -n '/^```sql$/,/^```$/{/^```/d; p}' "$top/deploy/docs/history.md")
 normalize='.[] | del(.age_s, .detail) | map_values(if . == "" then null elif . == true then 1 elif . == false then 0
     elif type == "number" then . * 1e6 | round / 1e6 else . end)'
 for release in journal-*; do

@@ -684,7 +684,7 @@ static void every_event_is_in_the_manual(void **state)
 {
     (void)state;
 #define X(name, text) "`" text "`",
-    EXPECT(history_read_file("deploy/docs/postmortem.md"), EVENT_TYPES(X) "## The chronology");
+    EXPECT(history_read_file("deploy/docs/reference/postmortem.md"), EVENT_TYPES(X) "## The chronology");
 #undef X
 }
 

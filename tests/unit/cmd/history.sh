@@ -103,7 +103,7 @@ check "the manifests pass no new flag" test -z "$(grep -rl -e --history-port dep
 example_runs() { env -C "$(mktemp -d -p "$scratch")" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1; }
 while read -r example; do
     check "$example" example_runs "$example"
-done < <(grep -h '^ *neoset-history ' tools/neoset-history deploy/docs/{availability,audit}.md)
+done < <(grep -h '^ *neoset-history ' tools/neoset-history deploy/docs/{reference/availability,history}.md)
 check "no temporary file remains" rmdir "$TMPDIR"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The manual against the programs: the controller's flags, the complete manifest of neoset.md with its commands on kubesim,
+# The manual against the programs: the controller's flags, the complete manifest of rollouts.md with its commands on kubesim,
 # the README's NeoSet, and the columns of the tables that the pages show.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
@@ -29,7 +29,7 @@ is() { # WHAT EXPECTED ACTUAL
 options=$(neoset-controller --help | sed -n '/^Options:/,/^$/p' | tr '\n' ' ' |
     sed -E 's/  +(-[a-zA-Z], )?(--[a-z-]+( [A-Z:,/]+)?  )/\n\2/g' | sed 1d | tr -s ' ')
 # shellcheck disable=SC2016 # Markdown
-documented=$(sed -nE 's/^\| `(--[a-z-]+)` \| ([^|]*)\|.*/\1 \2/p' $docs/controller.md | tr -d '`' | sed 's/ *$//')
+documented=$(sed -nE 's/^\| `(--[a-z-]+)` \| ([^|]*)\|.*/\1 \2/p' $docs/reference/controller.md | tr -d '`' | sed 's/ *$//')
 is "controller.md has each flag, and no other" "$(cut -d' ' -f1 <<<"$options" | sort)" "$(cut -d' ' -f1 <<<"$documented" | sort)"
 # A default that begins with a variable is explained in words.
 while read -r flag default; do
@@ -40,7 +40,7 @@ done < <(sed -nE 's/^(--[a-z-]+) .*\(default ([^$][^)]*)\).*/\1 \2/p' <<<"$optio
 
 block() { # LANGUAGE
     awk -v fence='```'"$1" '/^## / { here = $0 == "## A complete manifest" }
-        /^```/ { inside = $0 == fence; next } here && inside' $docs/neoset.md
+        /^```/ { inside = $0 == fence; next } here && inside' $docs/rollouts.md
 }
 pods() { kubectl get pods -l app=db -o jsonpath="{range .items[*]}$1 {end}"; }
 
@@ -60,13 +60,17 @@ is "the README's NeoSet is the start of the example's" \
     "$(sed -n '/^apiVersion: apps.neo.io/,/# The rest/p' deploy/examples/mysql.yaml)" \
     "$(sed -nE '/^apiVersion: apps.neo.io/,/# The rest/{s/([^ ]) +#.*/\1/; p}' README.md)"
 
+gitlabcore=$(sed -n '/^apiVersion: apps.gitlab.com/,/^```/p' $docs/gitlab.md | sed '$d')
+example=$(sed -n '/^apiVersion/,$p' deploy/gitlabcore/example.yaml)
+is "the guide's GitLabCore is the start of the example" "$gitlabcore" "${example:0:${#gitlabcore}}"
+
 # --- the tables ---
 
 # A page may lack a column that a later version has added, because those go last.
-for page in neoset audit postmortem; do
+for page in rollouts history reference/postmortem; do
     while IFS= read -r command && read -r header; do
         header=$(tr -s ' ' <<<"$header")
-        actual=$(sh -c "$command" 2>/dev/null </dev/null | sed -n 1p | tr -s ' ')
+        actual=$(env -C "$scratch" sh -c "$command" 2>/dev/null </dev/null | sed -n 1p | tr -s ' ')
         is "the columns of '$command' in $page.md" "$header" "${actual:0:${#header}}"
     done < <(awk '/^[A-Z]+  +[A-Z]/ && previous ~ /^\$ / { print substr(previous, 3); print } { previous = $0 }' $docs/$page.md)
 done

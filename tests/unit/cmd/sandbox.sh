@@ -52,11 +52,12 @@ is "a restart logs the step that it recovered" \
     "Pod/default/mysql-0: recovered step (create-pod): applied; the object shows the write, so it is not sent again" "$(recovery_after slow=60s)"
 
 # shellcheck disable=SC2016 # Markdown
-sed -n '/^## Interrupt/,/^## Ref/{/^```sh/,/^```/{/^```/!p}}' deploy/docs/sandbox.md >"$scratch/manual.sh"
+sed -n '/^```sh/,/^```/{/^```/!p}' deploy/docs/sandbox.md >"$scratch/manual.sh"
 mkdir "$scratch/work"
-sandbox env -C "$scratch/work" bash -e "$scratch/manual.sh" >"$scratch/manual.out"
+sandbox env -C "$scratch/work" timeout 600 bash -e "$scratch/manual.sh" >"$scratch/manual.out"
 is "the commands of sandbox.md succeed" 0 $?
 is "and complete a rollout and a resize" "resize rollout" "$(grep -w completed "$scratch/manual.out" | grep -owE 'rollout|resize' | sort -u | xargs)"
+is "and export the update of each pod" 3 "$(grep -c '"pod-updated"' "$scratch/work/events.csv")"
 
 # The command is interrupted once its write has failed often enough.
 is "neosetctl names a lasting 5xx" "keeps failing to update NeoSet mysql: 503" "$(

@@ -177,7 +177,8 @@ class Verdicts(unittest.TestCase):
 
 class Lists(unittest.TestCase):
     def test_the_manual_has_the_same_differences_each_with_a_reason(self):
-        section = Path("deploy/docs/migrating.md").read_text().split("## Differences from a StatefulSet\n")[1]
+        page = Path("deploy/docs/reference/migrating.md").read_text()
+        section = page.split("## Differences from a StatefulSet\n")[1]
         lines = section.split("\n## ")[0].splitlines()
         rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines if line.startswith("|")][2:]
         self.assertEqual([difference for difference, _ in rows], list(DIFFERENCES))

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * `convert`: a filter that turns the StatefulSets in manifests into NeoSets (deploy/docs/convert.md). It
- * never contacts a cluster, and prints nothing unless every object was converted. */
+ * `convert`: a filter that turns the StatefulSets in manifests into NeoSets
+ * (deploy/docs/reference/convert.md). It never contacts a cluster, and prints nothing unless every object was
+ * converted. */
 #pragma once
 
 #include "cli/option.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Argo CD's server-side diff takes a change of a NeoSet's containers for a webhook's, and ignores it
- * (deploy/docs/gitops.md). The Application decides that, so the set itself does not show it. */
+ * (deploy/docs/reference/gitops.md). The Application decides that, so the set itself does not show it. */
 #include "cmd/neosetctl/other_tools/internal.h"
 
 #include "neoset/client/migration.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Warnings about what works for a StatefulSet and would silently stop working for a NeoSet
- * (deploy/docs/other-tools.md). They go to stderr and never fail a command. The cluster is only read, and a
- * read that fails drops the warning that needs it. */
+ * (deploy/docs/reference/other-tools.md). They go to stderr and never fail a command. The cluster is only
+ * read, and a read that fails drops the warning that needs it. */
 #pragma once
 
 #include "base/json_index.h"

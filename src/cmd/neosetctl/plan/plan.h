@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * `plan`: what deploying the manifests of -f would do to pods and PVCs. It sends only reads and dry runs, and
- * prints no value of a manifest but images and sizes. deploy/docs/plan.md describes it. */
+ * prints no value of a manifest but images and sizes. deploy/docs/reference/plan.md describes it. */
 #pragma once
 
 #include "audit/audit.h"
