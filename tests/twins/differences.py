@@ -102,6 +102,7 @@ DIFFERENCES = {
     "A repair needs neoset's controller and a writable journal.": None,
     "A pod whose PVC is terminating is not recreated.": None,
     "Labels that an application sets on its pod outlive an update in place.": None,
+    "An update in place restarts only the changed containers.": None,
     "An injected mesh proxy keeps its version in an update in place.": None,
     "`minReadySeconds` counts on the controller's clock.": None,
     "Owner references on PVCs set neither `controller` nor `blockOwnerDeletion`.": None,
