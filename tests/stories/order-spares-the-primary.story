@@ -26,6 +26,7 @@ start_controller
 Then the primary still waits
 wait_until completed db-secondary
 wait_until waits_for db-primary db-secondary RolledBack
+[[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'Next: neosetctl undo db-primary'
 And its own rollback restarts nothing
 set_image db-primary app:v1
 wait_until completed db-primary

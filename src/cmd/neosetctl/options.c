@@ -46,8 +46,8 @@ static const struct option_command commands[] = {
          .help = "list NeoSets",
          .more =
              "CURRENT and TARGET are the images of the current revision and the update revision. With -o "
-             "wide, FENCE is the partition: pods below it are not updated. STAGE is status.currentPartition: "
-             "pods below it are still queued. In JSON these two are `fence` and `stage`.",
+             "wide, FENCE is the partition: how many pods are held back. STAGE is status.currentPartition: "
+             "how many are still queued. In JSON these two are `fence` and `stage`.",
          .arguments_max = 1},
     [INDEX_STATUS] = {.name = "status",
                       .arguments = "NAME",

@@ -3,6 +3,7 @@
 
 #include "kube/object.h"
 #include "neoset/model/rules/lost_node.h"
+#include "neoset/model/rules/turn.h"
 
 bool pod_object_is_helper(const cJSON *object)
 {
@@ -242,6 +243,10 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
     if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA) ||
         str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
         return set_view_next_of_roles(set);
+    if (str_equal(wait, NEOSET_AWAITING_TURN) &&
+        str_equal(json_path_str(set->status, "turn", "rule", NULL), turn_rule_word(TURN_WENT_BACK)))
+        return xasprintf("neosetctl undo %s -n %s   (an earlier NeoSet was rolled back from this release)",
+                         set->name, set->namespace);
     const char *peer = json_path_str(set->status, "turn", "neoSet", NULL);
     if (str_equal(wait, NEOSET_AWAITING_TURN) && peer && *peer && !str_equal(peer, set->name)) {
         CLEANUP_FREE char *word = str_shell_word(peer);

@@ -12,6 +12,7 @@ case_metrics() {
     make_volumes "$ns" 2
     gojq --yaml-input --arg class "$ns" '.spec.replicas = 2 | del(.spec.template.spec.containers[].readinessProbe) |
         .spec.updateStrategy.primary = {selector: {matchLabels: {role: "primary"}}, optional: true, count: 1} |
+        .spec.updateStrategy.order = ["mysql-read", "mysql"] |
         .spec.volumeClaimTemplates[].spec |= (.storageClassName = $class | .resources.requests.storage = "1Gi")' \
         deploy/example.yaml | k create -f -
     install_release 9.9.1

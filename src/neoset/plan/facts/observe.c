@@ -48,11 +48,6 @@ static bool verification_timed_out(struct plan *plan, const struct slot *slot)
 
 /* --- ready and available -------------------------------------------------------------------------------- */
 
-bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot)
-{
-    return slot_is_live(slot) && slot->pod->foreign_gate_down && plan->spec->readiness != NEOSET_CONTAINERS;
-}
-
 bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
 {
     /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */

@@ -150,3 +150,8 @@ const struct cached_revision *plan_find_template_revision(const struct plan *pla
                : revision_find_equal(snapshot->revisions, snapshot->revision_count,
                                      plan->set->template_digest);
 }
+
+bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot)
+{
+    return slot_is_live(slot) && slot->pod->foreign_gate_down && plan->spec->readiness != NEOSET_CONTAINERS;
+}
