@@ -60,8 +60,9 @@ static struct hold check_taken_back(const struct plan *plan, const struct slot *
             return hold;
         ready += !hold.reason;
     }
-    return ready == 0 ? (struct hold){.reason = HOLD_LAST_READY}
-                      : hold_if(plan_role_problem(plan), HOLD_ROLE);
+    if (ready == 0)
+        return (struct hold){.reason = HOLD_LAST_READY};
+    return hold_if(plan_role_problem(plan), HOLD_ROLE);
 }
 
 /* Once the hook has succeeded, an unwanted pod is no member any more, and nothing is gained by waiting. */
@@ -69,7 +70,7 @@ static struct hold check_removal(struct plan *plan, const struct slot *slot)
 {
     struct hold hold = {0};
     if (!plan_departure_hook_succeeded(plan, slot))
-        hold = plan->set->bad_setting ? (struct hold){.reason = HOLD_SETTING} : check_scale_down(plan, slot);
+        hold = plan->set->bad_setting ? hold_if(true, HOLD_SETTING) : check_scale_down(plan, slot);
     return !hold.reason && slot->is_desired && slot_is_healthy(slot) ? check_taken_back(plan, slot) : hold;
 }
 
