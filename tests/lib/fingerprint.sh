@@ -20,5 +20,5 @@ settings() {
     while read -r name; do
         printf '%s=%q\n' "$name" "${!name}"
     done < <(compgen -e | git grep --untracked -IohwF -f - -- Makefile src tests tools | LC_ALL=C sort -u |
-        grep -vxE '_|PWD|OLDPWD|SHLVL|TERM|PATH|MAKE[A-Z]*|MFLAGS|JOBS|STAGES|CHECK_ARGS')
+        grep -vxE '_|PWD|OLDPWD|SHLVL|TERM|PATH|MAKE[A-Z]*|MFLAGS|JOBS|STAGES|STAGE_TIMEOUT|CHECK_ARGS')
 }
