@@ -75,7 +75,7 @@ warns "anti-affinity" "" '(pod.affinity.podAntiAffinity.requiredDuringScheduling
 warns "nothing to spread" "" '(.spec.replicas = 1), service(null)'
 
 on_delete='.spec.updateStrategy.type = "OnDelete"'
-for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.primary={selector: {}}'; do
+for field in hooks.beforeUpdate=hook hooks.afterUpdate=hook 'updateStrategy.primary={selector: {matchLabels: {a: "b"}}}'; do
     warns "OnDelete and $field" "NeoSet db has the update strategy OnDelete" "$on_delete | .spec.$field"
     warns "$field alone" "" ".spec.$field"
 done
@@ -110,6 +110,13 @@ zone_patch='spec: {updateStrategy: {type: RollingUpdate, order: [zone-a, zone-b,
 patches_printed() { warnings "$@" >/dev/null; grep -cF -- "--patch '$zone_patch'" "$scratch/said"; }
 is "convert prints the zones' patch" 3 "$(manifests "$zones" | patches_printed convert)"
 is "which ends the warning" 0 "$(manifests "$zones" | warnings convert -p "$zone_patch")"
+unordered() { # fields of updateStrategy
+    manifests "$zones" | warnings convert -p "spec: {updateStrategy: {$1}}" >/dev/null
+    sed -n 's/.* shop-db-zone-\(.\) rolls out at the same time .*order: \[zone-a, zone-b, zone-c\].*/\1/p' "$scratch/said" | xargs
+}
+is "zones without an order" "b c a" "$(unordered 'type: RollingUpdate')"
+is "a zone that the order omits" c "$(unordered 'type: RollingUpdate, order: [zone-a, zone-b]')"
+is "zones that do not roll out" "" "$(unordered 'type: OnDelete')"
 manifests "$zones" | "$build/neosetctl" apply -f - >/dev/null
 is "adopt prints it too" 1 "$(patches_printed adopt statefulset/shop-db-zone-b --dry-run)"
 is "and takes it" "0 NeoSet shop-db-zone-a is missing" "$(warnings adopt statefulset/shop-db-zone-b --dry-run -p "$zone_patch" | sed -n 1p)"
@@ -126,6 +133,9 @@ warns "Recreate" "NeoSet db runs old and new pods together under the type Recrea
 warns "Recreate for one pod" "" "$recreate | .spec.replicas = 1"
 for value in 2 '"100%"'; do warns "maxUnavailable $value" "NeoSet db obeys rollingUpdate.maxUnavailable" "$limit = $value"; done
 warns "maxUnavailable 1" "" "$limit = 1"
+warns "a percentage that comes to one pod" "" "$limit = \"50%\" | .spec.replicas = 3"
+warns "a percentage of any number" "NeoSet db obeys rollingUpdate.maxUnavailable" "$limit = \"50%\" | del(.spec.replicas)"
+warns "maxUnavailable under OnDelete" "" "$limit = 2 | $on_delete"
 for setting in "$recreate" "$limit = 2"; do
     is "a patch with $setting" 0 "$(manifests "$setting" | warnings convert -p "$(gojq -n "$setting")")"
 done
@@ -134,8 +144,30 @@ names_pdb='(.spec.updateStrategy.podDisruptionBudget = "db")'
 warns "a chart without a PDB" "PodDisruptionBudget db is not in the input" "$names_pdb"', service({app: "db"})'
 warns "a PDB of another name" "PodDisruptionBudget db is not in the input" "$names_pdb, pdb({})"
 is "the right name" 1 "$(grep -c 'selects its pods is other' "$scratch/said")"
-warns "the named PDB" "" "$names_pdb"', pdb({}), (pdb({}) | .metadata.name = "db")'
+warns "the named PDB" "" "$names_pdb"', pdb({matchLabels: {app: "web"}}), (pdb({}) | .metadata.name = "db")'
+for selector in null '{matchLabels: {app: "web"}}'; do
+    warns "the named PDB selects $selector" "PodDisruptionBudget db does not match the pod template's labels" \
+        "$names_pdb, (pdb($selector) | .metadata.name = \"db\")"
+done
+warns "two PDBs" "PodDisruptionBudgets other and db both select the pods of NeoSet db" \
+    "$names_pdb"', pdb({}), (pdb({}) | .metadata.name = "db")'
+warns "two PDBs in two namespaces" "" '., pdb({}), (pdb({}) | .metadata = {name: "db", namespace: "test"})'
 warns "a set alone" "" "$names_pdb"
+
+second_patch() { # hooks
+    manifests . | warnings convert -p 'spec: {hooks: {afterUpdate: {fromContainer: db, command: [a]}}}' -p "spec: {hooks: {$1}}"
+}
+is "valid variables" 0 "$(second_patch 'afterUpdate: {env: [{name: A, value: "1"}, {name: B}, {name: C, value: null}]}')"
+for hook in 'env: [{name: A, value: '{6380,true}'}]' 'template: {spec: {containers: [{name: h, env: [{name: A, value: 1}]}]}}'; do
+    is "$hook" "0 the value of A in the afterUpdate hook of NeoSet db is not a string" "$(second_patch "afterUpdate: {$hook}")"
+done
+is "a hook with only env" "0 NeoSet db is invalid: spec.hooks.beforeUpdate needs either template" \
+    "$(second_patch 'beforeUpdate: {env: [{name: A, value: a}]}')"
+no_container='NeoSet db is invalid: spec.hooks.afterUpdate.fromContainer is "web"'
+is "a hook from a missing container" "0 $no_container" "$(second_patch 'afterUpdate: {fromContainer: web}')"
+stray='.spec.updateStrategy.rollingUpdate.maxSurge = 1'
+warns "a field that the API server drops" "" "$stray"
+warns "which hides nothing" "$no_container" "$stray"' | .spec.hooks.afterUpdate = {fromContainer: "web", command: ["a"]}'
 
 hooked='(.spec.hooks.afterUpdate = {fromContainer: "db", command: ["a"], labels: {app: "hook"}} |
     pod.containers[0].ports = [{name: "db", containerPort: 5}])'

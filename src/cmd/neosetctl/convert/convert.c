@@ -2,6 +2,7 @@
 #include "cmd/neosetctl/convert/convert.h"
 
 #include "base/json_index.h"
+#include "base/json_make.h"
 #include "base/yaml.h"
 #include "cmd/manifest.h"
 #include "cmd/neosetctl/convert/patch.h"
@@ -9,7 +10,7 @@
 #include "cmd/neosetctl/yaml.h"
 #include "kube/object.h"
 #include "neoset/client/migration.h"
-#include "neoset/model/cache/spec.h"
+#include "neoset/model/cache/object.h"
 #include "neoset/model/rules/turn.h"
 
 #define NEOSET_API_VERSION "apps.neo.io/v1alpha1"
@@ -149,19 +150,21 @@ static void default_strategy(cJSON *statefulset)
 }
 
 /* Two settings of a StatefulSet take more risk in a NeoSet. A patch that sets one shows that it is meant. */
-static void warn_of_strategy(struct conversion *conversion, const cJSON *set)
+static void warn_of_strategy(struct conversion *conversion, const cJSON *set, const struct neoset_spec *spec)
 {
-    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL), *patch = NULL;
-    const cJSON *limit = json_path(strategy, "rollingUpdate", "maxUnavailable", NULL);
-    int64_t pods = 0;
-    bool recreates = str_equal(json_str(strategy, "type"), "Recreate");
-    bool allows_several = cJSON_IsString(limit) || (json_node_int64(limit, &pods) && pods > 1);
+    const cJSON *limit = json_path(set, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable", NULL);
+    /* Without the field, an autoscaler may set any number, so a percentage may come to several pods. */
+    int64_t replicas = json_int64_or(json_get(set, "spec"), "replicas", 0);
+    bool recreates = spec->strategy == NEOSET_RECREATE;
+    bool allows_several = limit && spec->strategy != NEOSET_ON_DELETE &&
+                          (spec->max_unavailable > 1 || (replicas == 0 && cJSON_IsString(limit)));
+    const cJSON *patch = NULL;
     cJSON_ArrayForEach (patch, conversion->patches) {
         recreates &= !json_path(patch, "spec", "updateStrategy", "type", NULL);
         allows_several &=
             !json_path(patch, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable", NULL);
     }
-    if ((!recreates && !allows_several) || json_int64_or(json_get(set, "spec"), "replicas", 2) == 1)
+    if ((!recreates && !allows_several) || replicas == 1)
         return;
     CLEANUP_FREE char *line = xasprintf(
         "NeoSet %s %s", kube_object_name(set),
@@ -172,7 +175,27 @@ static void warn_of_strategy(struct conversion *conversion, const cJSON *set)
     warnings_print(&conversion->tools.warnings, line);
 }
 
-static int convert_set(struct conversion *conversion, cJSON *set, struct error **err)
+/* An invalid setting is no error, because a later step of the deployment may complete the set. */
+static void warn_of_settings(struct conversion *conversion, const cJSON *set)
+{
+    const cJSON *spec = json_get(set, "spec");
+    CLEANUP_JSON cJSON *object =
+        json_make("{metadata: {name: %s, namespace: any}, spec: %p}", kube_object_name(set), json_copy(spec));
+    struct intern *pool = intern_make();
+    struct cached_set *cached = cached_set_make(pool, object);
+    /* The API server drops the unknown fields that check_fields() lets pass. */
+    CLEANUP_FREE char *dropped = neoset_spec_unknown_field(spec);
+    if (cached && cached->bad_setting && !(dropped && str_starts_with(cached->bad_setting, dropped))) {
+        CLEANUP_FREE char *line = xasprintf("NeoSet %s is invalid: %s", cached->name, cached->bad_setting);
+        warnings_print(&conversion->tools.warnings, line);
+    }
+    if (cached && has_type(set, "apps/v1", "StatefulSet"))
+        warn_of_strategy(conversion, set, &cached->spec);
+    cached_set_free(cached);
+    intern_free(pool);
+}
+
+static int prepare_set(struct conversion *conversion, cJSON *set, struct error **err)
 {
     if (!kube_object_name(set))
         return error_set(err, ERROR_INVALID, "metadata.name is missing or not a string");
@@ -189,20 +212,17 @@ static int convert_set(struct conversion *conversion, cJSON *set, struct error *
     }
     if (!option_flag(conversion->options, "allow-delete"))
         protect_from_deletion(set);
-    if (has_type(set, "apps/v1", "StatefulSet"))
-        warn_of_strategy(conversion, set);
-    set_neoset_type(set);
     return check_fields(set, err);
 }
 
-static int convert_sets(struct conversion *conversion, struct error **err)
+static int prepare_sets(struct conversion *conversion, struct error **err)
 {
     for (size_t i = 0; i < conversion->manifests.count; i++) {
         const struct manifest *manifest = &conversion->manifests.items[i];
         if (!is_selected(conversion->options, manifest->object))
             continue;
         CLEANUP_FREE char *text = manifest_text(manifest);
-        int r = convert_set(conversion, manifest->object, err);
+        int r = prepare_set(conversion, manifest->object, err);
         if (r < 0)
             return error_wrap(err, r, "cannot convert %s", text);
         conversion->is_changed[i] = true;
@@ -212,6 +232,17 @@ static int convert_sets(struct conversion *conversion, struct error **err)
         json_index_add(&conversion->sets, manifest->object, "%s/%s", name, namespace ? namespace : "");
     }
     return 0;
+}
+
+/* Runs after every check, so that no warning repeats an error. */
+static void convert_sets(struct conversion *conversion)
+{
+    for (size_t i = 0; i < conversion->manifests.count; i++) {
+        if (!conversion->is_changed[i])
+            continue;
+        warn_of_settings(conversion, conversion->manifests.items[i].object);
+        set_neoset_type(conversion->manifests.items[i].object);
+    }
 }
 
 /* A chart may give the namespace in some objects only, so a missing one matches any. */
@@ -350,7 +381,7 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
     if (r < 0)
         return r;
     conversion.is_changed = xcalloc(conversion.manifests.count, sizeof *conversion.is_changed);
-    r = convert_sets(&conversion, err);
+    r = prepare_sets(&conversion, err);
     if (r == 0)
         r = check_names(&conversion, err);
     if (r == 0)
@@ -359,6 +390,7 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
         return r;
     if (!conversion.sets.entries)
         warn(context, "warning: the input has no StatefulSet to convert");
+    convert_sets(&conversion);
     repoint_autoscalers(&conversion);
     conversion.tools.manifests = &conversion.manifests;
     for (size_t i = 0; i < conversion.manifests.count; i++)

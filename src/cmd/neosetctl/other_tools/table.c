@@ -164,11 +164,62 @@ static char *check_budget(struct other_tools *tools, const cJSON *set)
         (!tools->server && !all->child && !has_members(other_tools_objects(tools, &services, namespace))))
         return NULL;
     const char *selecting = kube_object_name(other_tools_find(tools, budgets, set, budget_selects));
-    if (str_equal(selecting, name) || kube_object_find(all, name))
+    if (str_equal(selecting, name))
         return NULL;
-    return xasprintf("PodDisruptionBudget %s %s, and rollouts of NeoSet %s wait until it exists%s%s", name,
-                     tools->server ? "is missing" : "is not in the input", kube_object_name(set),
+    const cJSON *named = kube_object_find(all, name);
+    if (budget_selects(named, set))
+        return NULL;
+    const char *absent = tools->server ? "is missing" : "is not in the input";
+    return xasprintf("PodDisruptionBudget %s %s, and rollouts of NeoSet %s wait until it %s%s%s", name,
+                     named ? "does not match the pod template's labels" : absent, kube_object_name(set),
+                     named ? "selects the pods" : "exists",
                      selecting ? "; the one that selects its pods is " : "", selecting ? selecting : "");
+}
+
+static char *check_second_budget(struct other_tools *tools, const cJSON *set)
+{
+    CLEANUP_FREE const cJSON **budgets =
+        other_tools_candidates(tools, kube_resource_info(KUBE_BUDGET), set, pod_labels(set));
+    const char *first = NULL;
+    for (size_t i = 0; budgets[i]; i++) {
+        const char *name = kube_object_name(budgets[i]);
+        if (!name || str_equal(name, first) || !budget_selects(budgets[i], set))
+            continue;
+        if (first)
+            return xasprintf("PodDisruptionBudgets %s and %s both select the pods of NeoSet %s, so the API "
+                             "server refuses to evict them and a drain fails",
+                             first, name, kube_object_name(set));
+        first = name;
+    }
+    return NULL;
+}
+
+static const char *unquoted_variable(const cJSON *container)
+{
+    const cJSON *variable = NULL;
+    cJSON_ArrayForEach (variable, json_get(container, "env")) {
+        const cJSON *value = json_get(variable, "value");
+        if (value && !cJSON_IsNull(value) && !cJSON_IsString(value))
+            return json_str(variable, "name");
+    }
+    return NULL;
+}
+
+/* The CRD does not type a variable's value, so the mistake would show only in the next rollout. */
+static char *check_hook_variables(struct other_tools *tools, const cJSON *set)
+{
+    (void)tools;
+    const cJSON *hook = NULL, *container = NULL;
+    cJSON_ArrayForEach (hook, json_path(set, "spec", "hooks", NULL)) {
+        const char *name = unquoted_variable(hook);
+        cJSON_ArrayForEach (container, json_path(hook, "template", "spec", "containers", NULL))
+            name = name ? name : unquoted_variable(container);
+        if (name && hook->string)
+            return xasprintf("the value of %s in the %s hook of NeoSet %s is not a string, so the API server "
+                             "refuses the hook's pod",
+                             name, hook->string, kube_object_name(set));
+    }
+    return NULL;
 }
 
 static char *check_network_policy(struct other_tools *tools, const cJSON *set)
@@ -210,6 +261,20 @@ static char *check_rollout_operator(struct other_tools *tools, const cJSON *set)
                      "OnDelete no upgrade reaches its pods, although the set is Ready. Give each zone "
                      "--patch 'spec: {updateStrategy: {type: RollingUpdate%s%s}}'",
                      kube_object_name(set), order ? ", order: " : "", order ? order : "");
+}
+
+static char *check_unordered_zone(struct other_tools *tools, const cJSON *set)
+{
+    const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
+    CLEANUP_JSON cJSON *group = order_group(json_get(strategy, "order"), kube_object_name(set));
+    if (!kube_object_label(set, ROLLOUT_GROUP_LABEL) || has_members(group) ||
+        str_equal(json_str(strategy, "type"), "OnDelete"))
+        return NULL;
+    CLEANUP_FREE char *order = other_tools_zone_order(tools, set);
+    return order ? xasprintf("NeoSet %s rolls out at the same time as the other zones of its rollout-group, "
+                             "because it lacks spec.updateStrategy.order: %s",
+                             kube_object_name(set), order)
+                 : NULL;
 }
 
 /* A Role for all StatefulSets may be meant for people, so it counts only if it is deployed with the set. */
@@ -393,10 +458,14 @@ static const struct {
     const char *remedy;
 } table[] = {
     {check_rollout_operator, "Or leave the zones StatefulSets"},
+    {check_unordered_zone, "Give each zone that order, as with --patch"},
     {check_order, "Convert or adopt that set too, or correct spec.updateStrategy.order"},
     {check_role, "Check what uses the Role. If it restarts or scales the pods, as for a new certificate, do "
                  "that another way or keep the StatefulSet"},
-    {check_budget, "Create it, or correct spec.updateStrategy.podDisruptionBudget"},
+    {check_budget,
+     "Deploy it with a selector for these pods, or correct spec.updateStrategy.podDisruptionBudget"},
+    {check_second_budget, "Remove one, or narrow its selector"},
+    {check_hook_variables, "Put the value in quotes"},
     {check_network_policy, "Allow that traffic in a NetworkPolicy, or give the hook labels that one allows"},
     {check_reloader,
      "Use a checksum/* annotation on the pod template or hashed names, or run `neosetctl restart`"},
