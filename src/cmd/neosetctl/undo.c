@@ -40,16 +40,14 @@ static bool changes_pod(const struct forecast *forecast, const char *pod)
 
 /* The forecast assumes that every pod becomes available, but the rollback repairs only those that it changes.
  */
-static char *find_unavailable_pod(const struct set_view *set, const struct forecast_input *input,
+static char *find_unavailable_pod(const struct set_view *set, const struct standings *standings,
                                   const struct forecast *forecast)
 {
-    CLEANUP_STANDINGS struct standings standings;
-    standings_make(set->object, input->pods, input->wall_us, &standings);
     CLEANUP_FREE char *example = NULL;
     int unavailable = 0;
     bool needs_room = false;
-    for (size_t i = 0; i < standings.count; i++) {
-        const struct standing *standing = &standings.items[i];
+    for (size_t i = 0; i < standings->count; i++) {
+        const struct standing *standing = &standings->items[i];
         CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, standing->ordinal);
         if (changes_pod(forecast, pod))
             needs_room |= standing->is_healthy;
@@ -68,14 +66,19 @@ static char *find_obstacle(struct ctl_server *server, const struct set_view *set
     if (!selector || ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, NULL) < 0)
         return NULL;
     json_set_item(json_get(undone, "spec"), "template", body_parse(undo->template_text));
-    struct budget *budget = read_budget(server, set->budget);
+    int64_t now_us = kube_client_server_us(server->client);
+    CLEANUP_STANDINGS struct standings standings;
+    standings_make(set->object, pods, now_us, &standings);
+    /* A rollback that is under way uses up maxUnavailable and the PodDisruptionBudget itself. */
+    bool is_under_way = undo->is_there && standings.is_updating && !set->is_stalled;
+    struct budget *budget = is_under_way ? NULL : read_budget(server, set->budget);
     const struct forecast_input input = {.object = undone,
                                          .live = set->object,
                                          .pods = pods,
                                          .revisions = revisions,
                                          .budget = budget,
                                          .has_defaults = true,
-                                         .wall_us = kube_client_server_us(server->client)};
+                                         .wall_us = now_us};
     CLEANUP_FORECAST struct forecast forecast = {0};
     forecast_neoset_pods(&input, &forecast);
     budget_free(budget);
@@ -84,7 +87,7 @@ static char *find_obstacle(struct ctl_server *server, const struct set_view *set
         if (row->action == FORECAST_HELD || row->action == FORECAST_REFUSED || row->waits)
             return xasprintf("%s: %s", row->target ? row->target : set->name, row->why);
     }
-    return find_unavailable_pod(set, &input, &forecast);
+    return is_under_way ? NULL : find_unavailable_pod(set, &standings, &forecast);
 }
 
 static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, const cJSON *revisions,
@@ -138,8 +141,18 @@ static bool has_gone_forward(const cJSON *set)
            (count > 1 && str_equal(revision, cJSON_GetStringValue(cJSON_GetArrayItem(completed, count - 1))));
 }
 
+/* This goes by its template, because its status may be older than its undo. */
+static bool is_rolling_back(const cJSON *set, const cJSON *revisions)
+{
+    struct ctl_undo undo;
+    bool is_there = ctl_undo_choose(set, revisions, 0, &undo, NULL) == 0 && undo.is_there;
+    ctl_undo_done(&undo);
+    return is_there;
+}
+
 /* Without a changed image, only a wait proves that two templates belong to one release. */
-static void warn_of_group(struct ctl_server *server, const cJSON *set, const struct ctl_undo *undo)
+static void warn_of_group(struct ctl_server *server, const cJSON *set, const cJSON *revisions,
+                          const struct ctl_undo *undo)
 {
     const char *own = kube_object_name(set);
     CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
@@ -150,8 +163,10 @@ static void warn_of_group(struct ctl_server *server, const cJSON *set, const str
         CLEANUP_JSON cJSON *other = NULL;
         if (str_equal(name, own) || ctl_get_set(server, name, &other, NULL) < 0)
             continue;
-        bool is_certain =
-            has_any_image(other, left) || json_path(other, "status", "turn", "awaited", own, NULL);
+        bool has_image = has_any_image(other, left);
+        if (!has_image && is_rolling_back(other, revisions))
+            continue;
+        bool is_certain = has_image || json_path(other, "status", "turn", "awaited", own, NULL);
         if (!is_certain && (left->child || !has_gone_forward(other)))
             continue;
         CLEANUP_FREE char *line =
@@ -179,7 +194,7 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = ctl_undo_choose(set, revisions, number, ret, err);
     if (r == 0 && !ret->is_there) {
         other_tools_warn_of_gitops(server, set);
-        warn_of_group(server, set, ret);
+        warn_of_group(server, set, revisions, ret);
     }
     if (r == 0)
         warn_of_obstacle(server, set, revisions, ret);

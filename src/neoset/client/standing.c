@@ -54,6 +54,8 @@ void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, stru
                                  ? "is kept from being Ready by another controller's readiness gate "
                                    "(readiness: Containers ignores such gates)"
                                  : ret->items[i].unavailable;
+        ret->is_updating |= rollout_status_is_updating(&plan->stored, slot->ordinal) &&
+                            (slot->updated || !slot_is_available(slot));
         ret->available += slot->is_desired && !ret->items[i].unavailable;
     }
 }

@@ -21,6 +21,7 @@ struct standings {
     struct standing *items; /* the desired ordinals and every other pod, by ordinal */
     size_t count;
     int available;      /* desired pods */
+    bool is_updating;   /* the update of a pod has begun, and is not done */
     bool lacks_primary; /* the NeoSet needs a primary, and no healthy pod is one */
 };
 
