@@ -41,13 +41,27 @@ static void note_keys(struct forecast_row *row, const char *what, const cJSON *c
                       changed->child->next ? " and others" : "");
 }
 
+/* Containers with the same change share one note. They are named if more than one container changes. */
+static void note_image(struct forecast_row *row, const struct template_diff *diff,
+                       const struct image_difference *image)
+{
+    CLEANUP_BUF struct buf names = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; diff->image_count > 1 && i < diff->image_count; i++) {
+        const struct image_difference *other = &diff->images[i];
+        if (!str_equal(other->from, image->from) || !str_equal(other->to, image->to))
+            continue;
+        if (other < image)
+            return;
+        buf_addf(&names, "%s%s", other == image ? " in " : ", ", other->container);
+    }
+    CLEANUP_FREE char *from = redact_image(image->from), *to = redact_image(image->to);
+    forecast_note(row, "image %s -> %s%s", from, to, buf_text(&names));
+}
+
 void forecast_note_patch(struct forecast_row *row, const struct template_diff *diff)
 {
-    for (size_t i = 0; i < diff->image_count; i++) {
-        CLEANUP_FREE char *from = redact_image(diff->images[i].from);
-        CLEANUP_FREE char *to = redact_image(diff->images[i].to);
-        forecast_note(row, "image %s -> %s", from, to);
-    }
+    for (size_t i = 0; i < diff->image_count; i++)
+        note_image(row, diff, &diff->images[i]);
     if (diff->image_count > 0)
         return;
     note_keys(row, "label", diff->labels);

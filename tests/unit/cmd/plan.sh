@@ -56,6 +56,9 @@ is "the settings that avoid a recreation" "recreate: * => keepInitResults: ?chow
 is "below the table" "*neoset/db would keep its pods with *{keepInitResults: *}. Those init containers would not run again*" "$(plan "$upgrade")"
 is "with those settings" "restart: *" \
     "$(first "$upgrade"' | strategy.inPlaceUpdateStrategy = {keepInitResults: ["chown"], onChecksumChange: "RestartWithImage"}')"
+both='v2 | strategy.inPlaceUpdateStrategy.keepInitResults = ["chown"] | pod.initContainers[0].image'
+is "one change of two containers" "restart: image db:1 -> db:2 in db, chown; canary" "$(first "$both"' = "db:2"')"
+is "two changes" "* image db:1 -> db:2 in db; image db:1 -> db:3 in chown;*" "$(first "$both"' = "db:3"')"
 memory='main.resources.limits.memory = "2Gi"'
 is "more memory" "recreate: * => resize: ?memory?" "$(first "$memory")"
 is "a resize" "resize: *1Gi -> 2Gi*" "$(first "$memory"' | strategy.inPlaceUpdateStrategy.resize = ["memory"]')"
