@@ -17,6 +17,8 @@ wait_until waits_for db-primary db-read Held
 stays 65 reports db-primary Reconciling AwaitingTurn
 Then undo names the NeoSet that waits
 check undo_says db-read 'db-primary still has this release.*neosetctl undo db-primary'
+And that wait has no deadline
+check matches 'waits for turn of NeoSet/db-primary: [^ ]+ spent' "$(neosetctl why db-primary --journal "$journal")"
 When the first goes back by two revisions
 edit db-read pause=false -label.config
 wait_until 120 completed db-read

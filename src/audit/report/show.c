@@ -160,7 +160,8 @@ static void add_part_title(const struct story *story, const struct story_part *p
         buf_addf(out, ", sent %d times", part->step->attempts);
     if (part->wait && !part->is_handed_over) {
         duration_format(MAX(part->wait->budget_us, 0), took);
-        buf_addf(out, ", limit %s", took);
+        if (part->wait->budget_us > 0)
+            buf_addf(out, ", limit %s", took);
         duration_format(audit_wait_spent_us(story->audit, story->journal, part->wait), took);
         buf_addf(out, ", spent %s", took);
     }

@@ -50,10 +50,15 @@ static struct turn check(struct plan *plan, const struct slot *next, cJSON *awai
 static void await(struct plan *plan, struct turn turn, bool is_stored)
 {
     CLEANUP_FREE char *reason = xasprintf("for %s, which %s", turn.peer, turn_rule_text(turn.rule));
-    bool is_late =
-        is_stored && plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
     bool may_last = turn.rule == TURN_SETTLING || turn.rule == TURN_AHEAD || turn.rule == TURN_HELD;
-    bool is_stalled = turn.rule == TURN_STALLED || turn.rule == TURN_WENT_BACK || (is_late && !may_last);
+    bool is_stalled = turn.rule == TURN_STALLED || turn.rule == TURN_WENT_BACK;
+    if (is_stored && (may_last || is_stalled)) /* no deadline runs */
+        plan_keep_wait(plan, (struct neoset_wait){.action = WAIT_TURN,
+                                                  .resource = KUBE_NEOSET,
+                                                  .name = plan->set->name,
+                                                  .reason = reason});
+    else if (is_stored)
+        is_stalled = plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
     plan_report_as(
         plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
         "waiting for its turn: %s %s. To update %s regardless, remove its spec.updateStrategy.order.",
