@@ -178,7 +178,7 @@ static void a_pod_without_the_gate_is_patched_without_a_drain_and_gets_the_recor
     fake_set_image(fake, "db:2");
     fake_run(fake, 2);
     assert_non_null(
-        strstr(fake_text(fake, "message"), "while receiving traffic: it lacks the readiness gate"));
+        strstr(fake_text(fake, "message"), "keeps receiving traffic, because it was created without the"));
     assert_true(fake_run_until(fake, "Completed", 60));
     assert_int_equal(fake->counts.drains, 0);
     assert_int_equal(fake->counts.patches, 1);

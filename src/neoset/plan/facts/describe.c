@@ -46,9 +46,12 @@ void explain_slow_start(struct plan *plan, const struct slot *slot, const char *
 char *explain_update(const struct plan *plan, const struct slot *slot)
 {
     bool is_unexpected = !slot->pod->has_gate && !plan->spec->no_gate;
-    return xasprintf("%s is being updated%s", slot->pod->name,
-                     is_unexpected ? " while receiving traffic: it lacks the readiness gate " NEOSET_GATE
-                                   : "");
+    return xasprintf(
+        "%s is being updated%s", slot->pod->name,
+        is_unexpected
+            ? " (it keeps receiving traffic, because it was created without the readiness gate " NEOSET_GATE
+              ")"
+            : "");
 }
 
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late)

@@ -52,6 +52,14 @@ static char *advise_on_failure(const struct plan *plan, const struct hook_run *r
         plan->set->name, run->ordinal);
 }
 
+/* An edit of the hook does not interrupt an attempt that has started. */
+static const char *note_of_edit(const struct plan *plan, const struct hook_run *run)
+{
+    return run->state == HOOK_RUNNING && !str_equal(run->digest, plan->set->hooks[run->kind].digest)
+               ? " The running attempt still uses the old hook; the edited one applies from the next attempt."
+               : "";
+}
+
 static void explain_failure(struct plan *plan, const struct hook_run *run, int failures)
 {
     CLEANUP_FREE char *title = hook_title(plan, run);
@@ -65,8 +73,9 @@ static void explain_failure(struct plan *plan, const struct hook_run *run, int f
     if (!is_late && plan->message && find_blocker(plan, run)) /* that pod is probably why the hook failed */
         return;
     plan_report_as(plan, is_late ? MESSAGE_FAILED : MESSAGE_RETRYING,
-                   is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK, "%s failed (attempt %d): %s. %s%s",
-                   title, failures, run->failure ? run->failure : "no reason given", advice, logs);
+                   is_late ? NEOSET_HOOK_FAILED : NEOSET_RUNNING_HOOK, "%s failed (attempt %d): %s. %s%s%s",
+                   title, failures, run->failure ? run->failure : "no reason given", advice,
+                   note_of_edit(plan, run), logs);
 }
 
 static void explain_running(struct plan *plan, const struct hook_run *run)
@@ -84,8 +93,9 @@ static void explain_running(struct plan *plan, const struct hook_run *run)
         plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s has not started yet in pod %s.", title,
                        run->pod);
     else
-        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.%s", title,
-                       run->pod, run->is_replacement ? " Evictions wait until the pod has caught up." : "");
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_RUNNING_HOOK, "%s is running in pod %s.%s%s", title,
+                       run->pod, run->is_replacement ? " Evictions wait until the pod has caught up." : "",
+                       note_of_edit(plan, run));
 }
 
 /* The journal shows each attempt as a wait. */
