@@ -41,11 +41,16 @@ static const struct option_command commands[] = {
                             "--troubled, --reason and --kind outage "
                             "also show outages and trouble outside any operation. --kind failover shows the "
                             "changes of a primary, and --kind overlap the times with too many."},
-    [INDEX_SHOW] = {.name = "show",
-                    .arguments = "OP",
-                    .help = "show the steps, waits and runs of one operation",
-                    .arguments_min = 1,
-                    .arguments_max = 1},
+    [INDEX_SHOW] =
+        {.name = "show",
+         .arguments = "OP",
+         .help = "show the steps, waits and runs of one operation",
+         .more = "A step is one write to the cluster. `advance` saves progress in the object's status, "
+                 "`gate` sets a pod's readiness gate, and `block` invalidates an earlier write that may "
+                 "still arrive. `reserve` and `unreserve` take and release a disruption in a "
+                 "PodDisruptionBudget. A `claim` is a PVC. A run's epoch is its leadership term.",
+         .arguments_min = 1,
+         .arguments_max = 1},
     [INDEX_TIMELINE] = {.name = "timeline",
                         .arguments = "[OP]",
                         .help = "draw steps, waits and controller restarts on a time axis",
@@ -82,7 +87,11 @@ static const struct option_command commands[] = {
                          "completed operations. An operation's outage is the sum over its pods. The kinds "
                          "failover and no-primary count the times without a primary."},
     [INDEX_IN_DOUBT] = {.name = "in-doubt", .help = "list steps that have no outcome yet"},
-    [INDEX_RUNS] = {.name = "runs", .help = "list controller runs and how each ended"},
+    [INDEX_RUNS] = {.name = "runs",
+                    .help = "list controller runs and how each ended",
+                    .more = "A run is one process, from its start to its exit. END is `lives` while it is "
+                            "running, `stopped` after a clean exit, and otherwise `died`. EPOCH is the "
+                            "leadership term, which rises when a process becomes the leader."},
     [INDEX_VERIFY] = {.name = "verify",
                       .help = "check the journal for tampering and corruption",
                       .more = "Checks the hash chain, the derived tables and SQLite's integrity. Truncation "

@@ -43,6 +43,7 @@ When a smaller size is asked for
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=1Gi
 Then the controller refuses it
 wait_until condition_is db Stalled True
+[ "$SERVER" = sim ] || check why_says db 'Next: kubectl edit neo/db .*restore the size'
 check request_is data-db-0 2Gi
 When the size is restored
 edit db volumeClaimTemplates.0.spec.resources.requests.storage=2Gi

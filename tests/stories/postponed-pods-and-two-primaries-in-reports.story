@@ -12,6 +12,7 @@ edit db image=app:v2 partition=2
 wait_until 120 reports db Ready PartitionReached
 Then why names the postponed pod
 check why_says db 'db-2: postponed by its beforeUpdate hook, and held back'
+check matches ', db-2 postponed by the beforeUpdate hook: ' "$(neosetctl status db -w --timeout 5s 2>&1)"
 When the partition is lifted
 edit db partition=0
 Then status has it last

@@ -252,10 +252,11 @@ char *audit_change_text(const struct journal_operation_record *operation)
 {
     if (is_unchanged(operation))
         return xasprintf("%s, unchanged", operation->go_to);
-    if (!*operation->come_from && !*operation->go_to)
-        return xstrdup("");
-    return xasprintf("%s -> %s", *operation->come_from ? operation->come_from : "-",
-                     *operation->go_to ? operation->go_to : "-");
+    if (!*operation->come_from)
+        return xstrdup(operation->go_to);
+    if (!*operation->go_to)
+        return xasprintf("from %s", operation->come_from);
+    return xasprintf("%s -> %s", operation->come_from, operation->go_to);
 }
 
 const struct audit_sheet audit_operation_sheet = {operation_columns, OP_COLUMNS};

@@ -32,7 +32,7 @@ char *set_view_away(const struct set_view *set, const struct journals_view *jour
     if (set->away)
         return xasprintf("no neoset-controller is active: %s", set->away);
     /* If a controller leads elsewhere, it has another journal, and this one is a copy. */
-    if (journals->dead && !set->is_led)
+    if (journals->dead && (!set->is_led || journals->leader_has_left))
         return xasprintf("no neoset-controller is active on %s (unless that is a copy)", journals->dead);
     return NULL;
 }
@@ -126,6 +126,24 @@ static char *next_of_invalid(const struct set_view *set)
                      set->namespace);
 }
 
+/* undo restores only the pod template, and refuses during a rollout to a revision that has run before. */
+static char *next_of_stalled(const struct set_view *set)
+{
+    const cJSON *volumes = kube_object_condition(set->object, "VolumesConverged");
+    bool is_about_volumes = str_equal(json_str(volumes, "message"), set->message);
+    if (is_about_volumes && str_equal(json_str(volumes, "reason"), "ShrinkRefused"))
+        return xasprintf("kubectl edit neo/%s -n %s   (restore the size in spec.volumeClaimTemplates)",
+                         set->name, set->namespace);
+    if (!is_about_volumes && set->is_rolling && !set->is_way_back && set->updated == 0 &&
+        !json_has_str(set->available_revisions, set->update_revision))
+        return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake, but " NEOSET_UNDO_WARNING
+                         "; otherwise fix the cause in the message)",
+                         set->name, set->namespace);
+    return xasprintf(
+        "kubectl describe neo/%s -n %s   (the NeoSet resumes once the cause in the message is fixed)",
+        set->name, set->namespace);
+}
+
 /* Under OnDelete: the highest pod that is not updated, and the primary last. NULL while any pod is
  * unavailable. */
 static const struct pod_view *next_to_delete(const struct pod_views *pods)
@@ -206,15 +224,8 @@ char *set_view_next(const struct set_view *set, const struct pod_views *pods,
                          set->name, set->namespace,
                          set->spec.has_nested_partition ? "{\"rollingUpdate\":{\"partition\":0}}"
                                                         : "{\"partition\":0}");
-    if (set->is_stalled && is_rolling && !set->is_way_back && set->updated == 0)
-        return xasprintf("neosetctl undo %s -n %s   (if the template is a mistake, but " NEOSET_UNDO_WARNING
-                         "; otherwise fix the cause "
-                         "in the message)",
-                         set->name, set->namespace);
     if (set->is_stalled)
-        return xasprintf(
-            "kubectl describe neo/%s -n %s   (the NeoSet resumes once the cause in the message is fixed)",
-            set->name, set->namespace);
+        return next_of_stalled(set);
     if (is_rolling || set->template_waits || has_waiting_pod(pods, true))
         return xasprintf("neosetctl status %s -n %s -w", set->name, set->namespace);
     if (pods->lacks_primary)

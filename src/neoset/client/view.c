@@ -251,7 +251,7 @@ static void phrase_of_old(const struct set_view *set, const struct pod_view *pod
     else if (set->is_paused)
         buf_add_text(text, "to be updated; the NeoSet is paused");
     else if (pod->is_queued)
-        buf_addf(text, "queued behind currentPartition %" PRId64, set->current_partition);
+        buf_add_text(text, "to be updated later");
     else
         buf_add_text(text, "to be updated next");
 }

@@ -160,8 +160,9 @@ void revision_views_done(struct revision_views *revisions);
 
 /* Paths of journals that the user named, or NULL. */
 struct journals_view {
-    const char *dead; /* no controller writes it, or it is a copy */
-    const char *live; /* a controller writes it, whatever the Lease says */
+    const char *dead;     /* no controller writes it, or it is a copy */
+    const char *live;     /* a controller writes it, whatever the Lease says */
+    bool leader_has_left; /* `dead` is the journal that the Lease names, and is no backup */
 };
 
 /* "no neoset-controller is active: ...", or NULL if one is or nothing is known. journals may be NULL. */

@@ -423,6 +423,42 @@ static void pods_that_stand_in_line_are_counted(void **state)
     assert_true(ctl_rows_of(text, 1000) < 15);
 }
 
+static void one_outdated_pod_is_named_in_the_singular(void **state)
+{
+    struct scene scene = *scene_named("completed");
+    scene.pods = "TTO";
+    CLEANUP_FREE char *text = why_of(*state, &scene, NULL);
+    assert_non_null(strstr(text, "mysql-2: not updated yet\n"));
+}
+
+static void an_overdue_lease_comes_before_the_cause(void **state)
+{
+    struct history *history = *state;
+    struct ctl_picture picture;
+    make_picture(scene_named("rolling-out"), &picture);
+    struct sheet_look look = {.format = SHEET_TABLE, .columns = 100};
+    picture.set.is_led = true;
+    for (int age_s = 15; age_s <= 16; age_s++) {
+        picture.set.seen_us = NOW_US - age_s * US_PER_S;
+        assert_int_equal(
+            ctl_report_why(&history->out, &look, &picture.set, &picture.pods, NOW_US, NULL, NULL), 0);
+        assert_int_equal(out_flush(&history->out, NULL), 0);
+        CLEANUP_FREE char *text = history_take(history);
+        assert_int_equal(str_starts_with(text, "neoset-controller may have stopped: "), age_s == 16);
+        assert_non_null(strstr(text, "is waiting: mysql-3 is updated but not ready."));
+        assert_non_null(strstr(text, age_s == 16 ? "Next: kubectl get lease" : "Next: neosetctl status"));
+    }
+    ctl_picture_done(&picture);
+}
+
+static void an_install_has_no_version_to_come_from(void **state)
+{
+    (void)state;
+    CLEANUP_FREE char *text =
+        audit_change_text(&(struct journal_operation_record){.come_from = "", .go_to = "1.0.0"});
+    assert_string_equal(text, "1.0.0");
+}
+
 /* An open wait with its budget, a refusal, and a step whose answer was lost. */
 static void append_a_stuck_rollout(struct history *history)
 {
@@ -487,11 +523,11 @@ static void a_change_is_one_line(void **state)
     (void)state;
     struct ctl_picture picture;
     make_picture(scene_named("rolling-out"), &picture);
-    CLEANUP_FREE char *line = ctl_status_line(&picture.set, NULL);
+    CLEANUP_FREE char *line = ctl_status_line(&picture.set, &picture.pods, NULL);
     assert_string_equal(line, "NeoSet mysql in prod: RollingOut, 1 of 5 updated, 4 ready, currentPartition "
                               "3: mysql-3 is updated but not ready.");
     picture.set.away = "it was stopped";
-    CLEANUP_FREE char *away = ctl_status_line(&picture.set, NULL);
+    CLEANUP_FREE char *away = ctl_status_line(&picture.set, &picture.pods, NULL);
     assert_true(
         str_starts_with(away, "no neoset-controller is active: it was stopped; NeoSet mysql in prod: "));
     ctl_picture_done(&picture);
@@ -503,7 +539,7 @@ static void a_scale_down_counts_the_pods_that_are_left(void **state)
     struct ctl_picture picture;
     make_picture(scene_named("completed"), &picture);
     picture.set.desired = 1;
-    CLEANUP_FREE char *line = ctl_status_line(&picture.set, NULL);
+    CLEANUP_FREE char *line = ctl_status_line(&picture.set, &picture.pods, NULL);
     assert_non_null(strstr(line, "3 of 3 updated, 3 ready, scaling down to 1"));
     ctl_picture_done(&picture);
 }
@@ -513,11 +549,11 @@ static void a_line_without_a_message_is_one_line_too(void **state)
     (void)state;
     struct ctl_picture picture;
     make_picture(scene_named("new"), &picture);
-    CLEANUP_FREE char *line = ctl_status_line(&picture.set, NULL);
+    CLEANUP_FREE char *line = ctl_status_line(&picture.set, &picture.pods, NULL);
     assert_string_equal(line, "NeoSet mysql in prod: not reconciled yet, 0 of 3 updated, 0 ready");
     ctl_picture_done(&picture);
     make_picture(scene_named("changed"), &picture);
-    CLEANUP_FREE char *changed = ctl_status_line(&picture.set, NULL);
+    CLEANUP_FREE char *changed = ctl_status_line(&picture.set, &picture.pods, NULL);
     assert_string_equal(changed, "NeoSet mysql in prod: spec changed, not reconciled yet");
     ctl_picture_done(&picture);
 }
@@ -555,9 +591,12 @@ int main(void)
         history_test(a_cause_that_is_a_sentence_ends_with_one_full_stop),
         history_test(what_is_known_besides_is_told),
         history_test(pods_that_stand_in_line_are_counted),
+        history_test(one_outdated_pod_is_named_in_the_singular),
+        history_test(an_overdue_lease_comes_before_the_cause),
         history_test(the_journal_knows_budgets_refusals_and_doubts),
         cmocka_unit_test(it_is_watched_until_nothing_is_waited_for),
         cmocka_unit_test(a_change_is_one_line),
+        cmocka_unit_test(an_install_has_no_version_to_come_from),
         cmocka_unit_test(a_scale_down_counts_the_pods_that_are_left),
         cmocka_unit_test(a_line_without_a_message_is_one_line_too),
         cmocka_unit_test(rows_are_counted_as_a_terminal_breaks_them),

@@ -109,7 +109,7 @@ static void says_why_an_old_pod_is_still_old(void **state)
     } table[] = {
         {"'partition':2", "held back by partition 2"},
         {"'partition':0,'pause':true", "to be updated; the NeoSet is paused"},
-        {"'partition':0", "queued behind currentPartition 1"},
+        {"'partition':0", "to be updated later"},
     };
     for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
         CLEANUP_JSON cJSON *object = set_of(table[i].strategy, ROLLING);
@@ -205,6 +205,11 @@ static void pods_of_others_are_not_shown(void **state)
     pod_views_done(&views);
 }
 
+#define STALLED(volumes, message)                                                                            \
+    "'observedGeneration':2,'phase':'Canary','currentRevisionName':'mysql-new','message':'stall',"           \
+    "'updateRevisionName':'mysql-next','conditions':[{'type':'Stalled','status':'True'},"                    \
+    "{'type':'VolumesConverged','status':'False','reason':'" volumes "','message':'" message "'}]"
+
 static void names_the_command_that_helps(void **state)
 {
     (void)state;
@@ -230,6 +235,11 @@ static void names_the_command_that_helps(void **state)
          "message':'1 node(s) had volume node affinity conflict'}]",
          "kubectl get nodes   (a volume ties mysql-1 to a node or zone: uncordon that, make room there or "
          "bring it back; only if it is gone for good, `neosetctl replace mysql-1 -n prod`"},
+        {"", STALLED("ShrinkRefused", "stall"), READY_POD, "kubectl edit neo/mysql"},
+        {"", STALLED("Refused", "stall"), READY_POD, "kubectl describe neo/mysql"},
+        {"", STALLED("Growing", "other"), READY_POD, "neosetctl undo mysql"},
+        {"", STALLED("Growing", "other") ",'provenRevisionNames':['mysql-next']", READY_POD,
+         "kubectl describe neo/mysql"},
         {"", COMPLETED, READY_POD, "neosetctl history mysql -n prod"},
         {"", COMPLETED, "'phase':'Running'", "neosetctl status mysql -n prod"},
     };

@@ -414,6 +414,26 @@ static char *head_annotation(struct journal *journal)
     return xasprintf("\"apps.neo.io/journal-head\":%s", quoted);
 }
 
+static void a_killed_leader_is_reported_before_its_lease_expires(void **state)
+{
+    struct stage *stage = *state;
+    CLEANUP_FREE char *path = xasprintf("%s/left.db", stage->folder);
+    CLEANUP_FREE char *why = xasprintf("why mysql --journal %s", path);
+    CLEANUP_FREE char *backup = xasprintf("backup %s.backup --journal %s", path, path);
+    CLEANUP_FREE char *why_backup = xasprintf("%s.backup", why);
+    CLEANUP_ENV struct env *env = env_sim_make(3);
+    struct journal *journal = hold_journal(env, path, true);
+    CLEANUP_FREE char *annotation = head_annotation(journal);
+    journal_close(journal, "done");
+    start_server(stage, NULL, true);
+    make_watched(stage, UNDER_WAY);
+    make_lease(stage, LEASES("default"), "neoset-0_12ab", -900, annotation);
+    expect_run(stage, why, 0, "is waiting: no neoset-controller is active on ", NULL);
+    assert_non_null(strstr(stage->run.output, "\nNext: neoset-audit runs "));
+    program_run(&stage->run, "neoset-audit", backup);
+    expect_run(stage, why_backup, 0, "is waiting: no controller has seen its newest spec", NULL);
+}
+
 /* Its process is there, and it does nothing: it cannot renew the Lease, or has let it go. */
 static void a_live_journal_whose_own_lease_is_over_is_not_believed(void **state)
 {
@@ -538,6 +558,7 @@ int main(void)
         stage_test(a_failed_rollout_ends_with_its_own_exit_code),
         stage_test(a_failure_of_an_older_spec_is_none),
         stage_test(an_old_lease_is_told_first),
+        stage_test(a_killed_leader_is_reported_before_its_lease_expires),
         stage_test(a_lease_that_was_given_back_is_told_at_once),
         stage_test(two_live_leaders_of_the_namespace_are_told_first),
         stage_test(a_live_journal_is_believed_before_the_lease_of_another),

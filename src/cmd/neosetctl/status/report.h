@@ -18,7 +18,8 @@ int ctl_report_status(struct out *out, const struct sheet_look *look, const stru
                       struct error **err);
 /* The same as one log line: "RollingOut, 1 of 3 updated, 2 ready: waiting for mysql-1 ...". The line changes
  * only when the state does. journals may be NULL. The caller frees the result. */
-char *ctl_status_line(const struct set_view *set, const struct journals_view *journals);
+char *ctl_status_line(const struct set_view *set, const struct pod_views *pods,
+                      const struct journals_view *journals);
 void ctl_report_history(struct out *out, const struct sheet_look *look, const struct set_view *set,
                         const struct revision_views *revisions, const cJSON *objects, int64_t now_us);
 /* Prints why the NeoSet is waiting: the cause in one sentence, the findings, and the next command. journal

@@ -563,7 +563,24 @@ int ctl_report_status(struct out *out, const struct sheet_look *look, const stru
     return r;
 }
 
-char *ctl_status_line(const struct set_view *set, const struct journals_view *journals)
+static void add_postponed(struct buf *text, const struct pod_views *pods)
+{
+    enum { NAMES_MAX = 3 };
+    int count = 0;
+    for (size_t i = 0; i < pods->count; i++) {
+        if (!pods->items[i].is_postponed || ++count > NAMES_MAX)
+            continue;
+        buf_add_text(text, ", ");
+        escape_plain(text, pods->items[i].name);
+    }
+    if (count > NAMES_MAX)
+        buf_addf(text, " and %d more", count - NAMES_MAX);
+    if (count > 0)
+        buf_add_text(text, " postponed by the beforeUpdate hook");
+}
+
+char *ctl_status_line(const struct set_view *set, const struct pod_views *pods,
+                      const struct journals_view *journals)
 {
     struct sheet_look plain = {.format = SHEET_TABLE, .columns = 100};
     struct buf text = BUF_INIT((size_t)64 * 1024);
@@ -583,6 +600,7 @@ char *ctl_status_line(const struct set_view *set, const struct journals_view *jo
     if (set->is_rolling)
         buf_addf(&text, ", currentPartition %" PRId64,
                  (order_uses_roles(&set->spec) ? 0 : set->spec.start) + set->current_partition);
+    add_postponed(&text, pods);
     if (*set->message) {
         buf_add_text(&text, ": ");
         escape_plain(&text, set->message);

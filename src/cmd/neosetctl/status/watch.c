@@ -191,7 +191,7 @@ static int line_of(const struct ctl_follow *what, const struct ctl_picture *pict
     CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
     int r = what->journal ? ctl_find_controller(what->journal, &picture->set, findings, err) : 0;
     if (r == 0)
-        *ret = ctl_status_line(&picture->set, &findings->journals);
+        *ret = ctl_status_line(&picture->set, &picture->pods, &findings->journals);
     findings_done(findings);
     return r;
 }

@@ -2,6 +2,7 @@
  *
  * `why`: explains what a NeoSet is waiting for. Prints the main cause, then the other findings from the
  * cluster and the controller's journal. */
+#include "audit/model/wording.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
 #include "cmd/neosetctl/status/report.h"
@@ -11,6 +12,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+
+/* A leader renews its Lease every 5 s, and stops writing if it could not for this long. */
+#define RENEWAL_OVERDUE_US (15 * US_PER_S)
 
 enum { REFUSALS_SHOWN_MAX = 3 };
 
@@ -118,7 +122,8 @@ static void find_line(const struct set_view *set, const struct pod_views *pods, 
         count++;
     }
     if (count == 1)
-        findings_add(findings, "pod", "%s: %s", first->name, *first->waits_for ? first->waits_for : what);
+        findings_add(findings, "pod", "%s: %s", first->name,
+                     *first->waits_for ? first->waits_for : "not updated yet");
     else if (count > 1)
         findings_add(findings, "pods", "%" PRId64 " of %" PRId64 " %s", count, set->desired, what);
 }
@@ -260,13 +265,14 @@ static void tell_doubt(struct journal_search *search, const struct journal_step_
     (void)journal_read_entries(search->journal->reader, &filter, note_unknown, search, NULL);
     const char *reason = search->doubt_reason ? search->doubt_reason : "no response was received";
     findings_add(search->findings, "journal",
-                 "step %s (%s of %s/%s) has been in doubt for %s, sent %d time%s: %s", step->key,
-                 step->intent.action, step->intent.object, step->intent.name, age, step->attempts,
-                 step->attempts == 1 ? "" : "s", reason);
+                 "step %s (%s, %s/%s) has been in doubt for %s, sent %d time%s: %s", step->key,
+                 phrase_step(step->intent.action), step->intent.object, step->intent.name, age,
+                 step->attempts, step->attempts == 1 ? "" : "s", reason);
     if (!search->findings->doubt)
-        search->findings->doubt = xasprintf("the outcome of %s of %s/%s has been unknown for %s; other "
-                                            "writes to that object wait until it is resolved",
-                                            step->intent.action, step->intent.object, step->intent.name, age);
+        search->findings->doubt =
+            xasprintf("the outcome of a write (%s, %s/%s) has been unknown for %s; other "
+                      "writes to that object wait until it is resolved",
+                      phrase_step(step->intent.action), step->intent.object, step->intent.name, age);
     free(search->doubt_reason);
 }
 
@@ -281,8 +287,8 @@ static bool note_step(void *context, const struct journal_step_record *step)
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - step->intent.at_us, 0), age);
     if (step->in_flight)
-        findings_add(search->findings, "journal", "step %s (%s of %s/%s) has been in flight for %s",
-                     step->key, step->intent.action, step->intent.object, step->intent.name, age);
+        findings_add(search->findings, "journal", "step %s (%s, %s/%s) has been in flight for %s", step->key,
+                     phrase_step(step->intent.action), step->intent.object, step->intent.name, age);
     else
         tell_doubt(search, step, age);
     return true;
@@ -305,8 +311,8 @@ static bool tell_refusal(void *context, const struct journal_entry *intent)
     struct journal_search *search = context;
     char age[TIME_TEXT_SIZE];
     duration_format(MAX(search->audit->now_us - search->refusal->at_us, 0), age);
-    findings_add(search->findings, "journal", "the API server rejected %s of %s/%s %s ago: %s",
-                 intent->action, intent->object, intent->name, age, search->refusal->reason);
+    findings_add(search->findings, "journal", "the API server rejected a write (%s, %s/%s) %s ago: %s",
+                 phrase_step(intent->action), intent->object, intent->name, age, search->refusal->reason);
     return true;
 }
 
@@ -432,10 +438,13 @@ int ctl_find_controller(struct audit *audit, const struct set_view *set, struct 
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         struct journal_search search = {
             .audit = audit, .journal = &audit->journals[i], .set = set, .findings = findings};
-        if (search.journal->meta->lives)
+        const struct journal_meta *meta = search.journal->meta;
+        if (meta->lives) {
             r = journal_read_runs(search.journal->reader, 1, judge_run, &search, err);
-        else
-            findings->journals.dead = search.journal->meta->path;
+        } else if (!findings->journals.leader_has_left) {
+            findings->journals.dead = meta->path;
+            findings->journals.leader_has_left = !meta->is_backup && lease_is_of_journal(&search);
+        }
     }
     return r;
 }
@@ -482,7 +491,7 @@ static char *cause_in_set(const struct set_view *set, const struct journals_view
 {
     if (set->is_deleting)
         return xstrdup(set->is_adopting ? "its adoption is being undone" : "it is being deleted");
-    if (set->away && !journals->live)
+    if ((set->away || journals->leader_has_left) && !journals->live)
         return set_view_away(set, journals);
     if (!set->has_status)
         return xstrdup("no controller has reconciled it yet");
@@ -557,6 +566,22 @@ static char *cause_of(const struct set_view *set, const struct pod_views *pods,
                      set->is_paused ? " (but it is paused: no update would be started)" : "");
 }
 
+/* The Lease of a killed controller stays valid for a while. A slow clock looks the same, so the cause stays.
+ */
+static void suspect_controller(const struct set_view *set, const struct journals_view *journals,
+                               int64_t now_us, char **cause, char **next)
+{
+    if (!set->is_led || journals->live || journals->leader_has_left ||
+        now_us - set->seen_us <= RENEWAL_OVERDUE_US)
+        return;
+    char age[TIME_TEXT_SIZE];
+    duration_format(now_us - set->seen_us, age);
+    CLEANUP_FREE char *rest = *cause;
+    *cause = xasprintf("neoset-controller may have stopped: it last renewed its Lease %s ago. %s", age, rest);
+    str_replace(next,
+                "kubectl get lease -A   (is the neoset-controller that holds its Lease still running?)");
+}
+
 /* --- the report --- */
 
 enum { WHY_SOURCE, WHY_TEXT, WHY_COLUMNS };
@@ -594,6 +619,7 @@ int ctl_report_why(struct out *out, const struct sheet_look *look, const struct 
                                 err);
     CLEANUP_FREE char *next = set_view_next(set, pods, &findings->journals);
     CLEANUP_FREE char *cause = cause_of(set, pods, findings);
+    suspect_controller(set, &findings->journals, now_us, &cause, &next);
     if (r == 0 && ctl_is_text(look)) {
         ctl_add_wrapped(&out->text, look, 0, cause);
         buf_add_char(&out->text, '\n');
