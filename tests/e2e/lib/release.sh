@@ -91,13 +91,7 @@ expect_match() { # REGEX COMMAND...
     actual=$("${@:2}" 2>&1) || true
     [[ $actual =~ $1 ]] || fail "${*:2}: expected /$1/, got '$actual'"
 }
-eventually() { # COMMAND...
-    local end=$((SECONDS + PATIENCE))
-    until "$@" >/dev/null 2>&1; do
-        [ "$SECONDS" -lt "$end" ] || fail "still false after $PATIENCE s: $*"
-        sleep 0.25
-    done
-}
+eventually() { wait_for "$PATIENCE" "'$*'" "$@" 2>/dev/null || fail "still false after $PATIENCE s: $*"; } # COMMAND...
 
 # --- the cluster ---
 
