@@ -7,34 +7,7 @@
 #include "base/json.h"
 #include "control/status_fields.h"
 #include "neoset/model/cache/hook_status.h"
-
-/* A sorted set of ordinals. */
-struct ordinals {
-    int *items;
-    size_t count;
-};
-bool ordinals_has(const struct ordinals *list, int ordinal);
-void ordinals_add(struct ordinals *list, int ordinal);
-void ordinals_remove(struct ordinals *list, int ordinal);
-/* How many are at least first and below end. */
-size_t ordinals_count(const struct ordinals *list, int first, int end);
-void ordinals_copy(struct ordinals *to, const struct ordinals *from);
-bool ordinals_equal(const struct ordinals *a, const struct ordinals *b);
-void ordinals_done(struct ordinals *list);
-
-/* A revision for each of some ordinals. */
-struct own_revisions {
-    struct own_revision {
-        char *name;
-        struct ordinals ordinals; /* may be empty */
-    } * items;
-    size_t count;
-};
-/* NULL if the ordinal has none. */
-const char *own_revision_of(const struct own_revisions *own, int ordinal);
-/* A NULL name removes the ordinal. */
-void own_revision_set(struct own_revisions *own, int ordinal, const char *name);
-bool own_revisions_name(const struct own_revisions *own, const char *name);
+#include "neoset/model/cache/ordinals.h"
 
 #define ROLLOUT_TYPE_TEXT char * /* NULL if absent or empty */
 #define ROLLOUT_TYPE_FLAG bool
