@@ -182,8 +182,10 @@ static cJSON *compared_status(const struct step_doubt *doubt, const cJSON *live)
             json_add_item(deciding, member->string, json_copy(member));
     cJSON *run = NULL;
     cJSON_ArrayForEach (run, json_get(deciding, "hooks"))
-        if (doubt->resource == KUBE_NEOSET && cJSON_IsObject(run))
+        if (doubt->resource == KUBE_NEOSET && cJSON_IsObject(run)) {
             json_remove(run, NEOSET_FIRST_ATTEMPT_FIELD);
+            json_remove(run, NEOSET_FAILED_GENERATION_FIELD);
+        }
     return deciding->child || !status ? STEAL(deciding) : json_copy(status);
 }
 

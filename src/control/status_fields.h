@@ -40,8 +40,9 @@
     X(TEXT, current_image, "currentImage", false)                                                            \
     X(TEXT, target_image, "targetImage", false)
 
-/* An optional field of each item of status.hooks. */
+/* The optional fields of each item of status.hooks. */
 #define NEOSET_FIRST_ATTEMPT_FIELD "firstAttempt"
+#define NEOSET_FAILED_GENERATION_FIELD "failedGeneration"
 
 /* False for an optional field. */
 bool status_field_decides(enum kube_resource resource, const char *field);

@@ -721,6 +721,9 @@ spec:
                       maxItems: 16
                       x-kubernetes-list-type: atomic
                       items: {type: string, maxLength: 253, pattern: '^[a-z0-9.-]+$'}
+                      x-kubernetes-validations:
+                        - rule: self.all(a, self.exists_one(b, a == b))
+                          message: each entry may appear only once
                     podDisruptionBudget:
                       description: A PodDisruptionBudget in this namespace. Each update reserves a disruption in it, as an eviction does.
                       type: string
@@ -914,6 +917,9 @@ spec:
                   properties:
                     neoSet: {description: The NeoSet that holds this one. Empty if none does., type: string}
                     rule: {description: "Why it does, such as RollingOut or Unavailable.", type: string}
+                    settledTemplates:
+                      description: A hash of the group's templates, once none has changed for 10 seconds. A new leader then does not wait again.
+                      type: string
                     awaited:
                       description: The earlier NeoSets that this rollout has waited for, by name.
                       type: object
@@ -958,6 +964,7 @@ spec:
                       revision: {description: The update revision that the hook belongs to., type: string}
                       pod: {description: The hook pod of the latest attempt., type: string}
                       digest: {description: Identifies the hook's spec in the latest attempt., type: string}
+                      failedGeneration: {description: The generation at which the latest attempt failed. An edit ends the back-off., type: integer, format: int64}
                       failedPod: {description: The hook pod of the last failed attempt., type: string}
                       failure: {description: Why that attempt failed. It never holds the hook's output., type: string}
                 retriesExhaustedGeneration:

@@ -138,7 +138,8 @@ static const struct row {
      "{\"status\":{\"currentPartition\":0,\"scaledAwayOrdinals\":[2]}}",
      "{" META("u1", "12", "") ",\"status\":{\"currentPartition\":0}}", STEP_APPLIED},
     {"advance: the CRD prunes an optional field of a hook", STEP_ADVANCE, false, NULL,
-     "{\"status\":{\"hooks\":[{\"attempt\":1,\"firstAttempt\":\"2026-01-01T00:00:00Z\"}]}}",
+     "{\"status\":{\"hooks\":[{\"attempt\":1,\"failedGeneration\":2,\"firstAttempt\":\"2026-01-01T00:00:"
+     "00Z\"}]}}",
      "{" META("u1", "12", "") ",\"status\":{\"hooks\":[{\"attempt\":1}]}}", STEP_APPLIED},
     {"advance: what describes has moved on", STEP_ADVANCE, false, NULL,
      "{\"status\":{\"currentPartition\":0,\"readyReplicas\":4,\"message\":\"a\"}}",

@@ -149,6 +149,7 @@ static void read_run(struct hook_runs *runs, const cJSON *item)
     run->attempt = MIN(object_read_int(item, "attempt", 0, 0), INT32_MAX - 1);
     run->since_us = object_read_time(json_str(item, "since"));
     run->first_attempt_us = object_read_time(json_str(item, NEOSET_FIRST_ATTEMPT_FIELD));
+    run->failed_generation = json_int64_or(item, NEOSET_FAILED_GENERATION_FIELD, 0);
     run->may_postpone = kind == HOOK_BEFORE_UPDATE && json_bool_or(item, "mayPostpone", false);
     run->has_started = json_bool_or(item, "started", false);
     run->is_replacement = kind == HOOK_AFTER_UPDATE && json_bool_or(item, "replacement", false);
@@ -202,6 +203,8 @@ cJSON *hook_runs_json(const struct hook_runs *runs)
         add_time(item, "since", run->since_us);
         if (run->first_attempt_us)
             add_time(item, NEOSET_FIRST_ATTEMPT_FIELD, run->first_attempt_us);
+        if (run->failed_generation)
+            json_add_int64(item, NEOSET_FAILED_GENERATION_FIELD, run->failed_generation);
         if (run->may_postpone)
             json_add_bool(item, "mayPostpone", true);
         if (run->has_started)

@@ -39,17 +39,18 @@ struct hook_run {
     int ordinal;
     enum hook_kind kind;
     enum hook_state state;
-    int attempt;              /* from 1; 0 while it is due */
-    int64_t since_us;         /* when the state was entered, in whole seconds of the wall clock */
-    int64_t first_attempt_us; /* likewise, when an afterUpdate began; or 0 */
-    bool may_postpone;        /* what the latest attempt was told in NEOSET_MAY_POSTPONE */
-    bool has_started;         /* the container of some attempt has run */
-    bool is_replacement;      /* an afterUpdate for a pod that replaces a lost one, and not for an update */
-    char *revision;           /* the update revision that it belongs to */
-    char *pod;                /* of the latest attempt */
-    char *digest;             /* of the hook's spec in the latest attempt */
-    char *failed_pod;         /* of the last attempt that failed */
-    char *failure;            /* why it failed, for people; never the hook's output */
+    int attempt;               /* from 1; 0 while it is due */
+    int64_t since_us;          /* when the state was entered, in whole seconds of the wall clock */
+    int64_t first_attempt_us;  /* likewise, when an afterUpdate began; or 0 */
+    int64_t failed_generation; /* the NeoSet's, while the state is Failed; or 0 */
+    bool may_postpone;         /* what the latest attempt was told in NEOSET_MAY_POSTPONE */
+    bool has_started;          /* the container of some attempt has run */
+    bool is_replacement;       /* an afterUpdate for a pod that replaces a lost one, and not for an update */
+    char *revision;            /* the update revision that it belongs to */
+    char *pod;                 /* of the latest attempt */
+    char *digest;              /* of the hook's spec in the latest attempt */
+    char *failed_pod;          /* of the last attempt that failed */
+    char *failure;             /* why it failed, for people; never the hook's output */
 };
 
 /* Sorted by ordinal, then kind. Adding or removing a run moves the others. */

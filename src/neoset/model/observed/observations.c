@@ -224,13 +224,7 @@ void neoset_observe_generation(struct observations *observed, int64_t generation
     json_delete(STEAL(observed->admissions));
     observed->dry_run_again_boot_us = boot_us;
     refusals_end_backoffs(observed->refusals, boot_us);
-    observed->edited_boot_us = observed->generation ? boot_us : NEOSET_NEVER;
     observed->generation = generation;
-}
-
-bool observed_edit_within(const struct observations *observed, int64_t boot_us, int64_t duration_us)
-{
-    return observed->generation && observed->edited_boot_us >= boot_us - duration_us;
 }
 
 void neoset_note_admission(struct observations *observed, const char *key, struct admission admission)

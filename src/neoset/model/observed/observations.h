@@ -40,7 +40,6 @@ void neoset_note_dry_run(struct observations *observed, const char *revision, en
 /* Call before each reconcile. An accepted dry run is valid for one generation, because a pause or a partition
  * may be lifted weeks later. An edit also ends every back-off. */
 void neoset_observe_generation(struct observations *observed, int64_t generation, int64_t boot_us);
-bool observed_edit_within(const struct observations *observed, int64_t boot_us, int64_t duration_us);
 
 /* Call for every version of each helper pod. */
 void neoset_observe_prefetch(struct observations *observed, const struct cached_pod *pod, int64_t boot_us);

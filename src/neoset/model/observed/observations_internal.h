@@ -24,9 +24,8 @@ struct observations {
     struct budget *budget;
     char *dry_run_revision;
     char *dry_run_message;
-    cJSON *admissions;      /* by key, or NULL */
-    int64_t edited_boot_us; /* when this controller saw the generation change */
-    int64_t generation;     /* of the NeoSet at the last reconcile */
+    cJSON *admissions;  /* by key, or NULL */
+    int64_t generation; /* of the NeoSet at the last reconcile */
     enum dry_run_state dry_run_state;
     int dry_run_rejections; /* in a row */
     bool dry_run_is_failing;

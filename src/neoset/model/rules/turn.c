@@ -135,7 +135,7 @@ static enum turn_rule check_peer(const struct turn_input *input, const struct pe
     const struct peer *own = &input->peers[input->own];
     if (!peer->set)
         return TURN_MISSING;
-    if (input->boot_us < peer->template_boot_us + TURN_SETTLES_US)
+    if (!input->has_settled && input->boot_us < peer->template_boot_us + TURN_SETTLES_US)
         return TURN_SETTLING;
     if (peer == own || peer->set->spec.replicas == 0)
         return TURN_GO;

@@ -55,6 +55,7 @@ struct turn_input {
     size_t own;           /* the index of the NeoSet that asks */
     const cJSON *leaving; /* the images that it replaces, by container name */
     const cJSON *awaited; /* status.turn.awaited */
+    bool has_settled;     /* these templates have had their TURN_SETTLES_US, perhaps under another leader */
     int64_t boot_us;
 };
 struct turn {

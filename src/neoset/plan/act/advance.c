@@ -181,6 +181,7 @@ static char *fingerprint_of(const cJSON *status)
     cJSON_ArrayForEach (run, json_get(decision, "hooks")) {
         json_remove(run, "since");
         json_remove(run, NEOSET_FIRST_ATTEMPT_FIELD);
+        json_remove(run, NEOSET_FAILED_GENERATION_FIELD);
     }
     CLEANUP_FREE char *text = json_print_sorted(decision);
     uint8_t digest[SHA256_SIZE];

@@ -4,6 +4,8 @@
  */
 #include "neoset/plan/classify/classify.h"
 
+#include <inttypes.h>
+
 /* The other NeoSets' changes do not enqueue this one. */
 #define POLL_US (1 * US_PER_S)
 
@@ -28,8 +30,17 @@ static cJSON *images_left(const struct plan *plan, const struct slot *slot)
     return left;
 }
 
-static struct turn check(struct plan *plan, const struct slot *next, cJSON *awaited)
+static char *hash_templates(const struct turn_input *input)
 {
+    uint64_t hash = 0;
+    for (const struct peer *peer = input->peers; peer < input->peers + input->count; peer++)
+        hash = hash * 31 + (peer->set ? text_hash64(peer->set->template_digest) : 0);
+    return xasprintf("%016" PRIx64, hash);
+}
+
+static struct turn check(struct plan *plan, const struct slot *next, cJSON *status)
+{
+    cJSON *awaited = json_ensure_object(status, "awaited");
     struct peer peers[ORDER_MAX];
     CLEANUP_JSON cJSON *leaving = images_left(plan, next);
     struct turn_input input = {
@@ -43,7 +54,11 @@ static struct turn check(struct plan *plan, const struct slot *next, cJSON *awai
     }
     turn_note_awaited(&input, awaited);
     plan_requeue_at(plan, plan->snapshot->boot_us + POLL_US);
-    return turn_check(&input);
+    CLEANUP_FREE char *templates = hash_templates(&input);
+    input.has_settled = str_equal(templates, json_str(status, "settledTemplates"));
+    struct turn turn = turn_check(&input);
+    json_set_str(status, "settledTemplates", turn.rule == TURN_SETTLING ? "" : templates);
+    return turn;
 }
 
 /* Each cause is a wait of its own in the journal. */
@@ -74,7 +89,7 @@ void plan_turn(struct plan *plan)
         return;
     cJSON *status = plan->next.turn = plan->next.turn ? plan->next.turn : json_new_object();
     const struct slot *next = find_outdated(plan);
-    struct turn turn = check(plan, next, json_ensure_object(status, "awaited"));
+    struct turn turn = check(plan, next, status);
     plan->turn = turn.rule;
     plan->release_began_us = turn_release_began_us(json_get(status, "awaited"));
     bool waits = next && plan_awaits_turn(plan, next) && !plan_is_held_back(plan, next) && !plan->spec->pause;

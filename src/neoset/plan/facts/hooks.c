@@ -48,10 +48,8 @@ bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
-    /* An edit that takes a scale-down back does not ask to hurry the removal. */
-    if (run &&
-        observed_edit_within(plan->snapshot->observed, plan->snapshot->boot_us,
-                             plan->snapshot->wall_us - run->since_us - US_PER_S) &&
+    /* An edit ends the back-off. But one that takes a scale-down back does not ask to hurry the removal. */
+    if (run && run->failed_generation && run->failed_generation != plan->set->generation &&
         !(kind == HOOK_BEFORE_SCALE_DOWN && slot->is_desired))
         return false;
     return run && run->state == HOOK_FAILED &&
