@@ -217,9 +217,9 @@ int reader_read_meta(struct journal_reader *reader, struct error **err)
 static void notice_copy(struct journal_reader *reader, bool ends_with_stop, bool is_wal)
 {
     const struct place *place = &reader->place;
-    bool is_in_place = is_there(place->lock_path);
+    reader->meta.is_in_place = is_there(place->lock_path);
     str_replace(&reader->notice, NULL);
-    if (is_wal && !reader->had_wal && !is_in_place)
+    if (is_wal && !reader->had_wal && !reader->meta.is_in_place)
         reader->notice =
             xasprintf("%s looks like a plain copy of a journal without its -wal file: the newest rows may be "
                       "missing; use `neoset-audit backup` for a complete copy",

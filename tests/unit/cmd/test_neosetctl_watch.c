@@ -432,6 +432,9 @@ static void a_killed_leader_is_reported_before_its_lease_expires(void **state)
     assert_non_null(strstr(stage->run.output, "\nNext: neoset-audit runs "));
     program_run(&stage->run, "neoset-audit", backup);
     expect_run(stage, why_backup, 0, "is waiting: no controller has seen its newest spec", NULL);
+    CLEANUP_FREE char *copy = xasprintf("%s.backup", path);
+    assert_int_equal(rename(path, copy), 0);
+    expect_run(stage, why_backup, 0, "is waiting: no controller has seen its newest spec", "plain copy");
 }
 
 /* Its process is there, and it does nothing: it cannot renew the Lease, or has let it go. */

@@ -443,7 +443,7 @@ int ctl_find_controller(struct audit *audit, const struct set_view *set, struct 
             r = journal_read_runs(search.journal->reader, 1, judge_run, &search, err);
         } else if (!findings->journals.leader_has_left) {
             findings->journals.dead = meta->path;
-            findings->journals.leader_has_left = !meta->is_backup && lease_is_of_journal(&search);
+            findings->journals.leader_has_left = meta->is_in_place && lease_is_of_journal(&search);
         }
     }
     return r;
