@@ -150,20 +150,36 @@ static bool is_rolling_back(const cJSON *set, const cJSON *revisions)
     return is_there;
 }
 
+static bool runs_its_template(const cJSON *set)
+{
+    const cJSON *status = json_get(set, "status");
+    return json_int64_or(status, "updatedReplicas", 0) > 0 &&
+           json_int64_or(status, "observedGeneration", 0) ==
+               json_int64_or(json_get(set, "metadata"), "generation", 0);
+}
+
 /* Without a changed image, only a wait proves that two templates belong to one release. */
-static void warn_of_group(struct ctl_server *server, const cJSON *set, const cJSON *revisions,
-                          const struct ctl_undo *undo)
+static int check_group(struct ctl_server *server, const cJSON *set, const cJSON *revisions,
+                       const struct ctl_undo *undo, bool is_named, struct error **err)
 {
     const char *own = kube_object_name(set);
     CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
     CLEANUP_JSON cJSON *left = images_left(set, undo);
     const cJSON *entry = NULL;
+    bool is_later = false;
     cJSON_ArrayForEach (entry, group) {
         const char *name = entry->valuestring;
+        is_later |= str_equal(name, own);
         CLEANUP_JSON cJSON *other = NULL;
         if (str_equal(name, own) || ctl_get_set(server, name, &other, NULL) < 0)
             continue;
         bool has_image = has_any_image(other, left);
+        if (has_image && is_later && !is_named && runs_its_template(other))
+            return error_set(
+                err, ERROR_FAILED,
+                "NeoSet %s runs this release too, and a rollback goes from last to first. Begin with: "
+                "neosetctl undo %s -n %s. To roll back only %s, add --to-revision %" PRId64,
+                name, name, server->namespace, own, undo->number);
         if (!has_image && is_rolling_back(other, revisions))
             continue;
         bool is_certain = has_image || json_path(other, "status", "turn", "awaited", own, NULL);
@@ -175,6 +191,7 @@ static void warn_of_group(struct ctl_server *server, const cJSON *set, const cJS
                       is_certain ? "" : " (try --dry-run first)");
         warnings_print(&server->warnings, line);
     }
+    return 0;
 }
 
 /* --- the command ---------------------------------------------------------------------------------------- */
@@ -194,7 +211,7 @@ static int choose_revision(struct ctl_server *server, const char *name, const st
         r = ctl_undo_choose(set, revisions, number, ret, err);
     if (r == 0 && !ret->is_there) {
         other_tools_warn_of_gitops(server, set);
-        warn_of_group(server, set, revisions, ret);
+        r = check_group(server, set, revisions, ret, number > 0, err);
     }
     if (r == 0)
         warn_of_obstacle(server, set, revisions, ret);
