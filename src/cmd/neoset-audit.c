@@ -97,8 +97,9 @@ static void suggest_neosetctl_journal(const struct options *options, const struc
             return;
     CLEANUP_FREE char *own = state_path_user(NULL, "neosetctl.db");
     /* --journal replaces the default journal, so that must then be named too. */
-    bool is_default = option_count(options, "journal") == 0 ||
-                      str_equal(option_text(options, "journal"), getenv("NEOSET_JOURNAL"));
+    bool is_default =
+        audit->count > 0 && (option_count(options, "journal") == 0 ||
+                             str_equal(option_text(options, "journal"), getenv("NEOSET_JOURNAL")));
     audit_say(audit,
               "neosetctl records its writes and their user in its own journal, on the machine where it ran: "
               "add --journal %s%s%s",
@@ -355,7 +356,8 @@ static int run(const struct options *options)
                       error_text(audit.joins->error));
     if (r < 0)
         say(error_text(err));
-    if (r == -ERROR_NOT_FOUND ||
+    bool has_no_journal = r == -ERROR_FAILED && audit.count == 0 && option_count(options, "journal") == 0;
+    if (has_no_journal || r == -ERROR_NOT_FOUND ||
         (r == 0 && (audit.found_nothing || audit.lacks_user) && !option_flag(options, "check")))
         suggest_neosetctl_journal(options, &audit);
     audit_close(&audit);

@@ -17,8 +17,11 @@ static int query_fail(sqlite3 *db, struct error **err)
     if (code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_CANTOPEN)
         return tables_fail(db, err);
     CLEANUP_FREE char *names = audit_export_names();
-    return error_set(err, ERROR_USAGE, "%s. The tables are %s; `neoset-audit sql` lists their columns",
-                     sqlite3_errmsg(db), names);
+    const char *hint = strstr(sqlite3_errmsg(db), "syntax error")
+                           ? ". Columns such as \"from\" and \"to\" need double quotes"
+                           : "";
+    return error_set(err, ERROR_USAGE, "%s. The tables are %s; `neoset-audit sql` lists their columns%s",
+                     sqlite3_errmsg(db), names, hint);
 }
 
 /* Allows only reading, and marks the columns that are read. */

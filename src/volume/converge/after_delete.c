@@ -187,7 +187,8 @@ void choose_deleted(struct converge *converge)
                                      "backup. Reapply the manifest of StatefulSet %s with replicas set to "
                                      "its current number of pods",
                                      converge->name, converge->name)
-                         : xasprintf("there is no StatefulSet %s in namespace %s: nothing to converge",
+                         : xasprintf("there is no StatefulSet %s in namespace %s: nothing to converge. If "
+                                     "you expected one, check its name and -n",
                                      converge->name, converge->namespace));
         return;
     }

@@ -80,6 +80,7 @@ is "they create no file" "" "$(find . -name new.db)"
 fails 2 'not authorized' "SELECT load_extension('./none')"
 fails 2 'no such table: entry. The tables are' 'SELECT * FROM entry'
 fails 2 'no such column' 'SELECT "form" FROM operations'
+fails 2 'need double quotes' 'SELECT to FROM operations'
 fails 2 'malformed JSON' "SELECT json(kind) FROM operations"
 fails 2 'write its value' 'SELECT :pod'
 fails 2 'use hex()' 'SELECT zeroblob(1)'

@@ -32,6 +32,9 @@ static char *describe(const struct plan *plan)
     bool has_new_current = !str_equal(stored->current_revision, next->current_revision);
     if (!stored->present)
         return xasprintf("initial revision: %s", to);
+    if (!str_equal(stored->update_revision, next->update_revision) && !is_rolling && !has_new_current)
+        return xasprintf("roll %s back to %s: currentPartition starts at %d", plan->set->name, to,
+                         next->current_partition);
     if (!str_equal(stored->update_revision, next->update_revision))
         return xasprintf("roll %s from %s to %s: currentPartition starts at %d", plan->set->name, from, to,
                          next->current_partition);

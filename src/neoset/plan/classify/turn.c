@@ -74,10 +74,10 @@ static void await(struct plan *plan, struct turn turn, bool is_stored)
                                                   .reason = reason});
     else if (is_stored)
         is_stalled = plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
-    plan_report_as(
-        plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
-        "waiting for its turn: %s %s. To update %s regardless, remove its spec.updateStrategy.order.",
-        turn.peer, turn_rule_text(turn.rule), plan->set->name);
+    plan_report_as(plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
+                   "it is not its turn: %s %s. To update %s anyway, even if the release is bad, remove its "
+                   "spec.updateStrategy.order.",
+                   turn.peer, turn_rule_text(turn.rule), plan->set->name);
 }
 
 void plan_turn(struct plan *plan)
