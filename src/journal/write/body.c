@@ -49,6 +49,10 @@ bool stored_intent_read(struct journal *journal, int64_t seq, struct stored_inte
         take_row(statement, ret);
     found = sqlite3_finalize(statement) == SQLITE_OK && found;
     hand_release(journal->hand);
+    if (!found)
+        health_set_dead(journal,
+                        "journal %s: cannot read step %lld: exiting, and the next start will recover",
+                        journal->place.path, (long long)seq);
     return found;
 }
 

@@ -2,6 +2,7 @@
  *
  * What a run does with the steps of the runs before it: those that are open, and those that turn up late. */
 #include "scene.h"
+#include "vfs_fault.h"
 
 /* --- recovery ------------------------------------------------------------------------------------------- */
 
@@ -69,18 +70,23 @@ static void a_journal_that_went_back_is_not_believed(void **state)
     assert_history(scene, "begin intent overtaken");
 }
 
-static void a_restart_in_the_middle_of_a_block_finishes_it(void **state)
+/* Returns the second attempt of the block, which has no response yet. */
+static struct env_sim_call *restart_during_block(struct scene *scene)
 {
-    struct scene *scene = *state;
     scene_leave_open(scene);
     scene_settle_unwanted(scene);
     scene_show(scene, pod_text("u1", "10", NULL));
     (void)scene_expect(scene, "PATCH", NULL);
     scene_restart(scene);
-    /* Both are read; the block goes out again by itself. */
     scene_show(scene, pod_text("u1", "10", NULL));
     scene_show(scene, pod_text("u1", "10", NULL));
-    struct env_sim_call *block = scene_expect(scene, "PATCH", NULL);
+    return scene_expect(scene, "PATCH", NULL);
+}
+
+static void a_restart_in_the_middle_of_a_block_finishes_it(void **state)
+{
+    struct scene *scene = *state;
+    struct env_sim_call *block = restart_during_block(scene);
     assert_true(str_ends_with(env_sim_http_header(block, "Audit-ID"), "-2"));
     scene_answer(scene, block, 200, pod_text("u1", "11", key_of_call(block)));
     scene_settle_unwanted(scene);
@@ -261,6 +267,88 @@ static void many_keys_of_ended_runs_are_asked_about_within_bounds(void **state)
     assert_history(scene, "begin intent rejected late");
 }
 
+/* A status has no step key. Without the values that were sent, an applied write would seem absent. */
+static void a_step_whose_body_cannot_be_read_is_left_to_the_next_run(void **state)
+{
+    static const char live[] =
+        "{\"kind\":\"NeoSet\",\"metadata\":{\"name\":\"mysql\",\"namespace\":\"db\","
+        "\"uid\":\"u1\",\"resourceVersion\":\"11\"},\"status\":{\"currentRevisionName\":\"mysql-2\"}}";
+    struct scene *scene = *state;
+    struct step_request *request = step_request_make(STEP_ADVANCE, KUBE_NEOSET, "db", "mysql");
+    request->subresource = xstrdup("status");
+    request->uid = xstrdup("u1");
+    request->version = xstrdup("10");
+    request->body = json_new_object();
+    json_add_str(json_add_object(request->body, "status"), "currentRevisionName", "mysql-2");
+    /* So long that the start of a run does not bring all its pages into the cache. */
+    CLEANUP_FREE char *message = xasprintf("%20000s", "");
+    json_add_str(json_get(request->body, "status"), "message", message);
+    scene_of_rollout(request);
+    (void)scene_send(scene, request);
+    scene_crash(scene);
+
+    vfs_fault_register();
+    scene->journal.options.vfs = VFS_FAULT_NAME;
+    scene_start(scene);
+    vfs_fault_arm(VFS_FAULT_READ, 1, false, 0);
+    gateway_recover(scene->gateway, false, scene_recovered, scene);
+    assert_int_equal(vfs_fault_failures(), 1);
+    scene_show(scene, live);
+    assert_history(scene, "begin intent");
+    assert_int_equal(journal_health(scene->journal.journal), JOURNAL_DEAD);
+
+    scene_restart(scene);
+    scene_show(scene, live);
+    assert_history(scene, "begin intent applied");
+}
+
+static void a_step_of_a_newer_release_stays_open_and_keeps_writes_off_its_object(void **state)
+{
+    struct scene *scene = *state;
+    int64_t operation = journal_fixture_begin(&scene->journal, "scale");
+    journal_append_intent(scene->journal.journal,
+                          &(struct journal_entry){.kind = JOURNAL_INTENT,
+                                                  .operation = operation,
+                                                  .attempt = 1,
+                                                  .action = "hibernate",
+                                                  .object = "Pod",
+                                                  .namespace = "db",
+                                                  .name = "mysql-4"},
+                          "{}", 2, true);
+    journal_fixture_settle(&scene->journal);
+    scene_restart(scene);
+    assert_true(scene->recovered);
+    assert_int_equal(scene_submit(scene, scene_delete("mysql-4")), -ERROR_CONFLICT);
+    scene_settle_unwanted(scene);
+    scene_expect_none_for(scene, 120 * US_PER_S);
+    assert_history(scene, "begin intent");
+}
+
+static void a_recovered_block_in_flight_gets_no_second_one(void **state)
+{
+    struct scene *scene = *state;
+    struct env_sim_call *block = restart_during_block(scene);
+    scene_settle_unwanted(scene);
+    scene_show(scene, pod_text("u1", "10", NULL));
+    scene_expect_none_for(scene, US_PER_S);
+    scene_answer(scene, block, 200, pod_text("u1", "11", key_of_call(block)));
+    scene_show(scene, pod_text("u1", "11", NULL));
+    assert_history(scene, "begin intent intent unknown applied absent");
+}
+
+static void a_step_that_arrives_before_its_recovered_block_is_applied(void **state)
+{
+    struct scene *scene = *state;
+    struct env_sim_call *block = restart_during_block(scene);
+    scene_settle_unwanted(scene);
+    scene_show(scene, pod_text("u1", "11", scene->key));
+    assert_history(scene, "begin intent intent unknown applied");
+    scene_answer(scene, block, 409, CONFLICT);
+    scene_show(scene, pod_text("u1", "11", scene->key));
+    assert_history(scene, "begin intent intent unknown applied absent");
+    scene_expect_none_for(scene, 60 * US_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -277,6 +365,10 @@ int main(void)
         scene_test(a_step_that_retention_carried_gets_its_outcome_and_ends_its_operation),
         scene_test(a_carried_create_is_sent_again_with_its_key_and_the_next_attempt),
         scene_test(a_standby_recovers_a_step_that_was_carried_while_it_waited),
+        scene_test(a_step_whose_body_cannot_be_read_is_left_to_the_next_run),
+        scene_test(a_step_of_a_newer_release_stays_open_and_keeps_writes_off_its_object),
+        scene_test(a_recovered_block_in_flight_gets_no_second_one),
+        scene_test(a_step_that_arrives_before_its_recovered_block_is_applied),
     };
     return cmocka_run_group_tests_name("gateway recovery", tests, NULL, NULL);
 }
