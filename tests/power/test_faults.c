@@ -140,7 +140,7 @@ static void prepare(struct journal_fixture *fixture)
     journal_fixture_open(fixture);
     roll(fixture);
     int64_t operation = journal_fixture_begin(fixture, "scale");
-    journal_fixture_intent(fixture, operation, "mysql-0");
+    journal_fixture_intent_with_body(fixture, operation, "mysql-0", "patch", true);
     commit(fixture);
     journal_fixture_crash(fixture);
 }
@@ -152,8 +152,13 @@ static char *check_after(struct journal_fixture *fixture)
         return xstrdup(error_text(err));
     if (acknowledged.head && journal_check_head(fixture->journal, acknowledged.head) != JOURNAL_HEAD_GOES_ON)
         return xasprintf("acknowledged entry %lld is lost", (long long)acknowledged.seq);
-    if (!journal_open_step_on(fixture->journal, "Pod", "db", "mysql-0"))
+    const struct journal_open_step *step = journal_open_step_on(fixture->journal, "Pod", "db", "mysql-0");
+    if (!step)
         return xstrdup("the open step is lost");
+    size_t length = 0;
+    CLEANUP_FREE char *body = journal_step_body(fixture->journal, step->seq, &length);
+    if (!str_equal(body, "patch") || !journal_step_has_body(fixture->journal, step->seq, body, length))
+        return xstrdup("the body of the open step is lost");
     journal_fixture_stop(fixture);
     return journal_fixture_verify(fixture);
 }
@@ -165,14 +170,22 @@ struct injector {
     int64_t (*disarm)(void);
 };
 
-static void fail_each(const struct injector *injector, int stride, bool sticky)
+/* Calls fail only during run. */
+struct scenario {
+    void (*prepare)(struct journal_fixture *fixture);
+    void (*run)(struct journal_fixture *fixture);
+};
+static const struct scenario two_runs = {prepare, life};
+
+static void fail_each(const struct scenario *scenario, const struct injector *injector, int stride,
+                      bool sticky)
 {
     int trials = 0;
     for (int64_t k = 1;; k += stride, trials++) {
         struct journal_fixture fixture;
-        prepare(&fixture);
+        scenario->prepare(&fixture);
         injector->arm(k, sticky);
-        life(&fixture);
+        scenario->run(&fixture);
         journal_fixture_crash(&fixture);
         int64_t failures = injector->disarm();
         CLEANUP_FREE char *problem = check_after(&fixture);
@@ -236,8 +249,8 @@ static void any_call_to_the_disk_may_fail(void **state)
         armed_code = cases[i].code;
         if (cases[i].kinds == VFS_FAULT_DELETE || cases[i].kinds == VFS_FAULT_TRUNCATE)
             continue; /* such calls are rare in this life: see the birth below */
-        fail_each(&injector, 1, false);
-        fail_each(&injector, 1, true);
+        fail_each(&two_runs, &injector, 1, false);
+        fail_each(&two_runs, &injector, 1, true);
     }
 }
 
@@ -272,8 +285,8 @@ static void any_allocation_of_the_library_may_fail(void **state)
     static const struct injector injector = {
         .name = "allocation", .arm = arm_memory, .disarm = disarm_memory};
     (void)state;
-    fail_each(&injector, 7, false);
-    fail_each(&injector, 61, true);
+    fail_each(&two_runs, &injector, 7, false);
+    fail_each(&two_runs, &injector, 61, true);
 }
 
 static bool go_on(void *context, const struct journal_entry *entry)
@@ -321,6 +334,76 @@ static void any_allocation_of_the_reader_may_fail(void **state)
     journal_fixture_teardown(&fixture);
 }
 
+/* An open journal above its size limit. The range that retention removes first has the open step. */
+static void prepare_retention(struct journal_fixture *fixture)
+{
+    prepare(fixture);
+    journal_fixture_open(fixture);
+    /* Retention must read this body from the disk to carry it. */
+    CLEANUP_FREE char *body = xasprintf("%9000s", "");
+    journal_fixture_intent_with_body(fixture, journal_fixture_begin(fixture, "adopt"), "mysql-1", body, true);
+    commit(fixture);
+    env_sim_run_for(fixture->env, US_PER_S * 25 * 3600);
+    roll(fixture);
+    journal_fixture_crash(fixture);
+    fixture->options.retention_bytes = 1000;
+    journal_fixture_open(fixture);
+}
+
+static void run_retention(struct journal_fixture *fixture)
+{
+    env_sim_run_for(fixture->env, 70 * US_PER_S);
+    struct journal_metrics metrics;
+    journal_metrics_get(fixture->journal, &metrics);
+    if (vfs_fault_failures() == 0)
+        assert_true(metrics.pruned_seq > 0);
+    else
+        assert_int_equal(journal_health(fixture->journal) == JOURNAL_DEAD, armed_code != SQLITE_FULL);
+}
+
+static void a_disk_error_during_retention_loses_no_open_step(void **state)
+{
+    static const struct scenario retention = {prepare_retention, run_retention};
+    static const struct injector injector = {.name = "retention", .arm = arm_disk, .disarm = disarm_disk};
+    (void)state;
+    armed_code = 0;
+    armed_kinds = VFS_FAULT_READ | VFS_FAULT_SYNC;
+    fail_each(&retention, &injector, 1, false);
+    armed_kinds = VFS_FAULT_WRITE;
+    fail_each(&retention, &injector, 7, false);
+    armed_code = SQLITE_FULL;
+    fail_each(&retention, &injector, 7, false);
+    fail_each(&retention, &injector, 7, true);
+}
+
+static void a_backup_on_a_failing_disk_is_complete_or_absent(void **state)
+{
+    (void)state;
+    struct journal_fixture fixture;
+    prepare(&fixture);
+    CLEANUP_FREE char *target = xasprintf("%s/backup.db", fixture.folder);
+    int failed = 0;
+    vfs_fault_set_default(true);
+    for (int64_t k = 1, failures = 1; failures > 0; k++) {
+        CLEANUP_JOURNAL_READER struct journal_reader *reader = NULL;
+        assert_int_equal(journal_reader_open(fixture.path, &reader, NULL), 0);
+        vfs_fault_arm(VFS_FAULT_ALL, k, false, 0);
+        int result = journal_backup(reader, target, NULL, NULL, NULL);
+        failures = disarm_disk();
+        failed += result < 0;
+        if (result == 0) {
+            assert_null(journal_fixture_verify(&(struct journal_fixture){.path = target}));
+            assert_int_equal(strtoll(journal_fixture_sql(target, "SELECT max(seq) FROM entry"), NULL, 10),
+                             acknowledged.seq);
+        }
+        assert_int_equal(remove(target), result == 0 ? 0 : -1);
+    }
+    vfs_fault_set_default(false);
+    assert_true(failed > 10);
+    free(acknowledged.head);
+    journal_fixture_teardown(&fixture);
+}
+
 int main(void)
 {
     wrap_allocations();
@@ -331,6 +414,8 @@ int main(void)
         cmocka_unit_test(any_call_while_the_file_is_made_may_fail),
         cmocka_unit_test(any_allocation_of_the_library_may_fail),
         cmocka_unit_test(any_allocation_of_the_reader_may_fail),
+        cmocka_unit_test(a_disk_error_during_retention_loses_no_open_step),
+        cmocka_unit_test(a_backup_on_a_failing_disk_is_complete_or_absent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -370,6 +370,46 @@ static void only_live_leaders_with_a_shared_namespace_are_reported(void **state)
     kill_program(&third);
 }
 
+static int64_t stall_disk(void *context)
+{
+    (void)context;
+    return 100 * US_PER_S;
+}
+
+static void a_leader_whose_disk_stalls_hands_over_and_never_sends_its_intents(void **state)
+{
+    struct scene *scene = *state;
+    struct program standby;
+    free(start_pair(scene, &standby));
+    static const char applied[] = "SELECT count(*) FROM entry WHERE kind = 'applied'";
+    CLEANUP_FREE char *before = xstrdup(sql(scene, applied));
+    env_sim_on_work(scene->program.env, stall_disk, NULL);
+    set_image(scene, "mysql:8.1");
+    pass(scene, US_PER_S);
+    env_sim_on_work(scene->program.env, NULL, NULL);
+    pass(scene, 20 * US_PER_S);
+    assert_false(manager_may_reconcile(scene->program.manager));
+    assert_true(manager_may_reconcile(standby.manager));
+    pass(scene, 120 * US_PER_S);
+    assert_true(set_has(scene, "Completed", "mysql:8.1", 3));
+    assert_restarts(scene, 3, 1);
+    assert_string_equal(sql(scene, applied), before);
+    assert_nothing_is_open(scene);
+    kill_program(&standby);
+}
+
+static void a_leader_whose_journal_fails_exits_without_a_write(void **state)
+{
+    struct scene *scene = *state;
+    start_leader(scene);
+    assert_int_equal(remove(scene->files.path), 0);
+    set_image(scene, "mysql:8.1");
+    pass(scene, 30 * US_PER_S);
+    assert_int_equal(scene->program.exit_code, 1);
+    assert_non_null(strstr(scene->program.said, "removed or replaced"));
+    assert_restarts(scene, 3, 0);
+}
+
 int main(void)
 {
     use_memory_for_journals();
@@ -390,6 +430,8 @@ int main(void)
         scene_test(a_full_leader_takes_the_lease_back_once_if_the_standby_dies_after_its_offer),
         scene_test(a_restart_without_room_for_the_reserve_counts_as_full),
         scene_test(only_live_leaders_with_a_shared_namespace_are_reported),
+        scene_test(a_leader_whose_disk_stalls_hands_over_and_never_sends_its_intents),
+        scene_test(a_leader_whose_journal_fails_exits_without_a_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

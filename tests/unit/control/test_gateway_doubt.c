@@ -284,6 +284,58 @@ static void retry_after_is_honoured(void **state)
     assert_int_equal(scene->woken, 1);
 }
 
+static void a_retry_that_cannot_connect_leaves_the_first_attempt_in_doubt(void **state)
+{
+    struct scene *scene = *state;
+    scene_leave_open(scene);
+    scene->refuse = true;
+    assert_int_equal(scene_submit(scene, scene_patch("mysql-4", "b")), 0);
+    scene_expect_none_for(scene, US_PER_S);
+    assert_true(gateway_is_open(scene->gateway, KUBE_POD, "db", "mysql-4"));
+    scene->refuse = false;
+    scene_show(scene, pod_text("u1", "11", scene->key));
+    assert_history(scene, "begin intent unknown applied");
+}
+
+static void lose_lease(void *context, const struct env_sim_call *call, struct env_sim_route *route)
+{
+    struct scene *scene = context;
+    (void)call;
+    (void)route;
+    scene->leads = false;
+}
+
+static void a_delete_is_not_sent_if_the_lease_is_lost_while_connecting(void **state)
+{
+    struct scene *scene = *state;
+    env_sim_on_route(scene->env, lose_lease, scene);
+    assert_int_equal(scene_submit(scene, scene_delete("mysql-4")), 0);
+    scene_expect_none_for(scene, 60 * US_PER_S);
+    assert_told(scene, 0, JOURNAL_NOT_SENT);
+}
+
+static void a_lost_create_does_not_take_a_foreign_pod_for_its_own(void **state)
+{
+    struct scene *scene = *state;
+    scene_cut(scene, scene_send(scene, scene_create("mysql-4", "a")));
+    scene_show(scene, pod_text("u9", "10", NULL));
+    assert_history(scene, "begin intent rejected");
+}
+
+static void a_lost_eviction_spares_the_next_pod_of_that_name(void **state)
+{
+    struct scene *scene = *state;
+    struct step_request *request = scene_delete("mysql-4");
+    request->kind = STEP_EVICT;
+    request->subresource = xstrdup("eviction");
+    scene_cut(scene, scene_send(scene, request));
+    assert_non_null(strstr(
+        scene->sent, "\"deleteOptions\":{\"preconditions\":{\"uid\":\"u1\",\"resourceVersion\":\"10\"}"));
+    scene_show(scene, pod_text("u2", "20", NULL));
+    scene_expect_none_for(scene, 60 * US_PER_S);
+    assert_history(scene, "begin intent overtaken");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -304,6 +356,10 @@ int main(void)
         scene_test(a_create_that_is_no_longer_wanted_waits_for_its_horizon),
         scene_test(what_was_never_executed_needs_no_block),
         scene_test(retry_after_is_honoured),
+        scene_test(a_retry_that_cannot_connect_leaves_the_first_attempt_in_doubt),
+        scene_test(a_delete_is_not_sent_if_the_lease_is_lost_while_connecting),
+        scene_test(a_lost_create_does_not_take_a_foreign_pod_for_its_own),
+        scene_test(a_lost_eviction_spares_the_next_pod_of_that_name),
     };
     return cmocka_run_group_tests_name("gateway doubt", tests, NULL, NULL);
 }

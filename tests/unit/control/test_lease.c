@@ -629,6 +629,33 @@ static void a_standby_waits_a_full_term_for_a_deleted_lease(void **state)
 
 #define lease_test(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
 
+static void stop_during_next_write(struct world *world)
+{
+    for (int writes = world->writes; world->writes == writes;)
+        assert_true(env_sim_step(world->env));
+    lease_give_back(world->lease, given_back, world);
+    pass(world, US_PER_S);
+    assert_true(world->given_back);
+    assert_false(lease_is_ours(world->lease));
+    assert_string_equal(holder(world), "");
+}
+
+static void a_stop_during_the_acquisition_releases_the_lease_without_leading(void **state)
+{
+    struct world *world = *state;
+    start(world);
+    stop_during_next_write(world);
+    assert_int_equal(world->gained, 0);
+}
+
+static void a_stop_during_a_renewal_releases_the_lease(void **state)
+{
+    struct world *world = *state;
+    start(world);
+    pass(world, US_PER_S);
+    stop_during_next_write(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -653,6 +680,8 @@ int main(void)
         lease_test(a_stuck_disk_lets_it_go_until_the_disk_is_well),
         lease_test(let_go_and_resumed_while_a_write_hangs_it_leads_again),
         lease_test(the_head_of_the_journal_is_judged_before_it_is_replaced),
+        lease_test(a_stop_during_the_acquisition_releases_the_lease_without_leading),
+        lease_test(a_stop_during_a_renewal_releases_the_lease),
     };
     return cmocka_run_group_tests_name("lease", tests, NULL, NULL);
 }

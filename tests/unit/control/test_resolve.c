@@ -33,6 +33,8 @@ static cJSON *parse(const char *text)
     "{" META("u1", version, ",\"generation\":" generation) ",\"spec\":{\"containers\":[{\"name\":\"db\","    \
                                                            "\"resources\":{\"limits\":{\"memory\":\"" memory \
                                                            "\"}}}]}}"
+#define RESERVED(version, time)                                                                              \
+    "{" META("u1", version, "") ",\"status\":{\"disruptedPods\":{\"db-0\":" time "}}}"
 #define GATE(message)                                                                                        \
     "\"status\":{\"conditions\":[{\"type\":\"Ready\",\"message\":\"" KEY                                     \
     "\"},{\"type\":\"apps.neo.io/in-place-ready\","                                                          \
@@ -64,6 +66,22 @@ static const struct row {
     {"create: nobody's", STEP_CREATE_POD, false, "s1", "{}", "{" META("u9", "1", "") "}", STEP_REJECTED},
     {"create: a key that only begins like ours", STEP_CREATE_POD, false, "s1", "{}",
      "{" META("u9", "1", STEP(KEY "1")) "}", STEP_REJECTED},
+    /* patches without a key */
+    {"reserve: our entry", STEP_RESERVE, false, NULL, RESERVED("10", "\"t1\""), RESERVED("11", "\"t1\""),
+     STEP_APPLIED},
+    {"reserve: the entry of an eviction", STEP_RESERVE, false, NULL, RESERVED("10", "\"t1\""),
+     RESERVED("11", "\"t2\""), STEP_UNCONFIRMED},
+    {"reserve: unchanged before the horizon", STEP_RESERVE, false, NULL, RESERVED("10", "\"t1\""),
+     "{" META("u1", "10", "") "}", STEP_OPEN},
+    {"reserve: unchanged after the horizon", STEP_RESERVE, true, NULL, RESERVED("10", "\"t1\""),
+     "{" META("u1", "10", "") "}", STEP_ABSENT},
+    {"reserve: 404", STEP_RESERVE, false, NULL, RESERVED("10", "\"t1\""), NULL, STEP_UNCONFIRMED},
+    {"unreserve: the entry is gone", STEP_UNRESERVE, false, NULL, RESERVED("10", "null"),
+     "{" META("u1", "11", "") "}", STEP_APPLIED},
+    {"metadata: the version that was sent", STEP_PATCH_METADATA, false, NULL, "{}",
+     "{" META("u1", "10", "") "}", STEP_OPEN},
+    {"metadata: another uid", STEP_PATCH_METADATA, false, NULL, "{}", "{" META("u2", "10", "") "}",
+     STEP_OVERTAKEN},
     /* server-side apply: only a 2xx says that it was applied */
     {"apply: the version that was sent", STEP_APPLY, false, NULL, NULL, "{" META("u1", "10", "") "}",
      STEP_OPEN},
@@ -233,7 +251,8 @@ static void each_row_of_the_table_has_its_verdict(void **state)
             .sent = sent,
             .owner = row->owner,
             .horizon_passed = row->horizon_passed,
-            .may_have_landed = row->kind == STEP_DELETE || row->kind == STEP_RESIZE_POD,
+            .may_have_landed = row->kind == STEP_DELETE || row->kind == STEP_RESIZE_POD ||
+                               row->kind == STEP_RESERVE || row->kind == STEP_UNRESERVE,
         };
         enum step_verdict verdict = step_kind_info(row->kind)->resolve(&doubt, object);
         if (verdict != row->verdict)

@@ -429,6 +429,32 @@ static void an_owner_that_is_gone_is_left_out(void **state)
     assert_null(json_path(set, "metadata", "ownerReferences", NULL));
 }
 
+static void a_failed_get_does_not_count_as_an_absent_statefulset(void **state)
+{
+    struct scene *scene = *state;
+    as_if_it_never_went(scene);
+    fault(scene, "500,verb=get,resource=statefulsets,times=0");
+    start(scene);
+    pass(scene, 200 * US_PER_S);
+    assert_non_null(strstr(scene->program.said, "cannot get the StatefulSet"));
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent'"), "0");
+}
+
+/* Only a run that has recreated the StatefulSet lists its PVCs and quotas. */
+static void a_failed_list_after_the_create_does_not_end_the_resize(void **state)
+{
+    struct scene *scene = *state;
+    leave_it(scene, NULL);
+    CLEANUP_FREE char *pods = pods_text(scene);
+    start(scene);
+    pass(scene, 115 * US_PER_S);
+    fault(scene, "500,verb=list,resource=persistentvolumeclaims,times=2");
+    fault(scene, "403,verb=list,resource=resourcequotas,times=0");
+    pass(scene, 45 * US_PER_S);
+    assert_made_again(scene, pods);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE action = 'failed'"), "0");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,6 +473,8 @@ int main(void)
         scene_test(a_lost_lease_is_no_failure),
         scene_test(a_drive_that_is_woken_takes_its_turn_from_the_loop),
         scene_test(an_owner_that_is_gone_is_left_out),
+        scene_test(a_failed_get_does_not_count_as_an_absent_statefulset),
+        scene_test(a_failed_list_after_the_create_does_not_end_the_resize),
     };
     use_memory_for_journals();
     return cmocka_run_group_tests_name("kept", tests, NULL, NULL);

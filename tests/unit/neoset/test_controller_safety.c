@@ -78,23 +78,79 @@ static void no_pod_starts_on_a_claim_that_a_dead_pod_owns(void **state)
     assert_int_equal(count_owners(scene, CLAIM(1)), 0);
 }
 
-static void an_evicted_pod_is_not_deleted_while_it_owns_its_claim(void **state)
+static void evict(struct scene *scene)
 {
-    struct scene *scene = *state;
+    merge(scene, POD(1) "/status", "{\"status\":{\"phase\":\"Failed\",\"reason\":\"Evicted\"}}");
+}
+
+static void change_mounts(struct scene *scene)
+{
+    patch_set(scene, CONTAINER("{\"name\":\"data\",\"mountPath\":\"/a\"}"));
+}
+
+/* A scale-down is taken back, the PVC cannot be released yet, and the pod is due to be recreated. */
+static void expect_owner_to_be_recreated_after_the_release(struct scene *scene, void (*cause)(struct scene *))
+{
     start_with_claims(scene, RETENTION("\"whenScaled\":\"Delete\""));
-    CLEANUP_FREE char *before = uid_of(scene, CLAIM(1));
+    CLEANUP_FREE char *claim = uid_of(scene, CLAIM(1));
+    CLEANUP_FREE char *pod = uid_of(scene, POD(1));
     fault(scene, "403,verb=delete,name=mysql-1,times=0");
     scale(scene, 1);
-    behave(scene, POD(1), "evict");
+    pass(scene, 5 * US_PER_S);
+    kubesim_fault_clear(sim_server_kubesim(scene->server));
+    fault(scene, "403,verb=patch,name=data-mysql-1,times=0");
+    scale(scene, 2);
+    cause(scene);
     pass(scene, 120 * US_PER_S);
     assert_int_equal(count_owners(scene, CLAIM(1)), 1);
     kubesim_fault_clear(sim_server_kubesim(scene->server));
-    fault(scene, "403,verb=patch,name=data-mysql-1,times=2");
-    scale(scene, 2);
-    pass(scene, 120 * US_PER_S);
-    CLEANUP_FREE char *after = uid_of(scene, CLAIM(1));
-    assert_string_equal(after, before);
+    pass(scene, 400 * US_PER_S);
+    CLEANUP_FREE char *claim_after = uid_of(scene, CLAIM(1));
+    CLEANUP_FREE char *pod_after = uid_of(scene, POD(1));
+    assert_string_equal(claim_after, claim);
+    assert_string_not_equal(pod_after, pod);
     assert_true(is_ready(scene, POD(1)));
+}
+
+static void an_evicted_pod_is_not_deleted_while_it_owns_its_claim(void **state)
+{
+    expect_owner_to_be_recreated_after_the_release(*state, evict);
+}
+
+static void an_update_recreates_no_pod_while_it_owns_its_claim(void **state)
+{
+    expect_owner_to_be_recreated_after_the_release(*state, change_mounts);
+}
+
+static void an_evicted_pod_is_not_deleted_while_it_holds_its_terminating_claim(void **state)
+{
+    struct scene *scene = *state;
+    start_with_claims(scene, "{}");
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", CLAIM(1), NULL, NULL, NULL), 200);
+    pass(scene, US_PER_S);
+    evict(scene);
+    pass(scene, 120 * US_PER_S);
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE action IN ('delete', 'evict')"), "0");
+    assert_says(scene, "PVC data-mysql-1 is being deleted");
+}
+
+static void retain_removes_both_owners_of_a_claim(void **state)
+{
+    struct scene *scene = *state;
+    start_with_claims(scene, "{}");
+    CLEANUP_FREE char *set = uid_of(scene, SET_PATH);
+    CLEANUP_FREE char *pod = uid_of(scene, POD(1));
+    CLEANUP_FREE char *owners = xasprintf(
+        "{\"metadata\":{\"ownerReferences\":["
+        "{\"apiVersion\":\"apps.neo.io/v1alpha1\",\"kind\":\"NeoSet\",\"name\":\"mysql\",\"uid\":\"%s\"},"
+        "{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"name\":\"mysql-1\",\"uid\":\"%s\"}]}}",
+        set, pod);
+    merge(scene, CLAIM(1), owners);
+    assert_int_equal(count_owners(scene, CLAIM(1)), 2);
+    scale(scene, 1);
+    pass(scene, 60 * US_PER_S);
+    assert_null(sim_server_get(scene->server, POD(1)));
+    assert_int_equal(count_owners(scene, CLAIM(1)), 0);
 }
 
 static void retain_reaches_claims_without_a_pod_and_delete_does_not(void **state)
@@ -285,6 +341,9 @@ int main(void)
         scene_test(a_parallel_scale_up_is_no_repair),
         scene_test(a_scale_down_waits_for_a_recreation),
         scene_test(an_evicted_pod_is_not_deleted_while_it_owns_its_claim),
+        scene_test(an_update_recreates_no_pod_while_it_owns_its_claim),
+        scene_test(an_evicted_pod_is_not_deleted_while_it_holds_its_terminating_claim),
+        scene_test(retain_removes_both_owners_of_a_claim),
         scene_test(crashes_of_another_pod_do_not_delay_a_repair),
         scene_test(an_unschedulable_pod_is_explained_and_replaced_at_once),
         scene_test(a_stopping_controller_returns_an_unpatched_pod_to_service),

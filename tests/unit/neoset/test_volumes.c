@@ -416,6 +416,30 @@ static void conditions_alone_hold_and_release_the_other_claims(void **state)
     assert_non_null(strstr(volumes_message(fake), "pending on the node"));
 }
 
+static void a_claim_without_a_pod_is_not_expanded_beside_a_statefulset_of_the_same_name(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(3);
+    cJSON *foreign = json_copy(fake_pod(fake, "db-1"));
+    fake_scale(fake, 1);
+    fake_run(fake, 20);
+    cJSON *owner = json_path(foreign, "metadata", "ownerReferences", NULL)->child;
+    json_set_str(owner, "kind", "StatefulSet");
+    json_set_str(owner, "uid", "another");
+    json_append_item(fake->pods, foreign);
+    fake_edit(fake, larger, "volumeClaimTemplates", NULL);
+    fake_run(fake, 5);
+    assert_string_equal(request(fake, "data-db-0"), "2Gi");
+    set_status(fake, "data-db-0", "2Gi", "2Gi", NULL);
+    fake_run(fake, 60);
+    assert_string_equal(request(fake, "data-db-1"), "1Gi");
+    assert_string_equal(request(fake, "data-db-2"), "1Gi");
+
+    json_delete(cJSON_DetachItemViaPointer(fake->pods, foreign));
+    fake_run(fake, 60);
+    assert_string_equal(request(fake, "data-db-2"), "2Gi");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +460,7 @@ int main(void)
         cmocka_unit_test(a_claim_expanded_directly_is_neither_lowered_nor_a_shrink),
         cmocka_unit_test(a_driver_that_retries_is_quoted_and_awaited),
         cmocka_unit_test(a_server_that_refuses_is_quoted),
+        cmocka_unit_test(a_claim_without_a_pod_is_not_expanded_beside_a_statefulset_of_the_same_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
