@@ -64,6 +64,11 @@ VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANTED|
 BUGGY_SOURCES := $(if $(filter planted crash,$(VARIANT)),$(sort $(shell sed -n 's/^file //p' tests/sim/bugs/*)))
 VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) $(BUGGY_SOURCES) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
+ifeq ($(VARIANT),coverage)
+VARIANT_SOURCES := $(or $(patsubst %,src/%/%,$(FOLDERS)),src/%)
+$(BUILD)/obj/src/%.o: VARIANT_FLAGS := -O0 -g1 -U_FORTIFY_SOURCE --coverage -fprofile-update=atomic
+LDFLAGS += --coverage
+endif
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
 GENERATED := $(BASE)/gen/journal_sql.h $(BASE)/gen/resize_script.h $(BASE)/gen/version.h $(BASE)/gen/postmortem_style.h \
              $(BASE)/gen/crds.h $(if $(LEFT_OUT),,$(BASE)/gen/bridge_page.h)
@@ -227,17 +232,24 @@ check-one: ## (develop) build and run one C test program (TEST=test_lease), or o
 	@NEOSET_TEST_CASE='$(CASE)' NEOSET_BUILD='$(abspath $(BUILD))' $(ONE_TEST)
 ONE_TEST = $(filter %/$(TEST:.c=),$(TESTS))
 
+# Only FOLDERS get counters, so the library is archived again on each run.
 .PHONY: coverage coverage-now
-coverage: ## (develop) report the lines of src/ that the C unit tests run, in build/coverage (TEST=control: only tests/unit/control*)
-	$(call with_deps,coverage,coverage-now FLAVOUR=gcc-coverage CC=gcc CFLAGS='-O0 -g1 --coverage -fprofile-update=atomic')
-COVERED_TESTS := $(filter $(BUILD)/tests/unit/$(TEST)%,$(TESTS))
-coverage-now: $(PROGRAM_FILES) $(BUILD)/fake/kubectl $(COVERED_TESTS)
-	$(if $(COVERED_TESTS),,$(error no test begins with tests/unit/$(TEST)))
+coverage: ## (develop) report the lines of src/ (or FOLDERS="journal control") that the C unit tests (or TEST="control power") run
+	@rm -f build/gcc-coverage/libneoset.a
+	$(call with_deps,coverage,coverage-now VARIANT=coverage CC=gcc)
+tests_named = $(or $(filter tests/unit/$(1)% tests/$(1)%,$(TEST_SOURCES) tests/stories/run),$(error no test begins with tests/unit/$(1) or tests/$(1)))
+COVERED_TESTS := $(if $(filter coverage,$(VARIANT)),$(foreach name,$(or $(TEST),unit),$(call tests_named,$(name))))
+coverage-now: all $(BUILD)/fake/kubectl $(patsubst %.c,$(BUILD)/%,$(COVERED_TESTS:tests/stories/run=$(BUILD)/story-sim))
 	@find $(BUILD) -name '*.gcda' -delete
-	@tests/run --build $(BUILD) $(COVERED_TESTS:$(BUILD)/%=%)
+	@tests/run --build $(BUILD) $(COVERED_TESTS)
 	@mkdir -p build/coverage
-	@gcovr -j $(JOBS) --filter src/ --print-summary --txt build/coverage/files.txt --html-details build/coverage/index.html $(BUILD)/obj/src
-	@echo "wrote build/coverage/index.html and files.txt"
+	@gcovr -j $(JOBS) $(patsubst %,--filter %,$(subst %,,$(VARIANT_SOURCES))) --print-summary --txt build/coverage/files.txt \
+	    --csv build/coverage/files.csv --html-details build/coverage/index.html $(BUILD)/obj/src
+	@for folder in $(FOLDERS:%=src/%/); do \
+	    awk -F, -v folder=$$folder 'index($$1, folder) == 1 { all += $$2; run += $$3 } \
+	        END { if (all) printf "%s: %.1f%% (%d out of %d)\n", folder, 100 * run / all, run, all }' build/coverage/files.csv; \
+	done
+	@echo "wrote build/coverage/index.html, files.txt and files.csv"
 
 # Bear sees only the compilers that run, so this compiles everything again.
 COMPILED ?= all tests benches
