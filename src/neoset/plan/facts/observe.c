@@ -164,7 +164,7 @@ static bool has_abandoned_revision(const struct plan *plan, const struct slot *s
         own_revision_of(&stored->own, slot->ordinal))
         return false;
     if (plan_awaits_foreign_gate(plan, slot) && slot->pod->gate != IS_FALSE)
-        return true;
+        return !slot->pod->was_ready || slot->pod->ready_changed_us <= slot_updated_at_us(slot) + US_PER_S;
     bool was_ready = slot->seen && slot->seen->not_ready_boot_us > slot->seen->seen_boot_us;
     return !was_ready && !cached_pod_probes_ready(slot->pod);
 }
