@@ -35,12 +35,19 @@ def after_postponing($pods):
           elif (.target | IN($pods[])) and (.why | contains("may change the order")) then . + {batch: null, is_optional: $may_be_held}
           else . end);
 
+# The resize of a planned restart comes before the hook, so a postponed pod has had it. It is not that pod's update.
+def is_resize_before_hook($rows):
+    .target as $pod
+    | .action == "resize"
+      and any($rows[]; .target == $pod and .action == "restart" and .is_optional and (.steps_in | not) and (.why | test("requests|limits")));
+
 (map(select(.kind == "applied") | {key: "\(.step)", value: true}) | from_entries) as $applied
 | map(select(.kind == "intent" and $applied["\(.step)"]) | {seq, target: .name, action: action, is_resize: (.action == "resize-pod")} | select(.action)) as $all
 | map(select(.kind == "intent" and $applied["\(.step)"]) | {seq} + (.reason // "" | capture("hook for (?<pod>\\S+) postponed"))) as $postponed
 | $plans | map(. as $plan
     | (.rows | map(select(.target)) | after_postponing($postponed | map(select(.seq > $plan.after and .seq <= $plan.until).pod))) as $rows
     | ($all | map(select(.seq > $plan.after and .seq <= $plan.until and (.target | test("(^|-)\($plan.set)-[0-9]+$")))) | merged
+        | map(select(is_resize_before_hook($rows) | not))
         | map(. as $write | .row = ($rows | map(select(.target == $write.target and (.action == $write.action or [.action, $write.action] == ["resize", "recreate"]))) | first))) as $writes
     | ($writes | map(.row.batch // empty)) as $batches
     | ($rows | map(select(.is_optional and (.steps_in | not))) | length) as $places
