@@ -13,6 +13,6 @@ wait_until message_says db 'db-0.*readiness to Containers'
 stays 5 claims_are data-db-0 data-db-1
 check not terminating pod db-1
 When db-0 is in sync
-set_gate db-0 True
+as_planned set_gate db-0 True
 Then db-1 goes
 wait_until pods_are db 0

@@ -19,8 +19,10 @@ begin_plan() { # name json-patch
 }
 open_plan() { [ ! -e "$folder/plan.begun" ] || mv "$folder/plan.begun" "$folder/plan.open"; }
 is_at_partition() { object_is neoset "$1" '.status.observedGeneration == .metadata.generation' true && reports "$1" Ready PartitionReached; }
+# A write that the plan says it waits for does not end that plan.
+as_planned() { is_awaited=yes "$@"; }
 end_plan() {
-    [ -e "$folder/plan.open" ] || return 0
+    [[ -e $folder/plan.open && -z ${is_awaited:-} ]] || return 0
     local name finished=false
     name=$(gojq -r .set "$folder/plan.open")
     if { settled "$name" || is_at_partition "$name"; } && status_is "$name" 'hooks | length' 0 &&
