@@ -21,7 +21,9 @@ check matches 'db-2 .* waiting .*postponed' "$(neosetctl status db)"
 wait_until 120 completed db
 And the postmortem says so, and has no failure
 wait_until postmortem_says db 'The beforeUpdate hook for db-2 postponed its update after .*, at '
-check postmortem_says db 'No failure recorded'
+# The crash matrix's kills are the only trouble that it may name.
+if [ -z "${CRASH_AT:-}" ]; then check postmortem_says db 'No failure recorded'; fi
+check postmortem_says db 'Why:.. (No failure recorded|A write to [^(]* (was interrupted|did not take effect)|Controller story died|The rollout was interrupted)'
 check is '' "$(troubles)"
 
 When the controller knows the primary, and another pod gets its label too
