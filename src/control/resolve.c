@@ -170,15 +170,21 @@ enum step_verdict step_resolve_gate(const struct step_doubt *doubt, const cJSON 
     return open_or_absent(doubt, object);
 }
 
+/* A CRD that has stored previousStart also stores ownRevisions, so that may be all that a step adds. */
+static bool crd_stores(const cJSON *live, const char *field)
+{
+    return json_get(live, field) || (str_equal(field, "ownRevisions") && json_get(live, "previousStart"));
+}
+
 /* The fields to compare: the deciding ones that were sent, because unjournaled writes may have changed the
- * others since. An optional one counts if the object has it. If none decides, all that were sent. */
+ * others since. An optional one counts if the CRD stores it. If none decides, all that were sent. */
 static cJSON *compared_status(const struct step_doubt *doubt, const cJSON *live)
 {
     const cJSON *status = json_get(doubt->sent, "status"), *member = NULL;
     CLEANUP_JSON cJSON *deciding = json_new_object();
     cJSON_ArrayForEach (member, status)
         if (status_field_decides(doubt->resource, member->string) ||
-            (status_field_is_optional(doubt->resource, member->string) && json_get(live, member->string)))
+            (status_field_is_optional(doubt->resource, member->string) && crd_stores(live, member->string)))
             json_add_item(deciding, member->string, json_copy(member));
     cJSON *run = NULL;
     cJSON_ArrayForEach (run, json_get(deciding, "hooks"))
