@@ -176,7 +176,7 @@ static int check_group(struct ctl_server *server, const cJSON *set, const cJSON 
         bool has_image = has_any_image(other, left);
         if (has_image && is_later && !is_named && runs_its_template(other))
             return error_set(
-                err, ERROR_FAILED,
+                err, ERROR_REFUSED,
                 "NeoSet %s runs this release too, and a rollback goes from last to first. Begin with: "
                 "neosetctl undo %s -n %s. To roll back only %s, add --to-revision %" PRId64,
                 name, name, server->namespace, own, undo->number);
