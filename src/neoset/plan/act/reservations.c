@@ -178,13 +178,14 @@ static void keep_waiting(struct plan *plan)
         (void)plan_await(plan, WAIT_BUDGET, plan->spec->readiness_timeout_seconds * US_PER_S, NULL);
 }
 
-/* A read says nothing about a pod that has gone down since. */
+/* A read says nothing about a pod that has gone down since, or just before: Kubernetes needs a moment to
+ * count it. So the read must be closer to now than to the loss. */
 static bool is_read_after_last_loss(struct plan *plan)
 {
     int64_t age_us = FRESH_US;
     for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
         if (slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER)
-            age_us = MIN(age_us, plan->snapshot->boot_us - slot->seen->not_ready_boot_us + 1);
+            age_us = MIN(age_us, (plan->snapshot->boot_us - slot->seen->not_ready_boot_us) / 2 + 1);
     return is_read_within(plan, age_us);
 }
 
