@@ -125,6 +125,13 @@ static bool may_return_above_partition(const struct draw *draw)
            draws(draw, DO_FENCE);
 }
 
+static bool may_resize_under_partition(const struct draw *draw)
+{
+    const char *setting = draw->sets[0].setting;
+    return database_has_roles(&draw->database) && setting && strstr(setting, "resize") &&
+           (draw->sets[0].fence > 0 || draws(draw, DO_FENCE));
+}
+
 /* --- when it applies ------------------------------------------------------------------------------------ */
 
 static bool is_watch_in_doubt(const struct judge *judge)
@@ -174,6 +181,11 @@ static bool has_member_left(const struct judge *judge)
     return judge->sets[0].left_ever != 0;
 }
 
+static bool has_resized_member(const struct judge *judge)
+{
+    return judge_only_resized(&judge->sets[0], seen_status_now(&judge->sets[0])) != 0;
+}
+
 static bool has_recovered(const struct judge *judge)
 {
     return judge->statefulset.recovers;
@@ -202,6 +214,7 @@ static const struct exemption exemptions[] = {
     {"optional", WORLDS_DATABASE, has_optional_primary, NULL},
     {"postponeExitCode", WORLDS_DATABASE, has_postponement, NULL},
     {"returning", WORLDS_DATABASE, may_return_above_partition, NULL},
+    {"only-resized", WORLDS_DATABASE, may_resize_under_partition, has_resized_member},
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},

@@ -114,13 +114,25 @@ static void check_there_is_a_primary(struct judge *judge, const struct seen_set 
     judge_break(judge, 23, "%s goes down while no Ready pod is the primary", key->name);
 }
 
+uint32_t judge_only_resized(const struct seen_set *set, const struct seen_status *status)
+{
+    uint32_t announced = 0;
+    for (int i = 0; i < POD_ORDINALS_MAX; i++)
+        if (set->pods[i].is_announced)
+            announced |= 1U << i;
+    return status ? announced & status->uncleared : 0;
+}
+
 /* With a primary, at most replicas - partition pods leave the current revision. A member that returns to its
- * PVC is exempt only if its update had really begun. */
+ * PVC is exempt only if its update had really begun. One that was only resized counts once it is cleared. */
 void judge_database_selection(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
                               const struct seen_status *now, const struct seen_key *key)
 {
-    if (!database_has_roles(database_of(judge)) || !key || !old || !old->proven || !now->proven ||
-        !(now->left & ~old->left & ~(old->scaled_away & set->changed_ever)))
+    if (!database_has_roles(database_of(judge)) || !key || !old || !old->proven || !now->proven)
+        return;
+    uint32_t counted = now->left & ~judge_only_resized(set, now);
+    uint32_t counted_before = old->left & ~judge_only_resized(set, old);
+    if (!(counted & ~counted_before & ~(old->scaled_away & set->changed_ever)))
         return;
     unsigned at = 0;
     int64_t since_us = judge_since_us(judge, key->decided_us);
@@ -129,7 +141,7 @@ void judge_database_selection(struct judge *judge, const struct seen_set *set, c
         return;
     for (const struct seen_spec *spec; (spec = seen_spec_since(set, since_us, &at)) != NULL;) {
         uint32_t range = ((1U << spec->replicas) - 1) << spec->start;
-        if (__builtin_popcount(now->left & range) <= spec->replicas - spec->fence)
+        if (__builtin_popcount(counted & range) <= spec->replicas - spec->fence)
             return;
     }
     judge_break(judge, 4, "more pods of %s leave the current revision than its partition of %d allows",

@@ -223,7 +223,7 @@ static const char *state_of(const cJSON *pod)
     return json_path_str(pod, "metadata", "annotations", "apps.neo.io/in-place-state", NULL);
 }
 
-static bool is_announced(const cJSON *pod)
+bool judge_is_announced(const cJSON *pod)
 {
     return state_of(pod) && strstr(state_of(pod), "\"announced\":true");
 }
@@ -307,7 +307,7 @@ static void check_decision(const struct move *move)
                     name_of(move), move->key->action);
     /* A new template cancels afterUpdate, and updates that pod first. So it does after a resize has begun. */
     if (is_below(move, at->stage) && !(at->owed & (1U << move->ordinal)) && !may_be_broken(move) &&
-        !may_be_past_proof(move) && !was_prepared_in_turn(move) && !is_announced(move->change->before))
+        !may_be_past_proof(move) && !was_prepared_in_turn(move) && !judge_is_announced(move->change->before))
         judge_break(move->judge, 10, "%s is moved (%s) below the stage, which is %d", name_of(move),
                     move->key->action, at->stage);
 }
@@ -507,7 +507,9 @@ enum move_kind judge_kind_of_move(const struct kubesim_change *change)
     if (strcmp(revision_of(before), revision_of(after)) != 0)
         return MOVE_METADATA;
     if (!str_equal(state_of(before), state_of(after)))
-        return is_announced(after) ? MOVE_PREPARE : is_announced(before) ? MOVE_METADATA : MOVE_PATCH;
+        return judge_is_announced(after)    ? MOVE_PREPARE
+               : judge_is_announced(before) ? MOVE_METADATA
+                                            : MOVE_PATCH;
     if (judge_changes_request(change, "cpu") || judge_changes_request(change, "memory"))
         return MOVE_PREPARE;
     return gate_of(after) == -1 && gate_of(before) != -1 ? MOVE_DRAIN : MOVE_NONE;

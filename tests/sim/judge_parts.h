@@ -48,7 +48,8 @@ struct seen_status {
     bool proven;
     int stage;
     uint32_t done, left, postponed, scaled_away; /* bits by ordinal */
-    uint32_t owed; /* the ordinals that were owed afterUpdate when this target began */
+    uint32_t uncleared; /* selected, but a lost pod still returns on the current revision */
+    uint32_t owed;      /* the ordinals that were owed afterUpdate when this target began */
     bool by_us;
     int epoch; /* rises with each change of target */
 };
@@ -85,7 +86,8 @@ struct seen_pod {
     bool there;
     char uid[48], name[NAME_MAX_HERE], revision[NAME_MAX_HERE];
     bool ours, deleting, ended, has_gate, ready, is_old;
-    int gate; /* -1: False, 0: absent, 1: True */
+    bool is_announced; /* annotated or resized for an update, and not patched yet */
+    int gate;          /* -1: False, 0: absent, 1: True */
     int64_t generation, observed;
     int64_t created_us;
     bool serving;           /* ready, and in service as far as we are concerned */
@@ -334,6 +336,9 @@ void judge_database_update(struct judge *judge, struct seen_set *set, int ordina
                            const struct kubesim_change *change, bool restarts);
 void judge_database_scale_down(struct judge *judge, struct seen_set *set, int ordinal,
                                const struct kubesim_change *change, int64_t since_us);
+bool judge_is_announced(const cJSON *pod);
+/* The members, as bits, whose update has not gone beyond an annotation and a resize without a restart. */
+uint32_t judge_only_resized(const struct seen_set *set, const struct seen_status *status);
 void judge_database_selection(struct judge *judge, const struct seen_set *set, const struct seen_status *old,
                               const struct seen_status *now, const struct seen_key *key);
 /* Its status says HookFailed, and a hook of it was tried. */

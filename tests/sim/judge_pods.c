@@ -238,6 +238,7 @@ void judge_take_pod(struct judge *judge, const struct kubesim_change *change)
         judge_move(judge, set, ordinal, change, key);
     if (change->after) {
         read_pod(set, change->after, pod);
+        pod->is_announced = judge_is_announced(change->after);
         if (strcmp(pod->uid, before.uid) != 0) {
             begin_pod(judge, pod);
             before.serving = before.ready = before.error_now = false;

@@ -95,6 +95,15 @@ static uint32_t owed_of(const cJSON *status)
     return bits;
 }
 
+static uint32_t members_on(const cJSON *status, const char *revision)
+{
+    const cJSON *own = NULL;
+    cJSON_ArrayForEach (own, json_get(status, "ownRevisions"))
+        if (str_equal(json_str(own, "revision"), revision))
+            return bits_of(json_get(own, "ordinals"));
+    return 0;
+}
+
 static void read_status(const cJSON *status, struct seen_status *ret)
 {
     const char *target = json_str(status, "updateRevisionName");
@@ -107,6 +116,7 @@ static void read_status(const cJSON *status, struct seen_status *ret)
     ret->left = bits_of(json_get(status, "leftStableOrdinals"));
     ret->postponed = bits_of(json_get(status, "postponedOrdinals"));
     ret->scaled_away = bits_of(json_get(status, "scaledAwayOrdinals"));
+    ret->uncleared = members_on(status, ret->stable);
     ret->owed = owed_of(status);
 }
 
@@ -114,7 +124,8 @@ static bool same_decision(const struct seen_status *a, const struct seen_status 
 {
     return a->present == b->present && strcmp(a->target, b->target) == 0 &&
            strcmp(a->stable, b->stable) == 0 && a->proven == b->proven && a->stage == b->stage &&
-           a->done == b->done && a->left == b->left && a->postponed == b->postponed;
+           a->done == b->done && a->left == b->left && a->postponed == b->postponed &&
+           a->uncleared == b->uncleared;
 }
 
 /* Called done: what runs is what the spec asks for, and the kubelet will not restart it. */

@@ -135,6 +135,7 @@ static const struct plant plants[] = {
     {"ready-container-retried@coupled", 15, "a database is deleted again and again for its exporter"},
     {"closed-gate-ignored@gate", 1, "a pod whose other gate is closed is a reason to stop a Ready one"},
     {"unready-counted-as-available@gate", 10, "availableReplicas counts every pod"},
+    {"partition-not-counted@only-resized", 4, "a resized pod is updated beside the one that took its place"},
     {"uncleared-returns-updated@returning", 4, "a member that was never updated returns above the partition"},
     {"returns-on-any-revision@coupled", 10, "a lost pod returns on a revision that is not its own"},
 };
