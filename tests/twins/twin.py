@@ -136,7 +136,12 @@ class Twin:
         """Crash loops would slow down the other pairs."""
         self.heal()
         self.api.call("DELETE", self.path, allow=(404,))
-        self.api.call("DELETE", f"{self.namespace.path}/persistentvolumeclaims?labelSelector=app%3D{self.name}")
+        claims = f"{self.namespace.path}/persistentvolumeclaims"
+        deleted = self.api.call("DELETE", f"{claims}?labelSelector=app%3D{self.name}")
+        # Kubernetes releases PVCs one at a time, so these would delay those that another pair waits for.
+        for claim in deleted["items"]:
+            self.api.call("PATCH", f"{claims}/{claim['metadata']['name']}", {"metadata": {"finalizers": None}},
+                          allow=(404,))
 
     # The actions, under their names in a situation.
 
