@@ -7,9 +7,18 @@ wait_until status_is db currentRevisionProven true
 must "the gate of db-1" PATCH "$(path_of pod db-1 status)" \
     '{"status":{"conditions":[{"type":"example.com/leader","status":"True"}]}}' application/strategic-merge-patch+json
 wait_until status_is db readyReplicas 1
-When the leader is updated and does not lead again
+When the image changes
 set_image db app:v2
+Then the only Ready pod keeps running, and the message names the way out
+wait_until message_says db 'db-1 will be updated once db-0 is Ready'
+wait_until message_says db 'readiness to Containers'
+wait_until images_are db app:v1 app:v1
+When the other pod takes over, and the former leader is updated
+must "the gate of db-0" PATCH "$(path_of pod db-0 status)" \
+    '{"status":{"conditions":[{"type":"example.com/leader","status":"True"}]}}' application/strategic-merge-patch+json
+wait_until images_are db app:v1 app:v2
 Then the message names the way out, also after an undo
+wait_until message_says db 'db-1 is updated but not Ready'
 wait_until message_says db 'readiness to Containers'
 set_image db app:v1
 wait_until images_are db app:v1 app:v1
