@@ -22,6 +22,9 @@ watchNamespace: ""
 # The controller recreates a StatefulSet that an interrupted `neosetctl resize` has left deleted for this long.
 # 0: never, and the controller gets no permission on StatefulSets for it.
 resizeAbandoned: 2m
+# Expands a StatefulSet's volumes when a deployment raises their size, in namespaces labelled apps.neo.io/resize=auto.
+# Lets the controller watch and delete StatefulSets, and installs an admission policy if the cluster serves its API (1.36).
+resizeStatefulSets: false
 
 rbac:
   # false: create no roles or bindings. Grant the permissions of the ServiceAccount neoset-controller yourself,

@@ -71,6 +71,15 @@ Templates return text: a condition returns "true" or nothing.
   {{- $time }}
 {{- end }}
 
+{{/* The API version in which the cluster serves MutatingAdmissionPolicy, or nothing. 1.34 and 1.35 need a feature gate for it. */}}
+{{- define "neoset.mutatingPolicyVersion" }}
+  {{- $served := "" }}
+  {{- range list "admissionregistration.k8s.io/v1beta1" "admissionregistration.k8s.io/v1" }}
+    {{- if $.Capabilities.APIVersions.Has (print . "/MutatingAdmissionPolicy") }}{{ $served = . }}{{ end }}
+  {{- end }}
+  {{- $served }}
+{{- end }}
+
 {{/* The defaults are not in values.yaml, because they depend on gitlabcore.enabled. */}}
 {{- define "neoset.resources" }}
   {{- $gitlab := not (empty .Values.gitlabcore.enabled) }}

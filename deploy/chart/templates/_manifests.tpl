@@ -21,7 +21,7 @@ Helm must never delete a CRD, which would delete the workloads, nor the admissio
       {{- $_ := merge $object.metadata (dict "annotations" (dict "helm.sh/resource-policy" "keep")) }}
     {{- end }}
     {{- if not (include "neoset.isLeftOut" (list $top $object)) }}
-      {{- if and (eq $object.kind "ClusterRole") (has $object.metadata.name (list "neoset-controller" "neoset-gitlabcore")) }}
+      {{- if and (eq $object.kind "ClusterRole") (has $object.metadata.name (list "neoset-controller" "neoset-gitlabcore" "neoset-resize")) }}
         {{- include "neoset.controllerRole" (list $top $object) }}
       {{- else }}
 ---
@@ -71,7 +71,7 @@ only the reads that a Role cannot grant, and a Role in that namespace gets the o
   {{- $clusterRules := list }}
   {{- $namespaceRules := list }}
   {{- range $role.rules }}
-    {{- if and (has "statefulsets" .resources) (not $recoversResizes) }}
+    {{- if and (has "statefulsets" .resources) (not $recoversResizes) (ne $role.metadata.name "neoset-resize") }}
     {{- else if and $top.Values.watchNamespace (without .resources "leases" "storageclasses" "ingressclasses") }}
       {{- $namespaceRules = append $namespaceRules . }}
     {{- else }}

@@ -81,6 +81,9 @@ spec:
             - --namespace={{ . }}
             {{- end }}
             - {{ print "--resize-abandoned=" (include "neoset.resizeAbandoned" .) | quote }}
+            {{- if .Values.resizeStatefulSets }}
+            - --resize-statefulsets
+            {{- end }}
             {{- range .Values.extraArgs }}
             {{- if and $.Values.watchNamespace (regexMatch "^(-[nA]|--(namespace|all-namespaces)(=|$))" .) }}
             {{- fail (printf "extraArgs contains %s, which contradicts watchNamespace; remove one of them" .) }}

@@ -21,6 +21,9 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- if .Values.resizeStatefulSets }}
+  {{- $files = append $files "resize/rbac.yaml" }}
+{{- end }}
 {{- range $files }}
   {{- include "neoset.manifest" (list $ . $.Release.Namespace) }}
 {{- end }}
