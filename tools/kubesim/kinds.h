@@ -24,6 +24,8 @@ extern const struct kind_hooks definition_hooks;
 void claim_spec_validate(const cJSON *spec, const char *field, struct causes *causes);
 /* As the server compares them: 1Gi and 1024Mi are the same. */
 bool statefulset_spec_equal(const cJSON *a, const cJSON *b);
+/* The admit hook of StatefulSets: deploy/resize/policy.yaml, if options.resize_policy asks for it. */
+int resize_policy_admit(struct call *call, cJSON *set, const cJSON *old);
 /* Fills in a pod spec as the server does; also for templates. */
 void pod_spec_set_defaults(cJSON *spec, bool template);
 /* What the admission plug-ins Priority and DefaultTolerationSeconds add to a new pod; nobody owns it. */

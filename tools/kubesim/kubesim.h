@@ -48,6 +48,7 @@ struct kubesim_options {
     const char *git_version; /* what /version says; NULL: "v1.36.3+kubesim", or "v1.37.2+kubesim" */
     bool statefulsets;       /* run StatefulSets: their pods, revisions and status */
     bool volumes;            /* bind claims to volumes and resize them (volumes.h) */
+    bool resize_policy;      /* imitate deploy/resize/policy.yaml (resize_policy.c) */
     bool newer;              /* as 1.37 answers: immutability with one cause a field, and what else differs */
 };
 

@@ -29,6 +29,7 @@ struct options {
     const char *git_version;
     bool newer; /* 1.37 */
     bool volumes;
+    bool resize_policy;
     bool gc_off;
     int64_t gc_delay_us, gc_blind_us;
     bool statefulsets;
@@ -71,6 +72,7 @@ static void print_help(FILE *out)
             "  --workloads SECONDS     after this delay, mark workloads ready and Jobs complete, unless\n"
             "                          their annotation kubesim/outcome is 'fail' or 'hold'\n"
             "  --volumes               bind claims of dynamic classes, and grow volumes\n"
+            "  --resize-policy         accept a larger claim template as deploy/resize/policy.yaml does\n"
             "  --clock-ahead SECONDS   run this far ahead of the machine's clock (0)\n"
             "  --help\n\n%s\n%s\n%s",
             kubesim_fault_help(), kubelet_behaviour_help(), kubesim_volumes_help());
@@ -131,6 +133,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         SETS,
         WORKLOADS,
         VOLUMES,
+        RESIZE_POLICY,
         CLOCK_AHEAD
     };
     static const struct option table[] = {{"listen", required_argument, NULL, LISTEN},
@@ -148,6 +151,7 @@ static int parse_options(int argc, char **argv, struct options *options)
                                           {"statefulsets", no_argument, NULL, SETS},
                                           {"workloads", required_argument, NULL, WORKLOADS},
                                           {"volumes", no_argument, NULL, VOLUMES},
+                                          {"resize-policy", no_argument, NULL, RESIZE_POLICY},
                                           {"clock-ahead", required_argument, NULL, CLOCK_AHEAD},
                                           {"help", no_argument, NULL, 'h'},
                                           {0}};
@@ -205,6 +209,9 @@ static int parse_options(int argc, char **argv, struct options *options)
             break;
         case VOLUMES:
             options->volumes = true;
+            break;
+        case RESIZE_POLICY:
+            options->resize_policy = true;
             break;
         case CLOCK_AHEAD:
             if (read_seconds("clock-ahead", optarg, &options->clock_ahead_us) < 0)
@@ -325,6 +332,7 @@ static int make_sim(struct program *program, struct error **err)
                                                 .statefulsets = program->options.statefulsets,
                                                 .git_version = program->options.git_version,
                                                 .volumes = program->options.volumes,
+                                                .resize_policy = program->options.resize_policy,
                                                 .newer = program->options.newer};
     program->sim = kubesim_make(&sim_options);
     kubesim_set_gc(program->sim, !program->options.gc_off, program->options.gc_delay_us,

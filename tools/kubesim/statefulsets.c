@@ -214,5 +214,7 @@ static void validate(struct call *call, const cJSON *object, const cJSON *old, s
         validate_as_one(spec, json_get(old, "spec"), causes);
 }
 
-const struct kind_hooks statefulset_hooks = {
-    .set_defaults = set_defaults, .prepare_create = prepare_create, .validate = validate};
+const struct kind_hooks statefulset_hooks = {.set_defaults = set_defaults,
+                                             .admit = resize_policy_admit,
+                                             .prepare_create = prepare_create,
+                                             .validate = validate};
