@@ -18,12 +18,6 @@ create_restricted_namespace() {
     k label namespace "$system" pod-security.kubernetes.io/enforce=restricted
 }
 
-refuses() { # REGEX COMMAND...
-    local output
-    if output=$("${@:2}" 2>&1); then fail "${*:2} succeeded"; fi
-    [[ $output =~ $1 ]] || fail "${*:2}: expected /$1/, got '$output'"
-}
-
 # Keeps the version that was built: a new one would relink the programs under other running tests.
 built_version() { "$build/neosetctl" --version | awk 'NR == 1 { print $2 }'; }
 make_here() { make -s VERSION="$(built_version)" OUT="$state" "$@"; }
@@ -77,23 +71,4 @@ roll_in_place() { # IMAGE
     eventually status_is phase Completed
     expect "$1" images
     expect "$before" uids
-}
-
-# Each step builds on the one before, so the first failure ends the test.
-run_steps() { # FUNCTION...
-    local name begin code
-    for name; do
-        begin=$EPOCHREALTIME
-        set +e # not `if`, which would turn errexit off inside the step
-        (
-            set -eE
-            trap '[ "$BASH_SUBSHELL" != 1 ] || say "FAILED at line $LINENO: $BASH_COMMAND"' ERR
-            "$name"
-        ) >>"$state/steps.log"
-        code=$?
-        set -e
-        check "$name: exit code" 0 "$code"
-        [ "$code" = 0 ] || { report; exit 1; }
-        echo "ok  $name ($(seconds_since "$begin") s)"
-    done
 }

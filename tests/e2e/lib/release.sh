@@ -29,6 +29,9 @@ apply_manifests() { # TREE
 install_manifests() {
     apply_manifests "${manifests:-.}"
     wait_for_crds k
+    write_account_kubeconfig
+}
+write_account_kubeconfig() {
     kubectl config view --raw -o json | gojq --arg token "$(k -n neoset-system create token neoset-controller --duration 6h)" \
         '.users[].user = {token: $token} | .contexts[].context.namespace = "neoset-system"' >"$state/account.kubeconfig"
 }
@@ -90,6 +93,11 @@ expect_match() { # REGEX COMMAND...
     local actual
     actual=$("${@:2}" 2>&1) || true
     [[ $actual =~ $1 ]] || fail "${*:2}: expected /$1/, got '$actual'"
+}
+refuses() { # REGEX COMMAND...
+    local output
+    if output=$("${@:2}" 2>&1); then fail "${*:2} succeeded"; fi
+    [[ $output =~ $1 ]] || fail "${*:2}: expected /$1/, got '$output'"
 }
 eventually() { wait_for "$PATIENCE" "'$*'" "$@" 2>/dev/null || fail "still false after $PATIENCE s: $*"; } # COMMAND...
 
@@ -207,4 +215,23 @@ run_cases() { # FUNCTION...
         k delete gitlabcores --all --timeout "${PATIENCE}s" >/dev/null
     done
     report
+}
+
+# Each step builds on the one before, so the first failure ends the test.
+run_steps() { # FUNCTION...
+    local name begin code
+    for name; do
+        begin=$EPOCHREALTIME
+        set +e # not `if`, which would turn errexit off inside the step
+        (
+            set -eE
+            trap '[ "$BASH_SUBSHELL" != 1 ] || say "FAILED at line $LINENO: $BASH_COMMAND"' ERR
+            "$name"
+        ) >>"$state/steps.log"
+        code=$?
+        set -e
+        check "$name: exit code" 0 "$code"
+        [ "$code" = 0 ] || { report; exit 1; }
+        echo "ok  $name ($(seconds_since "$begin") s)"
+    done
 }
