@@ -224,6 +224,20 @@ tests:
               runbook: Run `kubectl -n shop describe neoset db`, then describe the PVC that it names.
   - interval: 1m
     input_series:
+      - {series: 'neoset_statefulset_volume_state{namespace="shop",name="done",state="AsLargeAsDeclared"}', values: 1x70}
+      - {series: 'neoset_statefulset_volume_state{namespace="shop",name="db",state="Resizing"}', values: _x30 1x9 stale}
+      - {series: 'neoset_statefulset_volume_state{namespace="shop",name="db",state="Infeasible"}', values: _x40 1x30}
+    alert_rule_test:
+      - {alertname: StatefulSetVolumesNotExpanded, eval_time: 59m, exp_alerts: []}
+      - alertname: StatefulSetVolumesNotExpanded
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: shop, name: db}
+            exp_annotations:
+              summary: The volumes of StatefulSet shop/db do not have the size that was deployed.
+              runbook: Run `neosetctl -n shop why statefulset/db`, then describe the PVC that it names.
+  - interval: 1m
+    input_series:
       - {series: 'neoset_release_stalled{namespace="shop",name="db"}', values: 0x29 1x40}
     alert_rule_test:
       - {alertname: GitLabCoreStalled, eval_time: 34m, exp_alerts: []}

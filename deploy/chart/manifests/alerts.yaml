@@ -130,6 +130,15 @@ groups:
         annotations:
           summary: The volumes of NeoSet {{ $labels.namespace }}/{{ $labels.name }} do not have their requested size.
           runbook: Run `kubectl -n {{ $labels.namespace }} describe neoset {{ $labels.name }}`, then describe the PVC that it names.
+  - name: statefulsets
+    rules:
+      - alert: StatefulSetVolumesNotExpanded
+        expr: max by (namespace, name) (neoset_statefulset_volume_state{state!="AsLargeAsDeclared"})
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: The volumes of StatefulSet {{ $labels.namespace }}/{{ $labels.name }} do not have the size that was deployed.
+          runbook: Run `neosetctl -n {{ $labels.namespace }} why statefulset/{{ $labels.name }}`, then describe the PVC that it names.
   - name: gitlabcores
     rules:
       - alert: GitLabCoreStalled

@@ -22,7 +22,9 @@ case_metrics() {
     expect 0 metric neoset_watch_errors_total
 
     in_network curl -fsS --noproxy '*' "http://127.0.0.1:$port/metrics" >"$state/metrics"
-    grep -ho 'neoset_[a-z_]*' deploy/alerts.yaml tests/golden/released-metrics.txt | while read -r name; do
+    # The alerts for StatefulSets need --resize-statefulsets, so tests/e2e/resize-policy looks for their metric.
+    gojq --yaml-input '.groups[] | select(.name != "statefulsets")' deploy/alerts.yaml |
+        grep -ho 'neoset_[a-z_]*' - tests/golden/released-metrics.txt | while read -r name; do
         expect_match . grep "^${name}[ {]" "$state/metrics"
     done
     # promtool objects to the unit of two released names.
