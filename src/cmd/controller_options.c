@@ -61,6 +61,12 @@ static const struct option_spec specs[] = {
      .help =
          "recreate a StatefulSet that an interrupted resize has left deleted for this long; 0 means never",
      .fallback = "2m"},
+    {.name = "resize-statefulsets",
+     .help = "expand a StatefulSet's PVCs to the sizes in its annotation apps.neo.io/volume-sizes"},
+    {.name = "resize-quiet",
+     .value = "TIME",
+     .help = "recreate such a StatefulSet once it has been unchanged for this long (default 30s, or 15m in a "
+             "Helm release)"},
     {.name = "release-allow-namespace",
      .value = "NS",
      .help = "with ENABLE_BRIDGE=true: let any GitLabCore write to this namespace",
@@ -252,6 +258,21 @@ static int read_abandoned(const struct options *options, struct controller_setti
     return r < 0 ? error_wrap(err, -ERROR_USAGE, "--resize-abandoned") : 0;
 }
 
+static int read_resize(const struct options *options, struct controller_settings *settings,
+                       struct error **err)
+{
+    const char *text = option_text(options, "resize-quiet");
+    settings->resizes_statefulsets = option_flag(options, "resize-statefulsets");
+    settings->resize_quiet_us = text ? 0 : -1;
+    if (text && !settings->resizes_statefulsets)
+        return error_set(err, ERROR_USAGE,
+                         "--resize-quiet has no effect without --resize-statefulsets: add that flag");
+    if (!text || str_equal(text, "0"))
+        return 0;
+    int r = duration_parse(text, &settings->resize_quiet_us, err);
+    return r < 0 ? error_wrap(err, -ERROR_USAGE, "--resize-quiet") : 0;
+}
+
 static int read_listen(const struct options *options, struct controller_settings *settings,
                        struct error **err)
 {
@@ -304,6 +325,8 @@ int controller_settings_read(const struct options *options, bool is_root, struct
         result = read_lease(options, &settings, err);
     if (result == 0)
         result = read_abandoned(options, &settings, err);
+    if (result == 0)
+        result = read_resize(options, &settings, err);
     if (result == 0)
         result = read_listen(options, &settings, err);
     if (result == 0)

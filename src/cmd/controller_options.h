@@ -25,6 +25,8 @@ struct controller_settings {
     char *lease_namespace; /* NULL: the controller's own namespace */
     char *lease_name;
     int64_t resize_abandoned_us;
+    bool resizes_statefulsets;
+    int64_t resize_quiet_us;   /* negative: the default */
     cJSON *release_namespaces; /* arrays of strings */
     cJSON *release_cluster_kinds;
     bool once;

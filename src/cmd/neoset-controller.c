@@ -9,7 +9,9 @@
 #include "cmd/own_journal.h"
 #include "control/manager/other_leaders.h"
 #include "neoset/controller/controller.h"
+#include "release/names.h"
 #include "version.h"
+#include "volume/deploy/reconciler.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -247,7 +249,12 @@ static int listen_on(struct program *program, struct error **err)
 static int add_reconcilers(struct program *program, struct error **err)
 {
     struct manager *manager = program->manager;
-    neoset_controller_add(manager, abandoned_add(manager, program->settings.resize_abandoned_us));
+    struct abandoned *abandoned = abandoned_add(manager, program->settings.resize_abandoned_us);
+    if (program->settings.resizes_statefulsets)
+        sizes_reconciler_add(manager, abandoned,
+                             &(struct sizes_options){.quiet_us = program->settings.resize_quiet_us,
+                                                     .ignored_label = RELEASE_UID_LABEL});
+    neoset_controller_add(manager, abandoned);
     other_leaders_add(manager);
     if (program->settings.history_port)
         history_server_add(manager, program->settings.journal_path, (unsigned)program->settings.history_port);

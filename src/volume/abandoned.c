@@ -5,7 +5,7 @@
 #include "control/manager/event.h"
 #include "kube/object.h"
 #include "volume/backup.h"
-#include "volume/converge/drive.h"
+#include "volume/managed.h"
 
 #include <utlist.h>
 
@@ -37,6 +37,8 @@ struct abandoned {
     const struct manager_services *services;
     int64_t after_us;
     struct kept_manifest *backup;
+    abandoned_taker *takes;
+    void *taker;
 };
 
 static void check(void *context);
@@ -80,11 +82,19 @@ static void forget(struct kept_manifest *backup)
         kept_free(backup);
 }
 
+void abandoned_offer_to(struct abandoned *abandoned, abandoned_taker *takes, void *context)
+{
+    abandoned->takes = takes;
+    abandoned->taker = context;
+}
+
 void abandoned_seen(struct abandoned *abandoned, const cJSON *revision, uint32_t mark)
 {
     const cJSON *manifest = backup_manifest(revision);
-    bool is_ours = abandoned->after_us > 0 && manifest &&
-                   !kube_object_annotation(revision, BACKUP_ADOPTED_BY) && kube_object_namespace(revision);
+    bool is_of_resize =
+        manifest && !kube_object_annotation(revision, BACKUP_ADOPTED_BY) && kube_object_namespace(revision);
+    bool is_taken = is_of_resize && abandoned->takes && abandoned->takes(abandoned->taker, revision);
+    bool is_ours = is_of_resize && !is_taken && abandoned->after_us > 0;
     struct kept_manifest *backup =
         find(abandoned, kube_object_namespace(revision), kube_object_name(revision));
     if (backup && is_ours) {
@@ -152,22 +162,12 @@ static bool is_abandoned(const struct kept_manifest *backup)
            env_boot_us(abandoned->services->env) - backup->since_boot_us >= abandoned->after_us;
 }
 
-static bool may_go_on(void *context, const char *phrase)
-{
-    const struct kept_manifest *backup = context;
-    (void)phrase;
-    return manager_may_reconcile(backup->abandoned->manager);
-}
-
 static void warn_of_retries(void *context, const char *error)
 {
     const struct kept_manifest *backup = context;
-    CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, backup->namespace, backup->name);
-    CLEANUP_FREE char *note = xasprintf("Retrying, because %s.", error);
-    manager_report(backup->abandoned->manager, REPORT_WARNING, object, "%s", note);
-    event_record(backup->abandoned->services->recorder,
-                 &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid},
-                 true, "WriteFailing", note);
+    managed_resize_warn_of_retries(
+        backup->abandoned->manager,
+        &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid}, error);
 }
 
 static bool is_in_the_way(enum error_code code)
@@ -198,11 +198,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
                      &(struct event_subject){KUBE_STATEFULSET, backup->namespace, backup->name, backup->uid},
                      true, "ResizeNotResumed", said);
     const char *outcome = is_done ? drive_outcome(backup->drive) : is_let_go ? "cancelled" : "failed";
-    gateway_end_operation(abandoned->services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET,
-                          backup->namespace, backup->name, outcome,
-                          str_equal(outcome, "completed") ? NULL : said);
-    gateway_settle_unwanted(abandoned->services->gateway, KUBE_STATEFULSET, backup->namespace, backup->name);
-    journal_commit(abandoned->services->journal);
+    managed_resize_end(abandoned->services, backup->namespace, backup->name, outcome,
+                       str_equal(outcome, "completed") ? NULL : said);
     drive_free(STEAL(backup->drive));
     if (!is_in_the_way(code))
         backup->since_boot_us = env_boot_us(abandoned->services->env);
@@ -226,18 +223,13 @@ static void begin(struct kept_manifest *backup)
         manager_report(abandoned->manager, REPORT_WARNING, object,
                        "resize was abandoned %s ControllerRevision %s", findings[backup->presence],
                        backup->revision);
-    backup->drive = drive_start(&(struct drive_options){
-        .env = abandoned->services->env,
-        .client = abandoned->services->client,
-        .writer = "neoset",
-        .timeout_us = READ_US,
-        .converge = {.namespace = backup->namespace, .name = backup->name, .never_deletes = true},
-        .gateway = abandoned->services->gateway,
-        .journal = abandoned->services->journal,
-        .looks = may_go_on,
-        .retries = warn_of_retries,
-        .ended = ended,
-        .context = backup});
+    backup->drive = managed_resize_start(
+        abandoned->manager,
+        (struct drive_options){
+            .converge = {.namespace = backup->namespace, .name = backup->name, .never_deletes = true},
+            .retries = warn_of_retries,
+            .ended = ended,
+            .context = backup});
 }
 
 /* The StatefulSet's state alone decides whether the resize must be resumed. */

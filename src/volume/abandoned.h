@@ -12,6 +12,9 @@ struct abandoned;
 
 /* after_us: how long a StatefulSet may be missing; 0 turns recovery off. The manager owns the result. */
 struct abandoned *abandoned_add(struct manager *manager, int64_t after_us);
+/* Offers each backup to another reconciler first. That returns true for a resize which it resumes itself. */
+typedef bool abandoned_taker(void *context, const cJSON *backup);
+void abandoned_offer_to(struct abandoned *abandoned, abandoned_taker *takes, void *context);
 
 /* It has no watch of its own: pass it the events of a ControllerRevision watch. mark numbers the latest list.
  */

@@ -18,6 +18,8 @@
 /* An annotation with the pods before the delete, for comparison afterwards. Omitted if it would be too
  * large. */
 #define BACKUP_PODS "apps.neo.io/pods"
+/* An annotation on the backup of a resize that the controller began for declared sizes (deploy/sizes.h). */
+#define BACKUP_FOR_SIZES "apps.neo.io/for-volume-sizes"
 
 /* "<name>-kept-<8 characters of the uid>" */
 char *backup_name(const cJSON *statefulset);

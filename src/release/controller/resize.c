@@ -6,9 +6,9 @@
 #include "release/controller/pass.h"
 #include "release/plan/volumes.h"
 #include "volume/backup.h"
-#include "volume/converge/drive.h"
 #include "volume/converge/goal.h"
 #include "volume/converge/recreate.h"
+#include "volume/managed.h"
 
 #include <utlist.h>
 
@@ -116,21 +116,13 @@ static bool may_continue(void *context, const char *phrase)
 {
     struct resize *resize = context;
     str_replace(&resize->activity, phrase);
-    return !resize->is_obsolete && manager_may_reconcile(resize->release->reconciler->manager);
+    return !resize->is_obsolete;
 }
 
 static void warn_of_retries(void *context, const char *error)
 {
     struct resize *resize = context;
     release_event(resize->release, true, "WriteFailing", "Retrying, because %s.", error);
-}
-
-static void end_operation(const struct manager_services *services, const char *namespace, const char *name,
-                          const char *outcome, const char *reason)
-{
-    gateway_end_operation(services->gateway, CONVERGE_OPERATION, KUBE_STATEFULSET, namespace, name, outcome,
-                          reason);
-    gateway_settle_unwanted(services->gateway, KUBE_STATEFULSET, namespace, name);
 }
 
 static void ended(void *context, enum error_code code, const char *sentence)
@@ -163,9 +155,8 @@ static void ended(void *context, enum error_code code, const char *sentence)
     release->is_apply_failing = release->is_apply_failing || resize->failure;
     const char *reason = resize->failure ? resize->failure : sentence;
     if (!is_interrupted)
-        end_operation(release->services, resize->namespace, resize->name, outcome,
-                      is_completed ? NULL : reason);
-    journal_commit(release->services->journal);
+        managed_resize_end(release->services, resize->namespace, resize->name, outcome,
+                           is_completed ? NULL : reason);
     /* A run that found nothing to do would find the same again. */
     if (has_failed || (code == ERROR_NONE && !has_written))
         resize->retry_us = env_boot_us(release->services->env) + RETRY_US;
@@ -211,29 +202,25 @@ static enum progress start(struct pass *pass, const struct kube_ref *ref, const 
     resize->desired = object ? release_object_tree(object) : NULL;
     resize->origin = object ? operation_origin(pass) : NULL;
     LL_PREPEND(release->resizes, resize);
-    resize->drive = drive_start(&(struct drive_options){
-        .env = pass->services->env,
-        .client = pass->services->client,
-        .writer = "neoset",
-        .timeout_us = RELEASE_READ_US,
-        .converge = {.namespace = resize->namespace,
-                     .name = resize->name,
-                     .desired = resize->desired,
-                     .origin = resize->origin,
-                     .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
-                     .is_forced = true,
-                     .allows_unready = true,
-                     .recovers = kind == RESIZE_RECOVERY,
-                     .only_claims = kind == RESIZE_CLAIMS,
-                     .is_unattended = true,
-                     .never_deletes = !object,
-                     .other_changes = is_applied ? OTHER_CHANGES_APPLIED : OTHER_CHANGES_PENDING},
-        .gateway = pass->services->gateway,
-        .journal = pass->services->journal,
-        .looks = may_continue,
-        .retries = warn_of_retries,
-        .ended = ended,
-        .context = resize});
+    resize->drive = managed_resize_start(
+        release->reconciler->manager,
+        (struct drive_options){
+            .converge = {.namespace = resize->namespace,
+                         .name = resize->name,
+                         .desired = resize->desired,
+                         .origin = resize->origin,
+                         .field_manager = object ? RELEASE_FIELD_MANAGER : NULL,
+                         .is_forced = true,
+                         .allows_unready = true,
+                         .recovers = kind == RESIZE_RECOVERY,
+                         .only_claims = kind == RESIZE_CLAIMS,
+                         .is_unattended = true,
+                         .never_deletes = !object,
+                         .other_changes = is_applied ? OTHER_CHANGES_APPLIED : OTHER_CHANGES_PENDING},
+            .looks = may_continue,
+            .retries = warn_of_retries,
+            .ended = ended,
+            .context = resize});
     return report_running(pass, resize);
 }
 
@@ -291,11 +278,10 @@ static void end_interrupted(const struct pass *pass, const struct kube_ref *ref,
 {
     const struct resize *resize = find(pass->release, ref);
     const struct journal_open_operation *open =
-        journal_open_operation_find(pass->services->journal, CONVERGE_OPERATION,
-                                    kube_resource_id(KUBE_STATEFULSET), ref->namespace, ref->name);
+        managed_resize_find(pass->services, ref->namespace, ref->name);
     if (open && !(resize && resize->drive))
-        end_operation(pass->services, ref->namespace, ref->name,
-                      converge_goal_is_met(open->go_to, live) ? "completed" : "cancelled", NULL);
+        managed_resize_end(pass->services, ref->namespace, ref->name,
+                           converge_goal_is_met(open->go_to, live) ? "completed" : "cancelled", NULL);
 }
 
 enum progress resize_make_way(struct pass *pass, const struct release_object *statefulset, const cJSON *live)

@@ -26,7 +26,7 @@ enum progress volumes_check_candidate(struct pass *pass)
         return DONE;
     CLEANUP_VOLUME_SURVEY struct volume_survey survey = {0};
     AWAIT(survey_volumes(pass, pass->chart, &survey));
-    if (!survey.renders_infeasible)
+    if (!survey.wants_infeasible)
         return DONE;
     return pass_because(pass, FAILED,
                         "It keeps a volume size that the storage driver cannot provide; see "

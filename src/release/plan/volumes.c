@@ -6,121 +6,6 @@
 #include "release/plan/workload.h"
 #include "volume/decide/recover.h"
 #include "volume/expansion.h"
-#include "volume/quantity.h"
-
-/* Of a PVC or a claim template. */
-static cJSON *request_of(const cJSON *claim)
-{
-    return json_path(claim, "spec", "resources", "requests", "storage", NULL);
-}
-
-static const cJSON *capacity_of(const cJSON *claim)
-{
-    return json_path(claim, "status", "capacity", "storage", NULL);
-}
-
-static bool is_bound(const cJSON *claim)
-{
-    return str_equal(json_path_str(claim, "status", "phase", NULL), "Bound");
-}
-
-/* A missing or invalid size counts as 0. */
-static struct quantity size_of(const cJSON *node)
-{
-    struct quantity size = {0};
-    CLEANUP_FREE char *text = NULL;
-    return node && quantity_read(node, &size, &text, NULL) == 0 ? size : (struct quantity){0};
-}
-
-static int compare(const cJSON *a, const cJSON *b)
-{
-    const struct quantity left = size_of(a), right = size_of(b);
-    return quantity_compare(&left, &right);
-}
-
-static const char *text_of(const cJSON *size)
-{
-    return cJSON_IsString(size) ? size->valuestring : "0";
-}
-
-/* --- the survey --- */
-
-void volume_survey_done(struct volume_survey *survey)
-{
-    char *const texts[] = {survey->infeasible, survey->expanding, survey->too_small, survey->unbound,
-                           survey->excessive};
-    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        free(texts[i]);
-}
-
-/* Takes text over. */
-static void keep_first(char **slot, char *text)
-{
-    if (*slot)
-        free(text);
-    else
-        *slot = text;
-}
-
-/* An error is named before a PVC that only needs time. */
-static void add_expanding(struct volume_survey *survey, const cJSON *claim, enum growth growth)
-{
-    CLEANUP_FREE char *driver_message = growth_said(claim, NULL, 0);
-    CLEANUP_FREE char *state =
-        survey->waited_us > GROWTH_STALLED_US && !growth_is_provided(growth)
-            ? growth_describe_stalled(growth, driver_message,
-                                      "suspend the GitLabCore and scale the workload to 0, unless its "
-                                      "whenScaled policy deletes PVCs")
-            : growth_describe(growth, driver_message);
-    bool has_error = growth == GROWTH_RETRYING || growth == GROWTH_NODE_FAILED;
-    if (has_error && !survey->has_error)
-        free(STEAL(survey->expanding));
-    survey->has_error = survey->has_error || has_error;
-    keep_first(&survey->expanding, xasprintf("%s: %s", kube_object_name(claim), state));
-}
-
-/* An unused file system is resized when a pod mounts it. */
-static void add_claim(struct volume_survey *survey, const cJSON *claim, const cJSON *size, bool is_used)
-{
-    const char *name = kube_object_name(claim), *request = text_of(request_of(claim));
-    enum growth growth = growth_of(claim, survey->waited_us);
-    survey->count++;
-    if (growth == GROWTH_INFEASIBLE && compare(size, request_of(claim)) >= 0)
-        survey->renders_infeasible = true;
-    if (!is_bound(claim)) {
-        keep_first(
-            &survey->unbound,
-            xasprintf("PVC %s is not Bound%s", name,
-                      compare(request_of(claim), size) < 0 ? ", and cannot be expanded until it is" : ""));
-    } else if (compare(capacity_of(claim), size) >= 0) {
-        survey->done++;
-        if (growth != GROWTH_DONE)
-            keep_first(&survey->excessive, xasprintf("%s still requests %s, and has %s", name, request,
-                                                     text_of(capacity_of(claim))));
-    } else if (compare(request_of(claim), size) < 0) {
-        keep_first(&survey->too_small, xasprintf("%s is not expanded, and requests %s", name, request));
-    } else if (growth == GROWTH_INFEASIBLE) {
-        CLEANUP_FREE char *driver_message = growth_said(claim, NULL, 0);
-        keep_first(&survey->infeasible,
-                   growth_describe_infeasible(kube_object_namespace(claim), name, request, driver_message,
-                                              "Lower the size in spec.chart.values"));
-    } else if (growth == GROWTH_NODE && !is_used) {
-        survey->done++;
-    } else {
-        add_expanding(survey, claim, growth);
-    }
-}
-
-/* The claim template that a PVC is named after, or NULL. */
-static const cJSON *template_of(const cJSON *set, const cJSON *claim)
-{
-    if (kube_object_is_deleting(claim) || !volume_is_claim_of(claim, set))
-        return NULL;
-    const char *name = kube_object_name(claim);
-    size_t length = (size_t)(strrchr(name, '-') - name) - strlen(kube_object_name(set)) - 1;
-    CLEANUP_FREE char *template = xstrndup(name, length);
-    return kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), template);
-}
 
 static bool is_mounted(const struct object_set *plan, const struct release_object *claim)
 {
@@ -142,19 +27,17 @@ void volume_survey_add(struct volume_survey *survey, const struct object_set *pl
                        const struct release_object *object, const cJSON *claims)
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(object);
-    const cJSON *claim = NULL;
-    if (object->ref.resource == KUBE_CLAIM) {
-        claim = kube_object_find(claims, object->name);
-        if (claim && !kube_object_is_deleting(claim))
-            add_claim(survey, claim, request_of(tree),
-                      growth_of(claim, 0) == GROWTH_NODE && is_mounted(plan, object));
+    survey->how_to_lower = "Lower the size in spec.chart.values";
+    survey->how_to_detach =
+        "suspend the GitLabCore and scale the workload to 0, unless its whenScaled policy deletes PVCs";
+    if (object->ref.resource != KUBE_CLAIM) {
+        volume_survey_add_set(survey, tree, claims);
         return;
     }
-    cJSON_ArrayForEach (claim, claims) {
-        const cJSON *template = template_of(tree, claim);
-        if (template)
-            add_claim(survey, claim, request_of(template), volume_is_claim_in_use(claim, tree));
-    }
+    const cJSON *claim = kube_object_find(claims, object->name);
+    if (claim && !kube_object_is_deleting(claim))
+        volume_survey_add_claim(survey, claim, volume_request(tree),
+                                growth_of(claim, 0) == GROWTH_NODE && is_mounted(plan, object));
 }
 
 /* --- requests above the rendered size --- */
@@ -163,10 +46,11 @@ bool volumes_need_lowering(const cJSON *desired_set, const cJSON *live_set, cons
 {
     const cJSON *claim = NULL;
     cJSON_ArrayForEach (claim, claims) {
-        const cJSON *desired = template_of(desired_set, claim), *live = template_of(live_set, claim);
+        const cJSON *desired = volume_template_of(desired_set, claim),
+                    *live = volume_template_of(live_set, claim);
         enum growth growth = growth_of(claim, 0);
-        if (!desired || !live || !capacity_of(claim) || growth_is_provided(growth) ||
-            compare(request_of(claim), request_of(desired)) <= 0)
+        if (!desired || !live || !volume_capacity(claim) || growth_is_provided(growth) ||
+            volume_size_compare(volume_request(claim), volume_request(desired)) <= 0)
             continue;
         if (!recover_is_direct_expansion(live_set, claim))
             return true;
@@ -183,23 +67,23 @@ static bool owns_request(const cJSON *live)
 
 static bool is_lowered(const cJSON *tree, const cJSON *live)
 {
-    const struct quantity size = size_of(request_of(tree));
-    return quantity_sign(&size) > 0 && compare(request_of(tree), request_of(live)) < 0;
+    return volume_size_compare(volume_request(tree), NULL) > 0 &&
+           volume_size_compare(volume_request(tree), volume_request(live)) < 0;
 }
 
 struct object_set *volumes_keep_request(const struct release_object *claim, const cJSON *live)
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(claim);
     cJSON *requests = json_path(tree, "spec", "resources", "requests", NULL);
-    int above_capacity = compare(request_of(tree), capacity_of(live));
-    bool skips_raise =
-        live && compare(request_of(tree), request_of(live)) > 0 && (above_capacity <= 0 || !is_bound(live));
+    int above_capacity = volume_size_compare(volume_request(tree), volume_capacity(live));
+    bool skips_raise = live && volume_size_compare(volume_request(tree), volume_request(live)) > 0 &&
+                       (above_capacity <= 0 || !volume_is_bound(live));
     if (!is_lowered(tree, live) && !skips_raise)
         return NULL;
     if (!owns_request(live))
         json_remove(requests, "storage");
     else if (skips_raise || above_capacity == 0) /* the API server lowers a request only to above that */
-        json_set_item(requests, "storage", json_copy(request_of(live)));
+        json_set_item(requests, "storage", json_copy(volume_request(live)));
     else
         return NULL;
     struct object_set *kept = object_set_make();
@@ -210,10 +94,11 @@ struct object_set *volumes_keep_request(const struct release_object *claim, cons
 char *volumes_why_shrink(const struct release_object *claim, const cJSON *live)
 {
     CLEANUP_JSON cJSON *tree = release_object_tree(claim);
-    if (!is_lowered(tree, live) || compare(request_of(tree), capacity_of(live)) >= 0)
+    if (!is_lowered(tree, live) || volume_size_compare(volume_request(tree), volume_capacity(live)) >= 0)
         return NULL;
-    const cJSON *least = growth_is_provided(growth_of(live, 0)) ? request_of(live) : capacity_of(live);
+    const cJSON *least =
+        growth_is_provided(growth_of(live, 0)) ? volume_request(live) : volume_capacity(live);
     return xasprintf("PVC %s already has %s, and a volume cannot shrink. Request at least that in "
                      "spec.chart.values.",
-                     claim->name, text_of(least));
+                     claim->name, volume_size_text(least));
 }

@@ -5,22 +5,7 @@
 #pragma once
 
 #include "release/plan/objects.h"
-
-/* Each text describes the first such PVC, or is NULL. */
-struct volume_survey {
-    int64_t waited_us; /* set by the caller: how long the PVCs have lacked their size */
-    size_t count;
-    size_t done;             /* they have at least the rendered size */
-    char *infeasible;        /* with the remedy */
-    bool renders_infeasible; /* the chart asks for at least an infeasible request */
-    char *expanding;
-    bool has_error; /* the driver or the node reported one for `expanding` */
-    char *too_small;
-    char *unbound;
-    char *excessive; /* it is done, but a larger request is unmet */
-};
-void volume_survey_done(struct volume_survey *survey);
-#define CLEANUP_VOLUME_SURVEY __attribute__((cleanup(volume_survey_done)))
+#include "volume/survey.h"
 
 /* Adds the PVCs of one PVC or StatefulSet of the plan. claims: all PVCs of its namespace. */
 void volume_survey_add(struct volume_survey *survey, const struct object_set *plan,

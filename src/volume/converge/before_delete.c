@@ -32,7 +32,7 @@ static char *done_text(const struct converge *converge)
 
 /* Whether the StatefulSet still has the annotation of a step that blocked a delete. If any backup of this
  * name exists, the resize or adoption that owns it removes the annotation. */
-static bool is_marked(const struct converge *converge)
+bool converge_is_marked(const struct converge *converge)
 {
     const struct converge_snapshot *snapshot = converge->snapshot;
     const cJSON *revision = NULL;
@@ -56,7 +56,7 @@ static void wait_for_size(struct converge *converge, const cJSON *claim, int cou
 
 void choose_done(struct converge *converge)
 {
-    if (is_marked(converge)) {
+    if (converge_is_marked(converge)) {
         converge_go(converge, CONVERGE_CLEAN);
         return;
     }
@@ -95,7 +95,9 @@ int64_t converge_server_us(const struct converge *converge)
 
 static bool is_fully_proven(const struct converge *converge)
 {
-    return str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set));
+    /* Declared sizes are worth having even if the StatefulSet cannot be recreated. */
+    return (converge->options.follows_annotation && !converge->decision.recreate) ||
+           str_equal(converge->checked_uid, kube_object_uid(converge->snapshot->set));
 }
 
 static void refuse_shortage(struct converge *converge, const char *shortage)
@@ -259,6 +261,9 @@ static struct step_request *keep_step(struct converge *converge)
         xasprintf("manifest of StatefulSet %s backed up in ControllerRevision %s", converge->name, name));
     request->body = backup_object(converge->manifest);
     backup_put_pods(request->body, converge->pod_snapshot);
+    if (converge->options.follows_annotation)
+        json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_FOR_SIZES,
+                     converge->sizes);
     return request;
 }
 

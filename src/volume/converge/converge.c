@@ -6,6 +6,7 @@
 #include "journal/history.h"
 #include "volume/converge/goal.h"
 #include "volume/decide/ownership.h"
+#include "volume/deploy/sizes.h"
 
 /* The delay before retrying when the API server is temporarily unavailable. */
 #define LATER_US (1 * US_PER_S)
@@ -79,12 +80,13 @@ void converge_free(struct converge *converge)
 {
     if (!converge)
         return;
-    char *const texts[] = {
-        converge->namespace,    converge->name,          converge->field_manager, converge->checked_uid,
-        converge->check_uid,    converge->check_version, converge->check_message, converge->first_claim,
-        converge->first_class,  converge->made_of,       converge->sizes,         converge->account,
-        converge->why,          converge->phrase,        converge->ask_name,      converge->told,
-        converge->wanted_sizes, converge->blocked_uid,   converge->asks_about,    converge->warning};
+    char *const texts[] = {converge->namespace,     converge->name,         converge->field_manager,
+                           converge->checked_uid,   converge->check_uid,    converge->check_version,
+                           converge->check_message, converge->first_claim,  converge->first_class,
+                           converge->made_of,       converge->sizes,        converge->account,
+                           converge->why,           converge->phrase,       converge->ask_name,
+                           converge->told,          converge->wanted_sizes, converge->blocked_uid,
+                           converge->asks_about,    converge->warning,      converge->followed};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     cJSON *const trees[] = {converge->desired,   converge->manifest,       converge->checked,
@@ -95,6 +97,7 @@ void converge_free(struct converge *converge)
         json_delete(trees[i]);
     if (converge->is_decided)
         volume_decision_done(&converge->decision);
+    sizes_progress_free(converge->progress);
     free(converge);
 }
 
@@ -136,6 +139,11 @@ bool converge_needs_apply(const struct converge *converge)
 const struct volume_decision *converge_decision(const struct converge *converge)
 {
     return converge->is_decided ? &converge->decision : NULL;
+}
+
+const struct sizes_progress *converge_progress(const struct converge *converge)
+{
+    return converge->progress;
 }
 
 const char *converge_asks_about(const struct converge *converge)
@@ -243,6 +251,8 @@ void converge_choose(struct converge *converge)
     }
     converge->backup = backup;
     converge->lacks_set = backup && (!snapshot->set || kube_object_is_deleting(snapshot->set));
+    if (converge->options.follows_annotation && leaves_to_others(converge))
+        return;
     if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
         choose_terminating(converge);
     } else if (!snapshot->set && !converge->is_discarding) {
@@ -253,6 +263,8 @@ void converge_choose(struct converge *converge)
         converge_end(converge, converge->code, STEAL(converge->why));
     } else if (backup) {
         choose_after(converge);
+    } else if (converge->options.follows_annotation) {
+        choose_declared(converge);
     } else {
         choose_before(converge);
     }
@@ -265,6 +277,7 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     json_delete(converge->own_claims);
     converge->own_claims = volume_own_claims(snapshot->set, snapshot->claims, snapshot->pods, NULL);
     free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
+    sizes_progress_free(STEAL(converge->progress));
     converge->lacks_pods = false;
     converge->seemed_outdated &= !snapshot->set;
     if (snapshot->set && !str_equal(kube_object_uid(snapshot->set), converge->check_uid))
@@ -297,6 +310,9 @@ static cJSON *operation_detail(const struct converge *converge)
     cJSON *detail = converge->options.origin ? json_copy(converge->options.origin) : json_new_object();
     json_remove(detail, HISTORY_CHANGES);
     json_remove(detail, HISTORY_MORE_CHANGES);
+    if (converge->options.follows_annotation)
+        sizes_describe(converge->backup ? backup_manifest(converge->backup) : converge->snapshot->set,
+                       detail);
     for (size_t i = 0; converge->is_decided && i < converge->decision.grown.count; i++) {
         const struct volume_item *template = &converge->decision.grown.items[i];
         CLEANUP_FREE char *path =
@@ -381,6 +397,9 @@ static void take_rejected(struct converge *converge, const struct converge_outco
 {
     const char *words = outcome->summary ? outcome->summary : "";
     CLEANUP_FREE char *hint = NULL;
+    CLEANUP_FREE char *resume = converge->options.is_unattended
+                                    ? xstrdup("")
+                                    : xasprintf(", then run `neosetctl continue -n %s`", converge->namespace);
     switch (converge->stage) {
     case CONVERGE_EXPAND:
     case CONVERGE_CATCH_UP:
@@ -396,9 +415,8 @@ static void take_rejected(struct converge *converge, const struct converge_outco
         hint = converge_permission_hint(converge, outcome->http);
         converge_end(converge, outcome->http == 403 ? ERROR_FORBIDDEN : ERROR_FAILED,
                      xasprintf("StatefulSet %s: request rejected while %s: %s%s; nothing is lost: fix the "
-                               "cause, then run `neosetctl continue -n %s`",
-                               converge->name, stages[converge->stage].text, words, hint,
-                               converge->namespace));
+                               "cause%s",
+                               converge->name, stages[converge->stage].text, words, hint, resume));
     }
 }
 

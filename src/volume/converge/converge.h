@@ -54,6 +54,7 @@ const char *converge_stage_text(enum converge_stage stage);
 
 struct converge;
 struct volume_decision;
+struct sizes_progress;
 
 /* What the caller does with the manifest's changes other than sizes. A pod that is not Ready may need them.
  */
@@ -75,13 +76,19 @@ struct converge_options {
     bool allows_unready;        /* pods need not be ready (a full disk may be why) */
     bool waits_for_file_system; /* finish only when every PVC has its capacity */
     bool recovers;              /* undo a failed expansion: requests may be lowered */
-    bool never_deletes;         /* never delete a StatefulSet, even one recreated with its old sizes */
+    bool never_deletes;         /* leave a StatefulSet that another client recreated with its old sizes */
     bool trusts_backup; /* the user asks for the recreation, so it needs no proof (volume/outdated.h) */
     bool only_claims;   /* without a manifest: expand the PVCs that are smaller than the live templates */
     bool is_unattended; /* a controller runs it: recovery skips PVCs that it cannot lower */
     bool quotes_server; /* errors go to a terminal only, so they may quote values of the manifest */
     bool plans_only;    /* stop after the dry runs and describe the plan */
     enum converge_other_changes other_changes;
+    /* Without a manifest: the sizes are those that the StatefulSet declares (declared_sizes.c). The run ends
+     * instead of waiting for storage or pods, and with ERROR_CONFLICT if another client's resize is
+     * unfinished. */
+    bool follows_annotation;
+    const char *quiet_version; /* the sizes_version() that may be recreated, or NULL; borrowed, not copied */
+    int64_t waited_us;         /* how long the PVCs have lacked the declared sizes */
 };
 struct converge *converge_make(const struct converge_options *options);
 void converge_free(struct converge *converge);
@@ -154,6 +161,9 @@ bool converge_lacks_pods(const struct converge *converge);
 bool converge_needs_apply(const struct converge *converge);
 /* The plan, or NULL before the first read. Borrowed. */
 const struct volume_decision *converge_decision(const struct converge *converge);
+/* With follows_annotation: the PVCs in the last snapshot. NULL if the StatefulSet was absent, terminating or
+ * backed up. Borrowed. */
+const struct sizes_progress *converge_progress(const struct converge *converge);
 /* The PVC whose expansion has stalled, or NULL. The next snapshot should include its Events. Valid until the
  * next action. */
 const char *converge_asks_about(const struct converge *converge);

@@ -2,6 +2,7 @@
 #include "volume/converge/drive_internal.h"
 
 #include "base/time_text.h"
+#include "volume/deploy/sizes.h"
 
 /* How long to wait before reading again when the gateway refuses a step, or is blocking an earlier one. */
 #define AGAIN_US (250 * US_PER_MS)
@@ -86,7 +87,8 @@ static void take_read_action(struct drive *drive, int64_t wait_us, const char *p
     const struct drive_options *options = &drive->options;
     if (!phrase)
         phrase = follow_server_error(drive);
-    if (options->looks && !options->looks(options->context, phrase))
+    if ((options->looks && !options->looks(options->context, phrase)) ||
+        (options->manager && !manager_may_reconcile(options->manager)))
         end(drive, ERROR_CANCELLED, phrase ? phrase : "stopped");
     else
         look_after(drive, wait_us);
@@ -197,6 +199,33 @@ static void take_step(struct drive *drive, struct step_request *request)
     take_read_action(drive, AGAIN_US, NULL);
 }
 
+static void confirmed(void *context, const struct kube_answer *answer)
+{
+    struct drive *drive = context;
+    drive->call = NULL;
+    struct step_request *request = STEAL(drive->unconfirmed);
+    CLEANUP_FREE char *was = sizes_version(drive->snapshot.set);
+    CLEANUP_FREE char *is = sizes_version(answer->body);
+    if (answer->outcome == KUBE_OK && str_equal(was, is)) {
+        take_step(drive, request);
+        return;
+    }
+    step_request_free(request);
+    converge_read_again(drive->converge);
+    take_read_action(drive, AGAIN_US, NULL);
+}
+
+/* One snapshot serves the dry runs and patches of many PVCs, and an expansion cannot be undone. So a size
+ * from the StatefulSet's annotation is read again before each patch, in case it was withdrawn. */
+static void confirm_step(struct drive *drive, struct step_request *request)
+{
+    const struct drive_options *options = &drive->options;
+    CLEANUP_FREE char *path =
+        kube_path(KUBE_STATEFULSET, options->converge.namespace, options->converge.name, NULL);
+    drive->unconfirmed = request;
+    drive->call = kube_get(options->client, path, options->timeout_us, confirmed, drive);
+}
+
 void drive_take_gateway(struct drive *drive, struct gateway *gateway, struct journal *journal)
 {
     PRE(drive->needs_gateway);
@@ -219,7 +248,10 @@ static void take_turn(struct drive *drive)
         unjournaled_write(drive->unjournaled, &turn.ask, answered, drive);
         return;
     case CONVERGE_NEXT_STEP:
-        take_step(drive, turn.step);
+        if (turn.stage == CONVERGE_EXPAND && drive->options.converge.follows_annotation)
+            confirm_step(drive, turn.step);
+        else
+            take_step(drive, turn.step);
         return;
     case CONVERGE_NEXT_END:
         end(drive, turn.code, turn.phrase);
@@ -233,6 +265,7 @@ struct drive *drive_start(const struct drive_options *options)
     PRE(options->gateway || options->needs_gateway);
     struct drive *drive = xcalloc(1, sizeof(*drive));
     drive->options = *options;
+    drive->lists_all = !options->has_statefulset;
     drive->unjournaled = unjournaled_make(&(struct unjournaled_options){
         .env = options->env, .client = options->client, .field_manager = options->writer});
     look_after(drive, 0);
@@ -271,6 +304,9 @@ void drive_free(struct drive *drive)
     converge_free(drive->converge);
     drive_forget_snapshot(drive);
     drive_forget_survey(drive);
+    step_request_free(drive->unconfirmed);
+    free(drive->selector);
+    free(drive->backup_selector);
     free(drive->server_error);
     free(drive);
 }

@@ -5,7 +5,7 @@
  * anything else is decided. The caller owns the journal, the gateway and the operation. */
 #pragma once
 
-#include "control/gateway/gateway.h"
+#include "control/manager/manager.h"
 #include "volume/converge/converge.h"
 
 struct drive;
@@ -23,6 +23,11 @@ struct drive_options {
     struct gateway *gateway;
     struct journal *journal;
     void (*needs_gateway)(void *context);
+    /* The run ends with ERROR_CANCELLED once this may not reconcile. May be NULL. */
+    const struct manager *manager;
+    /* Whether the namespace has a StatefulSet of this name. If given, the drive lists only the objects with
+     * the StatefulSet's labels wherever that suffices (drive_scope.c). May be NULL. */
+    bool (*has_statefulset)(void *context, const char *name);
     /* Called before each read. phrase is the reason for waiting, or NULL. Returning false ends the run with
      * ERROR_CANCELLED. May be NULL. */
     bool (*looks)(void *context, const char *phrase);

@@ -14,6 +14,7 @@ enum snapshot_part {
     SNAPSHOT_SETS,
     SNAPSHOT_SET,
     SNAPSHOT_REVISIONS,
+    SNAPSHOT_BACKUPS, /* added to REVISIONS, if those were listed by label */
     SNAPSHOT_PODS,
     SNAPSHOT_CLAIMS,
     SNAPSHOT_CLASSES,
@@ -40,8 +41,13 @@ struct drive {
     bool is_surveyed;
     struct converge_snapshot snapshot;
 
+    /* See drive_scope.c. */
+    bool lists_all;
+    char *selector, *backup_selector;
+
     /* The in-flight step. */
-    char *server_error; /* gateway_server_error(), as last seen */
+    struct step_request *unconfirmed; /* waits for a get of the StatefulSet */
+    char *server_error;               /* gateway_server_error(), as last seen */
     bool waits_for_step;
     enum kube_resource step_resource;
     char *step_name, *step_reason;
@@ -52,6 +58,14 @@ struct drive {
 void drive_read(struct drive *drive);
 void drive_forget_snapshot(struct drive *drive);
 void drive_forget_survey(struct drive *drive);
+
+/* drive_scope.c */
+/* Call when the StatefulSet has been read. False: the snapshot must be read again, with all objects. */
+bool drive_scope_take_set(struct drive *drive);
+/* The same when the whole snapshot has been read. */
+bool drive_scope_suffices(struct drive *drive);
+/* The label selector for a list, or NULL. */
+const char *drive_scope_selector(const struct drive *drive, enum snapshot_part part);
 
 /* drive.c */
 void drive_saw(struct drive *drive);

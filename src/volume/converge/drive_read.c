@@ -16,6 +16,7 @@ static const struct {
     [SNAPSHOT_SETS] = {.resource = KUBE_STATEFULSET, .is_survey = true},
     [SNAPSHOT_SET] = {.resource = KUBE_STATEFULSET},
     [SNAPSHOT_REVISIONS] = {.resource = KUBE_REVISION},
+    [SNAPSHOT_BACKUPS] = {.resource = KUBE_REVISION},
     [SNAPSHOT_PODS] = {.resource = KUBE_POD},
     [SNAPSHOT_CLAIMS] = {.resource = KUBE_CLAIM},
     [SNAPSHOT_CLASSES] = {.resource = KUBE_CLASS, .is_optional = true, .is_survey = true},
@@ -53,11 +54,13 @@ static bool is_wanted(const struct drive *drive, enum snapshot_part part)
     const cJSON *set = drive->trees[SNAPSHOT_SET];
     switch (part) {
     case SNAPSHOT_SETS:
-        return !drive->is_surveyed;
+        return drive->lists_all && !drive->is_surveyed;
     case SNAPSHOT_SET:
         return !set; /* unless the list of StatefulSets had it */
     case SNAPSHOT_REVISIONS:
         return true;
+    case SNAPSHOT_BACKUPS:
+        return !drive->lists_all;
     case SNAPSHOT_PODS:
         return !is_leaving(set);
     case SNAPSHOT_OWNERS:
@@ -67,6 +70,13 @@ static bool is_wanted(const struct drive *drive, enum snapshot_part part)
     default:
         return set && !is_leaving(set) && !(parts[part].is_survey && drive->is_surveyed);
     }
+}
+
+static void read_all(struct drive *drive)
+{
+    drive->lists_all = true;
+    drive->is_surveyed = false;
+    drive_read(drive);
 }
 
 static void finish(struct drive *drive)
@@ -97,10 +107,12 @@ static void read_next(struct drive *drive)
     do
         drive->part++;
     while (drive->part < SNAPSHOT_PARTS && !is_wanted(drive, drive->part));
-    if (drive->part == SNAPSHOT_PARTS)
+    if (drive->part < SNAPSHOT_PARTS)
+        read_part(drive);
+    else if (drive_scope_suffices(drive))
         finish(drive);
     else
-        read_part(drive);
+        read_all(drive);
 }
 
 static void read_again(void *context)
@@ -161,7 +173,10 @@ static void set_read(void *context, const struct kube_answer *answer)
         failed(drive, answer);
         return;
     }
-    read_next(drive);
+    if (drive_scope_take_set(drive))
+        read_next(drive);
+    else
+        read_all(drive);
 }
 
 /* Copies the StatefulSet from the list, whose items have no kind or apiVersion. */
@@ -184,6 +199,8 @@ static void listed(void *context, cJSON *items, const struct kube_answer *answer
     drive->trees[drive->part] = items;
     if (drive->part == SNAPSHOT_SETS && items)
         take_set(drive);
+    while (drive->part == SNAPSHOT_BACKUPS && items && items->child)
+        json_append_item(drive->trees[SNAPSHOT_REVISIONS], cJSON_DetachItemViaPointer(items, items->child));
     if (items)
         read_next(drive);
     else
@@ -247,9 +264,9 @@ static void read_part(struct drive *drive)
         ask_events(drive);
         return;
     default:
-        drive->list = kube_list_start(options->client, resource,
-                                      kube_resource_info(resource)->namespaced ? namespace : NULL, NULL,
-                                      options->timeout_us, listed, drive);
+        drive->list = kube_list_start(
+            options->client, resource, kube_resource_info(resource)->namespaced ? namespace : NULL,
+            drive_scope_selector(drive, drive->part), options->timeout_us, listed, drive);
     }
 }
 

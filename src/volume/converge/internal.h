@@ -2,8 +2,8 @@
  *
  * Shared by the files of the resize state machine. converge.c dispatches, and before_delete.c and
  * after_delete.c choose the stages around the StatefulSet's delete. dry_run.c and permissions.c validate the
- * change. claims.c expands PVCs, protect.c annotates them, and pod_wait.c waits for the pods. The caller
- * frees returned strings that are not const. */
+ * change. declared_sizes.c takes the sizes from the StatefulSet itself. claims.c expands PVCs, protect.c
+ * annotates them, and pod_wait.c waits for the pods. The caller frees returned strings that are not const. */
 #pragma once
 
 #include "base/time_text.h"
@@ -13,6 +13,7 @@
 #include "volume/converge/dry_run_result.h"
 #include "volume/converge/recreate.h"
 #include "volume/decide/decide.h"
+#include "volume/deploy/progress.h"
 #include "volume/expansion.h"
 #include "volume/pods_settled.h"
 
@@ -40,6 +41,10 @@ struct converge {
 
     struct volume_decision decision;
     bool is_decided;
+
+    /* With follows_annotation. */
+    char *followed; /* sizes_version() of the first snapshot */
+    struct sizes_progress *progress;
 
     /* The StatefulSet's dry runs. */
     char *checked_uid;       /* of the StatefulSet whose dry runs passed in this run */
@@ -131,11 +136,17 @@ void converge_ask(struct converge *converge, struct unjournaled_request *ret, co
 void choose_before(struct converge *converge);
 /* The API server's time when the snapshot was read. */
 int64_t converge_server_us(const struct converge *converge);
+bool converge_is_marked(const struct converge *converge);
 /* Chooses the next stage that the decision requires. */
 void choose_expansion(struct converge *converge);
 /* The StatefulSet is finished. Waits for the file systems if the options ask for that, then ends. */
 void choose_done(struct converge *converge);
 struct step_request *step_before(struct converge *converge);
+
+/* declared_sizes.c */
+/* Ends the run and returns true if the snapshot shows nothing that is the controller's to do. */
+bool leaves_to_others(struct converge *converge);
+void choose_declared(struct converge *converge);
 
 /* dry_run.c */
 /* Why the API server rejected a dry run. */
@@ -186,6 +197,8 @@ struct step_request *protect_step(const struct converge *converge);
 void claim_protected(struct converge *converge);
 
 /* pod_wait.c */
+/* NULL if the pods are settled, else what to wait for. */
+char *converge_unsettled_phrase(const struct converge *converge, bool allows_unready);
 void choose_pod_wait(struct converge *converge);
 
 /* after_delete.c */

@@ -7,7 +7,7 @@
 /* How long a pod that is not Ready is given: the expansion may be what makes it Ready. */
 #define HEAL_US (180 * US_PER_S)
 
-static char *unsettled_phrase(const struct converge *converge, bool allows_unready)
+char *converge_unsettled_phrase(const struct converge *converge, bool allows_unready)
 {
     const cJSON *set = converge->snapshot->set;
     const cJSON *strategy = json_path(set, "spec", "updateStrategy", NULL);
@@ -152,8 +152,8 @@ static void wait_for_ready(struct converge *converge, const char *phrase)
 
 void choose_pod_wait(struct converge *converge)
 {
-    CLEANUP_FREE char *phrase = unsettled_phrase(converge, false);
-    CLEANUP_FREE char *apart_from_ready = phrase ? unsettled_phrase(converge, true) : NULL;
+    CLEANUP_FREE char *phrase = converge_unsettled_phrase(converge, false);
+    CLEANUP_FREE char *apart_from_ready = phrase ? converge_unsettled_phrase(converge, true) : NULL;
     struct readiness pods = read_readiness(converge);
     converge->lacks_pods = phrase && pods.lacks_pods;
     if (!phrase || apart_from_ready)

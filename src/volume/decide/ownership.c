@@ -163,6 +163,25 @@ cJSON *volume_own_claims(const cJSON *set, const cJSON *claims, const cJSON *pod
     return own;
 }
 
+bool volume_mounts_its_claims(const cJSON *set, const cJSON *claims, const cJSON *pods)
+{
+    struct mounts mounts = read_mounts(set, pods);
+    unsigned found = 0;
+    bool are_all_own = true;
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, claims) {
+        if (!is_named_for(claim, set))
+            continue;
+        const struct mount *mount = find_mount(&mounts, kube_object_name(claim));
+        are_all_own = are_all_own && mount && mount->is_own;
+        found++;
+    }
+    for (const struct mount *mount = mounts.table; mount; mount = mount->hh.next)
+        found -= mount->is_own;
+    mounts_done(&mounts);
+    return are_all_own && found == 0;
+}
+
 void volume_find_unprotected(const cJSON *set, const cJSON *claims, const cJSON *own_claims,
                              struct volume_items *unprotected)
 {

@@ -11,6 +11,9 @@
  * the array; its items are references into `claims`. */
 cJSON *volume_own_claims(const cJSON *set, const cJSON *claims, const cJSON *pods,
                          struct volume_items *skipped);
+/* Whether the PVCs named after the set's templates are exactly those that its own pods mount. No other pod
+ * then changes the result of volume_own_claims(). */
+bool volume_mounts_its_claims(const cJSON *set, const cJSON *claims, const cJSON *pods);
 
 /* Adds the PVCs that need the annotations of volume/claim_protection.h before the set is deleted. That
  * includes a PVC with the set's labels that another pod uses: Argo CD spares it only while the set exists. */

@@ -31,6 +31,7 @@ struct program {
     struct kube_client *client;
     struct journal *journal;
     struct manager *manager;
+    struct abandoned *abandoned;
     int ended; /* times */
     int exit_code;
     bool stopped;
@@ -99,7 +100,8 @@ static inline void make_program(struct scene *scene, struct program *program, co
         .ended = ended,
         .context = program,
     });
-    neoset_controller_add(program->manager, abandoned_add(program->manager, 120 * US_PER_S));
+    program->abandoned = abandoned_add(program->manager, 120 * US_PER_S);
+    neoset_controller_add(program->manager, program->abandoned);
 }
 
 static inline void start_program(struct scene *scene, struct program *program, const char *journal_path,

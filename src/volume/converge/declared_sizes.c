@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Chooses the stages up to the delete for the sizes that a StatefulSet declares (README.md, "Declared
+ * sizes"). The PVCs are expanded at once, because a full disk is the usual reason. The recreation can wait
+ * for days, so the run ends instead of polling, and deploy/reconciler.c starts another. */
+#include "volume/converge/internal.h"
+
+#include "volume/deploy/sizes.h"
+
+bool leaves_to_others(struct converge *converge)
+{
+    const cJSON *set = converge->snapshot->set, *backup = converge->backup;
+    if (backup && !kube_object_annotation(backup, BACKUP_FOR_SIZES))
+        converge_end(
+            converge, ERROR_CONFLICT,
+            xasprintf("StatefulSet %s has another resize that is unfinished. If it was interrupted, run "
+                      "`neosetctl continue -n %s`",
+                      converge->name, converge->namespace));
+    else if (!backup && !converge->went && (!set || kube_object_is_deleting(set)))
+        converge_end(converge, ERROR_NONE, xasprintf("StatefulSet %s was deleted", converge->name));
+    else
+        return false;
+    converge->lacks_set = false;
+    return true;
+}
+
+/* The journal's "from". A template that is never recreated says nothing of its PVCs, so their requests count.
+ */
+static char *sizes_before(const struct converge *converge)
+{
+    const struct volume_items *claims = &converge->progress->decision.claims;
+    CLEANUP_JSON cJSON *set = json_copy(converge->snapshot->set);
+    for (size_t i = claims->count; i-- > 0;) {
+        const cJSON *template =
+            kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), claims->items[i].template);
+        cJSON *requests = json_path(template, "spec", "resources", "requests", NULL);
+        if (requests && claims->items[i].from)
+            json_set_str(requests, "storage", claims->items[i].from);
+    }
+    CLEANUP_FREE char *sizes = recreate_sizes_text(set);
+    return xasprintf("%s (uid %s)", sizes, kube_object_uid(set));
+}
+
+static void take_progress(struct converge *converge)
+{
+    const struct converge_snapshot *snapshot = converge->snapshot;
+    converge->progress = sizes_progress_make(&(struct volume_input){.live = snapshot->set,
+                                                                    .claims = snapshot->claims,
+                                                                    .others = snapshot->sets,
+                                                                    .pods = snapshot->pods,
+                                                                    .classes = snapshot->classes},
+                                             snapshot->quotas, converge->options.waited_us);
+    json_delete(converge->desired);
+    converge->desired = json_copy(converge->progress->desired);
+    str_replace(&converge->sizes, converge->progress->goal);
+    if (!converge->made_of)
+        converge->made_of = sizes_before(converge);
+}
+
+static void choose_claims(struct converge *converge)
+{
+    if (converge->is_decided)
+        volume_decision_done(&converge->decision);
+    converge->decision =
+        (struct volume_decision){.outcome = VOLUME_GROW, .claims = converge->progress->decision.claims};
+    converge->progress->decision.claims = (struct volume_items){0};
+    converge->is_decided = true;
+    if (!first_is_awaited(converge))
+        choose_expansion(converge);
+}
+
+static void choose_recreation(struct converge *converge)
+{
+    char *unsettled = converge_unsettled_phrase(converge, false);
+    if (unsettled)
+        converge_end(converge, ERROR_NONE, unsettled);
+    else if (converge_decide(converge, converge->desired)->outcome != VOLUME_GROW)
+        converge_end(converge, ERROR_REFUSED, volume_decision_text(&converge->decision));
+    else
+        choose_expansion(converge);
+}
+
+void choose_declared(struct converge *converge)
+{
+    CLEANUP_FREE char *version = sizes_version(converge->snapshot->set);
+    if (converge->followed && !str_equal(converge->followed, version)) {
+        converge_end(converge, ERROR_CANCELLED, xasprintf("StatefulSet %s has changed", converge->name));
+        return;
+    }
+    str_replace(&converge->followed, version);
+    take_progress(converge);
+    const struct sizes_progress *progress = converge->progress;
+    if (progress->state == SIZES_GROWING)
+        choose_claims(converge);
+    else if (progress->is_provided && progress->needs_recreation &&
+             str_equal(converge->options.quiet_version, version))
+        choose_recreation(converge);
+    else if (converge_is_marked(converge) && converge->has_written)
+        converge_go(converge, CONVERGE_CLEAN);
+    else
+        converge_end(converge, ERROR_NONE, xstrdup(progress->message));
+}

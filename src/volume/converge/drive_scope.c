@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Which objects a snapshot lists. If each of many resizes in one namespace listed all of its pods and PVCs,
+ * their cost would grow with the square of their number. So a drive that knows the other StatefulSets' names
+ * lists by the StatefulSet's matchLabels. As soon as another workload's objects could change the proof that a
+ * PVC is the StatefulSet's (decide/ownership.h), it lists everything for the rest of the run. */
+#include "volume/converge/drive_internal.h"
+
+#include "volume/backup.h"
+#include "volume/decide/ownership.h"
+
+bool drive_scope_take_set(struct drive *drive)
+{
+    const cJSON *set = drive->trees[SNAPSHOT_SET], *label = NULL;
+    if (drive->lists_all)
+        return true;
+    if (!set)
+        return drive->selector != NULL;
+    struct buf text = BUF_INIT(SIZE_MAX);
+    cJSON_ArrayForEach (label, json_path(set, "spec", "selector", "matchLabels", NULL))
+        if (label->string && cJSON_IsString(label))
+            buf_addf(&text, "%s%s=%s", text.length > 0 ? "," : "", label->string, label->valuestring);
+    free(drive->selector);
+    drive->selector = buf_take(&text);
+    return *drive->selector != '\0';
+}
+
+/* Template "data-web" of StatefulSet "db" and template "data" of "web-db" both give data-web-db-0. */
+static bool may_share_names(const struct drive *drive, const cJSON *set)
+{
+    const char *name = drive->options.converge.name;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, json_path(set, "spec", "volumeClaimTemplates", NULL)) {
+        CLEANUP_FREE char *stem = xasprintf("%s-%s", kube_object_name(template) ?: "", name);
+        for (const char *dash = strchr(stem, '-'); dash; dash = strchr(dash + 1, '-'))
+            if (!str_equal(dash + 1, name) &&
+                drive->options.has_statefulset(drive->options.context, dash + 1))
+                return true;
+    }
+    return false;
+}
+
+/* The first snapshot lists every backup of the namespace. The later ones follow the one that matters. */
+static void narrow_backups(struct drive *drive)
+{
+    const cJSON *set = drive->trees[SNAPSHOT_SET];
+    const cJSON *backup =
+        backup_find_for_resize(drive->trees[SNAPSHOT_REVISIONS], NULL, drive->options.converge.name, set);
+    const char *uid = backup ? kube_object_label(backup, BACKUP_LABEL) : kube_object_uid(set);
+    if (uid && !drive->backup_selector)
+        drive->backup_selector = xasprintf(BACKUP_LABEL "=%s", uid);
+}
+
+bool drive_scope_suffices(struct drive *drive)
+{
+    cJSON *const *trees = drive->trees;
+    if (drive->lists_all)
+        return true;
+    narrow_backups(drive);
+    return !trees[SNAPSHOT_CLAIMS] ||
+           (volume_mounts_its_claims(trees[SNAPSHOT_SET], trees[SNAPSHOT_CLAIMS], trees[SNAPSHOT_PODS]) &&
+            !may_share_names(drive, trees[SNAPSHOT_SET]));
+}
+
+const char *drive_scope_selector(const struct drive *drive, enum snapshot_part part)
+{
+    if (drive->lists_all)
+        return NULL;
+    if (part == SNAPSHOT_BACKUPS)
+        return drive->backup_selector ? drive->backup_selector : BACKUP_LABEL;
+    return part == SNAPSHOT_REVISIONS || part == SNAPSHOT_PODS || part == SNAPSHOT_CLAIMS ? drive->selector
+                                                                                          : NULL;
+}

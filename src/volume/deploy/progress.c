@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/deploy/progress.h"
+
+#include "kube/object.h"
+#include "volume/backup.h"
+#include "volume/converge/recreate.h"
+#include "volume/decide/ownership.h"
+#include "volume/decide/quota.h"
+#include "volume/decide/recover.h"
+#include "volume/deploy/sizes.h"
+#include "volume/expansion.h"
+
+static const struct {
+    const char *text;
+    bool has_failed;
+} states[] = {
+#define X(name, text, has_failed) [SIZES_##name] = {text, has_failed},
+    SIZES_STATES(X)
+#undef X
+};
+
+const char *sizes_state_text(enum sizes_state state)
+{
+    return states[state].text;
+}
+
+bool sizes_state_has_failed(enum sizes_state state)
+{
+    return states[state].has_failed;
+}
+
+static void survey_claims(struct volume_survey *survey, const cJSON *set, const cJSON *declared,
+                          const cJSON *claims)
+{
+    const cJSON *claim = NULL;
+    if (cJSON_GetArraySize(json_path(declared, "spec", "volumeClaimTemplates", NULL)) > 0) {
+        volume_survey_add_set(survey, declared, claims);
+        return;
+    }
+    cJSON_ArrayForEach (claim, claims)
+        if (!kube_object_is_deleting(claim))
+            volume_survey_add_claim(survey, claim, volume_request(claim), volume_is_claim_in_use(claim, set));
+}
+
+/* After a mistyped size, a PVC may request more than is declared now. If the driver has not provided that,
+ * the request is lowered before any other PVC is patched. Returns whether there is such a PVC. */
+static bool decide_lowering(const cJSON *set, const cJSON *declared, const cJSON *claims,
+                            struct volume_decision *decision)
+{
+    CLEANUP_JSON cJSON *unmet = json_new_array();
+    cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, claims)
+        if (!growth_is_provided(growth_of(claim, 0)))
+            json_append_item(unmet, cJSON_CreateObjectReference(claim->child));
+    CLEANUP_VOLUME_DECISION struct volume_decision lowering = {.outcome = VOLUME_NOTHING};
+    char *refusal = NULL; /* an unattended recovery has none */
+    recover_decide(set, declared, unmet, true, &lowering, &refusal);
+    if (lowering.claims.count == 0)
+        return false;
+    struct volume_items raised = decision->claims;
+    decision->claims = lowering.claims;
+    lowering.claims = raised;
+    return true;
+}
+
+/* Takes ownership of detail, which may be NULL. */
+static void set_state(struct sizes_progress *progress, enum sizes_state state, char *detail)
+{
+    CLEANUP_FREE char *count = growth_describe_progress(progress->survey.done, progress->survey.count);
+    progress->state = state;
+    progress->message = sizes_state_has_failed(state)
+                            ? xstrdup(detail)
+                            : xasprintf("%s%s%s", count, detail ? "; " : "", detail ? detail : "");
+    free(detail);
+}
+
+/* A PVC that is not Bound stops no other: a deployment often raises `replicas` too, and the new pod may never
+ * be scheduled. */
+static void judge(struct sizes_progress *progress, const cJSON *quotas, bool is_lowering)
+{
+    const struct volume_decision *decision = &progress->decision;
+    const struct volume_survey *survey = &progress->survey;
+    CLEANUP_FREE char *shortage = quota_shortage(quotas, &decision->claims);
+    bool may_patch = decision->claims.count > 0 && !survey->holds_others;
+    if (is_lowering)
+        set_state(progress, SIZES_GROWING,
+                  xasprintf("%s still requests %s", decision->claims.items[0].name,
+                            decision->claims.items[0].from));
+    else if (decision->outcome == VOLUME_BAD_INPUT)
+        set_state(progress, SIZES_BAD_SIZE, volume_decision_words(decision));
+    else if (decision->outcome == VOLUME_CLAIM_AMBIGUOUS)
+        set_state(progress, SIZES_AMBIGUOUS, volume_decision_words(decision));
+    else if (decision->outcome == VOLUME_NOT_EXPANDABLE)
+        set_state(progress, SIZES_NOT_EXPANDABLE, volume_decision_words(decision));
+    else if (survey->infeasible)
+        set_state(progress, SIZES_INFEASIBLE, xstrdup(survey->infeasible));
+    else if (may_patch && shortage)
+        set_state(progress, SIZES_REFUSED, xasprintf("%s: raise the quota", shortage));
+    else if (may_patch)
+        set_state(progress, SIZES_GROWING, xstrdup_or_null(survey->too_small));
+    else if (survey->expanding)
+        set_state(progress, SIZES_RESIZING, xstrdup(survey->expanding));
+    else if (decision->outcome == VOLUME_NOT_BOUND)
+        set_state(
+            progress, SIZES_NOT_BOUND,
+            xasprintf("PVC %s %s", decision->refused.items[0].name, decision->refused.items[0].problem));
+    else
+        set_state(progress, SIZES_DONE, NULL);
+    progress->is_provided = progress->state == SIZES_DONE ||
+                            (progress->state == SIZES_RESIZING && survey->provided == survey->count);
+}
+
+struct sizes_progress *sizes_progress_make(const struct volume_input *input, const cJSON *quotas,
+                                           int64_t waited_us)
+{
+    const cJSON *set = input->live;
+    struct sizes_progress *progress = xcalloc(1, sizeof(*progress));
+    CLEANUP_JSON cJSON *declared = NULL;
+    CLEANUP_ERROR struct error *problem = NULL;
+    int r = sizes_read(set, &declared, &problem);
+    progress->desired = backup_as_new(set);
+    recreate_raise_sizes(progress->desired, declared);
+    progress->goal = recreate_sizes_text(progress->desired);
+    if (r < 0) {
+        set_state(progress, SIZES_BAD_SIZE, xstrdup(error_text(problem)));
+        return progress;
+    }
+    progress->needs_recreation = sizes_allow_recreation(set) && !recreate_has_sizes(set, declared);
+    struct volume_items skipped = {0};
+    CLEANUP_JSON cJSON *claims = volume_own_claims(set, input->claims, input->pods, &skipped);
+    struct volume_input own = *input;
+    own.desired = declared;
+    own.claims = claims;
+    volume_decide_claims(&own, &progress->decision);
+    progress->decision.skipped = skipped;
+    progress->survey = (struct volume_survey){
+        .waited_us = waited_us,
+        .how_to_lower = "Deploy a size that it can provide",
+        .how_to_detach = "scale the StatefulSet to 0, unless its whenScaled policy deletes PVCs"};
+    survey_claims(&progress->survey, set, declared, claims);
+    judge(progress, quotas, decide_lowering(set, declared, claims, &progress->decision));
+    return progress;
+}
+
+void sizes_progress_free(struct sizes_progress *progress)
+{
+    if (!progress)
+        return;
+    volume_survey_done(&progress->survey);
+    volume_decision_done(&progress->decision);
+    json_delete(progress->desired);
+    free(progress->goal);
+    free(progress->message);
+    free(progress);
+}

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What the user learns of a run. The deployment succeeded before any volume grew, so each failure is a
+ * Warning Event on the StatefulSet, repeated while it lasts. */
+#include "volume/deploy/internal.h"
+
+#include "control/manager/metrics.h"
+#include "kube/object.h"
+#include "volume/deploy/sizes.h"
+#include "volume/expansion.h"
+
+/* A kubelet may take two minutes to resize a file system, and a new pod to get its volume. */
+#define OVERDUE_US (300 * US_PER_S)
+
+static struct event_subject subject_of(const struct sized_set *set)
+{
+    return (struct event_subject){KUBE_STATEFULSET, set->namespace, set->name, set->uid};
+}
+
+/* Logs a repeated note only once. */
+static void record(struct sized_set *set, bool is_warning, const char *reason, const char *note)
+{
+    const struct event_subject subject = subject_of(set);
+    CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, set->namespace, set->name);
+    if (!str_equal(note, set->logged))
+        manager_report(set->reconciler->manager, is_warning ? REPORT_WARNING : REPORT_INFO, object, "%s",
+                       note);
+    str_replace(&set->logged, note);
+    event_record(set->reconciler->services->recorder, &subject, is_warning, reason, note);
+}
+
+void sizes_report_retries(void *context, const char *error)
+{
+    const struct sized_set *set = context;
+    const struct event_subject subject = subject_of(set);
+    managed_resize_warn_of_retries(set->reconciler->manager, &subject, error);
+}
+
+static void warn(struct sized_set *set, const char *sentence, bool may_withdraw)
+{
+    CLEANUP_FREE char *command = sizes_withdraw_command(set->namespace, set->name);
+    set->problem = may_withdraw && set->sizes ? xasprintf("%s. To withdraw the sizes: %s", sentence, command)
+                                              : xstrdup(sentence);
+    record(set, true, "VolumeGrowthFailed", set->problem);
+}
+
+static void set_state(struct sized_set *set, enum sizes_state state)
+{
+    set->has_state = true;
+    set->state = state;
+    if (state == SIZES_DONE)
+        set->lacking_us = 0;
+    else if (set->lacking_us == 0)
+        set->lacking_us = env_boot_us(set->reconciler->services->env);
+}
+
+static void end_operation(const struct sized_set *set, const char *outcome, const char *reason)
+{
+    managed_resize_end(set->reconciler->services, set->namespace, set->name, outcome, reason);
+}
+
+static const struct journal_open_operation *open_operation(const struct sized_set *set)
+{
+    return managed_resize_find(set->reconciler->services, set->namespace, set->name);
+}
+
+/* The run dealt with a backup or with a deleted StatefulSet. */
+static enum sizes_next report_recreation(struct sized_set *set, const char *sentence)
+{
+    const char *outcome = drive_outcome(set->drive);
+    bool is_completed = str_equal(outcome, "completed");
+    if (converge_has_written(drive_converge(set->drive)))
+        record(set, false, is_completed ? "VolumeSizesApplied" : "ResizeCancelled", sentence);
+    end_operation(set, outcome, is_completed ? NULL : sentence);
+    return set->list_number ? SIZES_NEXT_POLL : SIZES_NEXT_NOTHING;
+}
+
+/* A new size that reaches a PVC supersedes the operation in the gateway. This is any other change of mind. */
+static void report_withdrawal(struct sized_set *set, const struct sizes_progress *progress)
+{
+    const struct journal_open_operation *open = open_operation(set);
+    if (!open || str_equal(open->go_to, progress->goal))
+        return;
+    CLEANUP_FREE char *note = xasprintf(
+        "%s is no longer declared; the PVCs that were already patched keep their request", open->go_to);
+    record(set, false, "ResizeCancelled", note);
+    end_operation(set, "cancelled", note);
+    set->awaits_volumes = false;
+}
+
+static bool needs_attention(const struct sized_set *set, const struct sizes_progress *progress)
+{
+    int64_t waited_us = env_boot_us(set->reconciler->services->env) - set->lacking_us;
+    bool awaits_driver = progress->state == SIZES_RESIZING && !progress->is_provided;
+    return sizes_state_has_failed(progress->state) || progress->survey.has_error ||
+           (set->lacking_us && waited_us > (awaits_driver ? GROWTH_STALLED_US : OVERDUE_US));
+}
+
+static void report_claims(struct sized_set *set, const struct sizes_progress *progress)
+{
+    set_state(set, progress->state);
+    if (needs_attention(set, progress))
+        warn(set, progress->message, true);
+    if (progress->state == SIZES_DONE && set->awaits_volumes) {
+        CLEANUP_FREE char *skipped = volume_decision_skipped_text(&progress->decision);
+        CLEANUP_FREE char *note = xasprintf("The PVCs of StatefulSet %s have the requested size (%s)%s%s",
+                                            set->name, progress->goal, skipped ? "; " : "", skipped ?: "");
+        record(set, false, "VolumesExpanded", note);
+        set->awaits_volumes = false;
+    }
+    if (progress->state == SIZES_INFEASIBLE) {
+        end_operation(set, "failed", growth_text(GROWTH_INFEASIBLE));
+        set->awaits_volumes = false;
+    } else if (progress->state == SIZES_DONE && !progress->needs_recreation) {
+        end_operation(set, "completed", NULL);
+    }
+}
+
+/* The volumes have their size, so this is no failure of the expansion. */
+static enum sizes_next report_forbidden_recreation(struct sized_set *set, const char *sentence)
+{
+    CLEANUP_FREE char *note =
+        xasprintf("The volumeClaimTemplates keep their sizes, and new PVCs are expanded later: %s", sentence);
+    if (!str_equal(note, set->logged))
+        record(set, false, "VolumeSizesNotApplied", note);
+    if (set->state != SIZES_DONE)
+        return SIZES_NEXT_POLL;
+    end_operation(set, "completed", NULL);
+    return SIZES_NEXT_NOTHING;
+}
+
+static enum sizes_next report_progress(struct sized_set *set, const struct sizes_progress *progress,
+                                       enum error_code code, const char *sentence)
+{
+    report_withdrawal(set, progress);
+    /* After a restart, the journal tells that an expansion is ours. */
+    set->awaits_volumes |= progress->state != SIZES_DONE && open_operation(set);
+    if (!set->sizes && !set->awaits_volumes && !open_operation(set)) {
+        set->has_state = false;
+        return SIZES_NEXT_NOTHING;
+    }
+    if (code != ERROR_NONE && progress->state == SIZES_GROWING) {
+        set_state(set, SIZES_REFUSED);
+        warn(set, sentence, true);
+        return SIZES_NEXT_POLL;
+    }
+    report_claims(set, progress);
+    if (code == ERROR_FORBIDDEN)
+        return report_forbidden_recreation(set, sentence);
+    if (code != ERROR_NONE && !set->problem)
+        warn(set, sentence, false);
+    if (progress->state != SIZES_DONE || (progress->needs_recreation && set->quiet_version))
+        return SIZES_NEXT_POLL;
+    return progress->needs_recreation ? SIZES_NEXT_QUIET : SIZES_NEXT_NOTHING;
+}
+
+enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, const char *sentence)
+{
+    const struct converge *converge = drive_converge(set->drive);
+    const struct sizes_progress *progress = converge ? converge_progress(converge) : NULL;
+    free(STEAL(set->problem));
+    if (code == ERROR_CANCELLED)
+        return SIZES_NEXT_NOW;
+    /* The watches already report an API server that is away. */
+    if (code == ERROR_UNREACHABLE || code == ERROR_TIMED_OUT)
+        return SIZES_NEXT_POLL;
+    if (code == ERROR_NONE)
+        set->has_backup = false;
+    if (progress)
+        return report_progress(set, progress, code, sentence);
+    if (code == ERROR_NONE)
+        return report_recreation(set, sentence);
+    bool is_overdue = env_boot_us(set->reconciler->services->env) - set->changed_us > OVERDUE_US;
+    if (code != ERROR_CONFLICT || (is_overdue && set->sizes)) {
+        set_state(set, SIZES_REFUSED);
+        warn(set, sentence, false);
+    }
+    return SIZES_NEXT_POLL;
+}
+
+void sizes_write_metrics(void *context, struct buf *text)
+{
+    const struct sizes_reconciler *reconciler = context;
+    metrics_describe(text, "neoset_statefulset_volume_state", "gauge",
+                     "1 for the state of the PVCs of a StatefulSet that declares sizes.");
+    if (!manager_may_reconcile(reconciler->manager))
+        return;
+    /* Kubernetes allows no character in these names that would need escaping. */
+    for (const struct sized_set *set = reconciler->sets; set; set = set->hh.next)
+        if (set->has_state)
+            buf_addf(text, "neoset_statefulset_volume_state{namespace=\"%s\",name=\"%s\",state=\"%s\"} 1\n",
+                     set->namespace, set->name, sizes_state_text(set->state));
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/deploy/sizes.h"
+
+#include "base/json_make.h"
+#include "journal/history.h"
+#include "kube/object.h"
+#include "volume/quantity.h"
+
+#include <inttypes.h>
+
+#define SPACES " \t\r\n"
+
+/* Trims in place. */
+static char *trimmed(char *text)
+{
+    size_t length = strlen(text);
+    while (length > 0 && strchr(SPACES, text[length - 1]))
+        text[--length] = '\0';
+    return text + strspn(text, SPACES);
+}
+
+static const cJSON *templates_of(const cJSON *set)
+{
+    return json_path(set, "spec", "volumeClaimTemplates", NULL);
+}
+
+/* Adds one TEMPLATE=SIZE to `declared`. Returns what is wrong with it, or NULL. An error never quotes the
+ * annotation, which may hold anything. */
+static const char *add_entry(const cJSON *set, char *entry, cJSON *declared)
+{
+    char *size = strchr(entry, '=');
+    if (!size)
+        return "is not TEMPLATE=SIZE";
+    *size++ = '\0';
+    const char *name = trimmed(entry);
+    const cJSON *template = kube_object_find(templates_of(set), name);
+    if (!template)
+        return "names none of the volumeClaimTemplates";
+    if (kube_object_find(declared, name))
+        return "names a claim template again";
+    struct quantity quantity;
+    size = trimmed(size);
+    if (quantity_parse(size, strlen(size), &quantity, NULL) < 0 || quantity_sign(&quantity) <= 0)
+        return "has no quantity above 0";
+    CLEANUP_FREE char *stored = quantity_echo(size);
+    json_append_item(declared,
+                     json_make("{metadata: {name: %s}, spec: {resources: {requests: {storage: %s}}}}", name,
+                               stored ? stored : size));
+    return NULL;
+}
+
+int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err)
+{
+    CLEANUP_JSON cJSON *templates = json_new_array();
+    CLEANUP_FREE char *text = xstrdup(kube_object_annotation(set, SIZES_ANNOTATION) ?: "");
+    char *rest = *trimmed(text) ? text : NULL;
+    for (int place = 1; rest; place++) {
+        const char *problem = add_entry(set, strsep(&rest, ","), templates);
+        const char *example = kube_object_name(cJSON_GetArrayItem(templates_of(set), 0));
+        if (problem)
+            return error_set(err, ERROR_INVALID,
+                             "entry %d of the annotation " SIZES_ANNOTATION
+                             " %s, so no PVC is expanded. Write it like %s=20Gi, with commas between claim "
+                             "templates",
+                             place, problem, example ? example : "data");
+    }
+    cJSON *declared = json_copy(set);
+    json_set_item(json_ensure_object(declared, "spec"), "volumeClaimTemplates", STEAL(templates));
+    *ret_declared = declared;
+    return 0;
+}
+
+bool sizes_allow_recreation(const cJSON *set)
+{
+    return kube_object_annotation(set, SIZES_BY_ANNOTATION) &&
+           cJSON_GetArraySize(json_path(set, "metadata", "ownerReferences", NULL)) == 0;
+}
+
+char *sizes_version(const cJSON *set)
+{
+    return xasprintf("%s %" PRId64 " %d %d %s", kube_object_uid(set) ?: "", kube_object_generation(set),
+                     kube_object_is_deleting(set), sizes_allow_recreation(set),
+                     kube_object_annotation(set, SIZES_ANNOTATION) ?: "");
+}
+
+/* The policy's annotations have no field manager. One that a chart or a person has set does. */
+static const char *declarer_of(const cJSON *set)
+{
+    const char *by = kube_object_annotation(set, SIZES_BY_ANNOTATION);
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(set, "metadata", "managedFields", NULL))
+        if (!by && json_path(entry, "fieldsV1", "f:metadata", "f:annotations", "f:" SIZES_ANNOTATION, NULL))
+            by = json_str(entry, "manager");
+    return by;
+}
+
+void sizes_describe(const cJSON *set, cJSON *detail)
+{
+    enum { NAME_BYTES_MAX = 128 }; /* the API server's limit for a field manager */
+    const char *actor = declarer_of(set), *chart = kube_object_label(set, "helm.sh/chart");
+    if (actor && strlen(actor) <= NAME_BYTES_MAX)
+        json_set_str(detail, HISTORY_ACTOR, actor);
+    if (chart)
+        json_set_str(detail, HISTORY_CHART, chart);
+}
+
+char *sizes_withdraw_command(const char *namespace, const char *name)
+{
+    return xasprintf("kubectl annotate sts/%s -n %s " SIZES_ANNOTATION "-", name, namespace);
+}

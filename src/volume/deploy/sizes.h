@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The sizes that a StatefulSet declares in an annotation, because its volumeClaimTemplates are immutable. The
+ * admission policy (deploy/resize/policy.yaml), a chart or a person sets it. No I/O. The caller frees the
+ * results. */
+#pragma once
+
+#include "base/json.h"
+
+/* "data=2Gi,wal=4Gi" */
+#define SIZES_ANNOTATION "apps.neo.io/volume-sizes"
+/* The field manager whose manifest has these sizes in its volumeClaimTemplates. Only the policy sets it. */
+#define SIZES_BY_ANNOTATION "apps.neo.io/volume-sizes-by"
+/* The sizes to which the policy lets a rollback return, in the same form. A template may appear repeatedly.
+ */
+#define SIZES_EARLIER_ANNOTATION "apps.neo.io/earlier-volume-sizes"
+
+/* A StatefulSet with only the claim templates that the annotation names, and with its sizes. Without the
+ * annotation it has none. Errors: -ERROR_INVALID, with the remedy. */
+int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err);
+/* Whether the controller may recreate the StatefulSet with the declared sizes. Otherwise the next deployment,
+ * or the owner, would send the old sizes again, and the API server would refuse them. */
+bool sizes_allow_recreation(const cJSON *set);
+/* A text that changes with the StatefulSet's spec, its declared sizes and its deletion. It needs only the
+ * metadata. */
+char *sizes_version(const cJSON *set);
+/* Adds who declared which sizes to an operation's detail (journal/history.h). */
+void sizes_describe(const cJSON *set, cJSON *detail);
+/* The command that withdraws the sizes, whichever tool declared them. */
+char *sizes_withdraw_command(const char *namespace, const char *name);

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "volume/survey.h"
+
+#include "kube/object.h"
+#include "volume/decide/decide.h"
+#include "volume/expansion.h"
+
+cJSON *volume_request(const cJSON *claim)
+{
+    return json_path(claim, "spec", "resources", "requests", "storage", NULL);
+}
+
+const cJSON *volume_capacity(const cJSON *claim)
+{
+    return json_path(claim, "status", "capacity", "storage", NULL);
+}
+
+bool volume_is_bound(const cJSON *claim)
+{
+    return str_equal(json_path_str(claim, "status", "phase", NULL), "Bound");
+}
+
+static struct quantity size_of(const cJSON *node)
+{
+    struct quantity size = {0};
+    CLEANUP_FREE char *text = NULL;
+    return node && quantity_read(node, &size, &text, NULL) == 0 ? size : (struct quantity){0};
+}
+
+int volume_size_compare(const cJSON *a, const cJSON *b)
+{
+    const struct quantity left = size_of(a), right = size_of(b);
+    return quantity_compare(&left, &right);
+}
+
+const char *volume_size_text(const cJSON *size)
+{
+    return cJSON_IsString(size) ? size->valuestring : "0";
+}
+
+/* --- the survey --- */
+
+void volume_survey_done(struct volume_survey *survey)
+{
+    char *const texts[] = {survey->infeasible, survey->expanding, survey->too_small, survey->unbound,
+                           survey->excessive};
+    for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+        free(texts[i]);
+}
+
+/* Takes text over. */
+static void keep_first(char **slot, char *text)
+{
+    if (*slot)
+        free(text);
+    else
+        *slot = text;
+}
+
+/* An error is named before a PVC that only needs time. */
+static void add_expanding(struct volume_survey *survey, const cJSON *claim, enum growth growth)
+{
+    CLEANUP_FREE char *driver_message = growth_said(claim, NULL, 0);
+    CLEANUP_FREE char *state = survey->waited_us > GROWTH_STALLED_US && !growth_is_provided(growth)
+                                   ? growth_describe_stalled(growth, driver_message, survey->how_to_detach)
+                                   : growth_describe(growth, driver_message);
+    bool has_error = growth == GROWTH_RETRYING || growth == GROWTH_NODE_FAILED;
+    if (has_error && !survey->has_error)
+        free(STEAL(survey->expanding));
+    survey->has_error = survey->has_error || has_error;
+    survey->holds_others = survey->holds_others || growth_holds_others(growth);
+    survey->provided += growth_is_provided(growth);
+    keep_first(&survey->expanding, xasprintf("%s: %s", kube_object_name(claim), state));
+}
+
+void volume_survey_add_claim(struct volume_survey *survey, const cJSON *claim, const cJSON *size,
+                             bool is_used)
+{
+    const char *name = kube_object_name(claim), *request = volume_size_text(volume_request(claim));
+    enum growth growth = growth_of(claim, survey->waited_us);
+    survey->count++;
+    if (growth == GROWTH_INFEASIBLE && volume_size_compare(size, volume_request(claim)) >= 0)
+        survey->wants_infeasible = true;
+    if (!volume_is_bound(claim)) {
+        keep_first(&survey->unbound, xasprintf("PVC %s is not Bound%s", name,
+                                               volume_size_compare(volume_request(claim), size) < 0
+                                                   ? ", and cannot be expanded until it is"
+                                                   : ""));
+    } else if (volume_size_compare(volume_capacity(claim), size) >= 0) {
+        survey->done++;
+        survey->provided++;
+        if (growth != GROWTH_DONE)
+            keep_first(&survey->excessive, xasprintf("%s still requests %s, and has %s", name, request,
+                                                     volume_size_text(volume_capacity(claim))));
+    } else if (volume_size_compare(volume_request(claim), size) < 0) {
+        keep_first(&survey->too_small, xasprintf("%s is not expanded, and requests %s", name, request));
+    } else if (growth == GROWTH_INFEASIBLE) {
+        CLEANUP_FREE char *driver_message = growth_said(claim, NULL, 0);
+        keep_first(&survey->infeasible,
+                   growth_describe_infeasible(kube_object_namespace(claim), name, request, driver_message,
+                                              survey->how_to_lower));
+    } else if (growth == GROWTH_NODE && !is_used) {
+        survey->done++;
+        survey->provided++;
+    } else {
+        add_expanding(survey, claim, growth);
+    }
+}
+
+const cJSON *volume_template_of(const cJSON *set, const cJSON *claim)
+{
+    if (kube_object_is_deleting(claim) || !volume_is_claim_of(claim, set))
+        return NULL;
+    const char *name = kube_object_name(claim);
+    size_t length = (size_t)(strrchr(name, '-') - name) - strlen(kube_object_name(set)) - 1;
+    CLEANUP_FREE char *template = xstrndup(name, length);
+    return kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), template);
+}
+
+void volume_survey_add_set(struct volume_survey *survey, const cJSON *set, const cJSON *claims)
+{
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, claims) {
+        const cJSON *template = volume_template_of(set, claim);
+        if (template)
+            volume_survey_add_claim(survey, claim, volume_request(template),
+                                    volume_is_claim_in_use(claim, set));
+    }
+}

@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The controller expands a StatefulSet's PVCs to the sizes in its annotation. The tests set the annotations
+ * that the admission policy would. */
+#include "../neoset/cluster_scene.h"
+#include "scrape.h"
+
+#include "volume/backup.h"
+#include "volume/deploy/reconciler.h"
+#include "volume/deploy/sizes.h"
+
+#define SET APPS "/statefulsets/db"
+#define CLAIM V1 "/persistentvolumeclaims/data-db-"
+#define CLASS "/apis/storage.k8s.io/v1/storageclasses/simulated"
+#define QUOTA V1 "/resourcequotas/storage"
+
+static const char *first_uid, *first_pods;
+
+static void start_controller(const char *journal)
+{
+    struct program *program = &cluster.scene->program;
+    make_program(cluster.scene, program, journal, "pod-0");
+    sizes_reconciler_add(program->manager, program->abandoned,
+                         &(struct sizes_options){.quiet_us = -1, .ignored_label = "ignored"});
+    manager_start(program->manager);
+}
+
+static void create_statefulset(const char *name, const char *template, const char *size)
+{
+    create(
+        APPS "/statefulsets",
+        TEXT("{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: %s}, spec: {replicas: 2, "
+             "serviceName: db, podManagementPolicy: Parallel, selector: {matchLabels: {app: %s}}, template: "
+             "{metadata: {labels: {app: %s}}, spec: {containers: [{name: db, image: 'db:1'}]}}, "
+             "volumeClaimTemplates: [{metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], "
+             "resources: {requests: {storage: %s}}}}]}}",
+             name, name, name, template, size));
+}
+
+static const char *pod_uids(void)
+{
+    return TEXT("%s %s", uid_of(V1 "/pods/db-0"), uid_of(V1 "/pods/db-1"));
+}
+
+static int start_set(void **state)
+{
+    use_memory_for_journals();
+    setup(state);
+    cluster_begin(*state);
+    struct kubesim *sim = sim_server_kubesim(cluster.scene->server);
+    sim_server_apply_file(cluster.scene->server, "tools/kubesim/storage-class.yaml");
+    kubesim_run_statefulsets(sim);
+    kubesim_run_volumes(sim);
+    create_statefulset("db", "data", "1Gi");
+    start_controller(cluster.scene->files.path);
+    run_for(30);
+    first_uid = uid_of(SET);
+    first_pods = pod_uids();
+    return 0;
+}
+
+static void annotate(const char *sizes)
+{
+    edit(SET, TEXT("metadata: {annotations: {" SIZES_ANNOTATION ": '%s'}}", sizes));
+}
+
+/* sizes NULL: the deployment withdraws them. */
+static void deploy(const char *sizes)
+{
+    edit(SET, TEXT("metadata: {annotations: {" SIZES_ANNOTATION ": %s, " SIZES_BY_ANNOTATION ": %s}}",
+                   sizes ? sizes : "null", sizes ? "flux" : "null"));
+}
+
+static void set_resizer(const char *behaviour)
+{
+    edit(CLASS, TEXT("metadata: {annotations: {kubesim.neo.io/resizer: '%s'}}", behaviour));
+}
+
+/* "request of each PVC / size of the template" */
+static const char *sizes(void)
+{
+    const char *text = "";
+    for (int i = 0; exists(TEXT(CLAIM "%d", i)); i++)
+        text = TEXT("%s%s ", text, field(TEXT(CLAIM "%d", i), "spec.resources.requests.storage"));
+    CLEANUP_JSON cJSON *set = sim_server_get(cluster.scene->server, SET);
+    const cJSON *template = cJSON_GetArrayItem(json_path(set, "spec", "volumeClaimTemplates", NULL), 0);
+    return TEXT("%s/ %s", text,
+                json_path_str(template, "spec", "resources", "requests", "storage", NULL) ?: "absent");
+}
+
+static bool has_state(const char *state)
+{
+    return scrape(cluster.scene->program.manager,
+                  TEXT("neoset_statefulset_volume_state{namespace=\"default\",name=\"db\",state=\"%s\"}",
+                       state)) == 1;
+}
+
+static bool has_backup(void)
+{
+    return strstr(field(APPS "/controllerrevisions", "items"), BACKUP_LABEL) != NULL;
+}
+
+static void run_until_deleted(void)
+{
+    for (int i = 0; i < 100000 && !*field(SET, "metadata.deletionTimestamp") && exists(SET); i++) {
+        sim_server_poke(cluster.scene->server);
+        pass(cluster.scene, has_backup() ? US_PER_MS : 10 * US_PER_MS);
+    }
+    assert_true(has_backup());
+}
+
+static void assert_resized(const char *expected)
+{
+    assert_string_equal(sizes(), expected);
+    assert_string_equal(pod_uids(), first_pods);
+    assert_false(has_backup());
+}
+
+SCENARIO(the_volumes_grow_at_once_and_the_template_follows_after_the_quiet_time)
+{
+    deploy("data=2Gi");
+    pass(cluster.scene, 200 * US_PER_MS);
+    assert_string_equal(sizes(), "2Gi 1Gi / 1Gi");
+    assert_true(has_state("Growing"));
+    run_for(25);
+    assert_string_equal(sizes(), "2Gi 2Gi / 1Gi");
+    assert_contains(events(), "VolumesExpanded");
+    edit(SET, "spec: {minReadySeconds: 1}");
+    run_for(25);
+    assert_string_equal(uid_of(SET), first_uid);
+    assert_string_equal(history(), "resize open");
+    run_for(10);
+    assert_resized("2Gi 2Gi / 2Gi");
+    assert_contains(events(), "VolumeSizesApplied");
+    assert_null(strstr(events(), "Warning"));
+    assert_true(has_state("AsLargeAsDeclared"));
+    assert_string_equal(history(), "resize completed");
+    assert_int_equal(entries("kind = 'begin' AND detail LIKE '%\"actor\":\"flux\"%'"), 1);
+    assert_history_agrees(cluster.scene);
+    assert_no_writes_for(600);
+}
+
+SCENARIO(a_helm_release_is_not_recreated_while_helm_may_wait)
+{
+    edit(SET, "metadata: {annotations: {meta.helm.sh/release-name: db}}");
+    deploy("data=2Gi");
+    run_for(890);
+    assert_string_equal(sizes(), "2Gi 2Gi / 1Gi");
+    run_for(20);
+    assert_resized("2Gi 2Gi / 2Gi");
+}
+
+SCENARIO(an_annotation_alone_expands_present_and_future_pvcs)
+{
+    annotate(" data = 2048Mi ");
+    run_for(120);
+    assert_string_equal(history(), "resize completed");
+    edit(SET, "spec: {replicas: 3}");
+    run_for(120);
+    assert_resized("2Gi 2Gi 2Gi / 1Gi");
+    delete_object(CLAIM "2");
+    delete_object(V1 "/pods/db-2");
+    run_for(120);
+    assert_resized("2Gi 2Gi 2Gi / 1Gi");
+    assert_string_equal(uid_of(SET), first_uid);
+    assert_string_equal(history(), "resize completed, resize completed, resize completed");
+}
+
+SCENARIO(an_owned_or_ignored_statefulset_is_not_recreated)
+{
+    edit(SET, "metadata: {labels: {ignored: 'yes'}}");
+    deploy("data=2Gi");
+    assert_no_writes_for(120);
+    create(V1 "/configmaps", "{apiVersion: v1, kind: ConfigMap, metadata: {name: owner}}");
+    edit(SET, TEXT("metadata: {labels: {ignored: null}, ownerReferences: [{apiVersion: v1, kind: ConfigMap, "
+                   "name: owner, uid: %s}]}",
+                   uid_of(V1 "/configmaps/owner")));
+    run_for(120);
+    assert_resized("2Gi 2Gi / 1Gi");
+    assert_string_equal(history(), "resize completed");
+}
+
+SCENARIO(expanding_is_enough_without_the_permission_to_delete)
+{
+    fault(cluster.scene, "403,verb=delete,resource=statefulsets,times=0");
+    deploy("data=2Gi");
+    run_for(120);
+    assert_resized("2Gi 2Gi / 1Gi");
+    assert_contains(events(), "VolumeSizesNotApplied");
+    assert_string_equal(history(), "resize completed");
+    assert_no_writes_for(600);
+}
+
+SCENARIO(a_garbled_annotation_gets_a_warning_and_no_write)
+{
+    static const char *const garbled[][2] = {
+        {"2Gi", "entry 1 of the annotation " SIZES_ANNOTATION " is not"},
+        {"data=2Gi,", "entry 2 of the annotation " SIZES_ANNOTATION " is not"},
+        {"data=2Gi,logs=2Gi", "names none"},
+        {"data=2Gi,data=3Gi", "names a claim template again"},
+        {"data=2GB", "has no quantity"},
+        {"data=-2Gi", "has no quantity"},
+        {"data=", "has no quantity"}};
+    for (size_t i = 0; i < ARRAY_SIZE(garbled); i++) {
+        annotate("data=1Gi");
+        run_for(15);
+        assert_true(has_state("AsLargeAsDeclared"));
+        annotate(garbled[i][0]);
+        run_for(15);
+        assert_true(has_state("BadSize"));
+        assert_contains(events(), garbled[i][1]);
+    }
+    assert_int_equal(entries("kind = 'intent'"), 0);
+}
+
+SCENARIO(a_size_that_a_quota_stopped_is_not_granted_after_its_withdrawal)
+{
+    create(V1 "/resourcequotas", "{apiVersion: v1, kind: ResourceQuota, metadata: {name: storage}, "
+                                 "spec: {hard: {requests.storage: 10Gi}}}");
+    run_for(5);
+    deploy("data=8Gi"); /* fits for one PVC */
+    run_for(60);
+    assert_true(has_state("Refused"));
+    assert_contains(events(), "ResourceQuota storage has 8Gi");
+    assert_contains(events(), "kubectl annotate sts/db -n default " SIZES_ANNOTATION "-");
+    deploy(NULL);
+    edit(QUOTA, "spec: {hard: {requests.storage: 100Gi}}");
+    run_for(120);
+    assert_resized("1Gi 1Gi / 1Gi");
+    assert_false(has_state("Refused"));
+}
+
+SCENARIO(a_refusal_is_retried)
+{
+    edit(CLASS, "allowVolumeExpansion: false");
+    deploy("data=2Gi");
+    run_for(600);
+    assert_true(has_state("NotExpandable"));
+    assert_contains(events(), "does not set allowVolumeExpansion");
+    edit(CLASS, "allowVolumeExpansion: true");
+    fault(cluster.scene, "403,verb=patch,resource=persistentvolumeclaims,times=3");
+    run_for(31);
+    assert_true(has_state("Refused"));
+    run_for(60);
+    assert_resized("2Gi 2Gi / 2Gi");
+}
+
+/* The second and the third PVC are patched from the same snapshot. */
+SCENARIO(a_withdrawn_size_reaches_no_further_pvc)
+{
+    edit(SET, "spec: {replicas: 3}");
+    run_for(30);
+    fault(cluster.scene, "slow=3s,verb=patch,resource=persistentvolumeclaims,name=data-db-1,dry=0");
+    deploy("data=200Gi");
+    for (int i = 0; i < 200 && !str_starts_with(sizes(), "200Gi 200Gi"); i++)
+        pass(cluster.scene, 100 * US_PER_MS);
+    deploy(NULL);
+    run_for(120);
+    assert_resized("200Gi 200Gi 1Gi / 1Gi");
+    assert_string_equal(history(), "resize cancelled");
+    assert_contains(events(), "data=200Gi is no longer declared");
+}
+
+SCENARIO(an_infeasible_size_stops_at_one_pvc_and_can_be_lowered)
+{
+    set_resizer("max=5Gi");
+    deploy("data=200Gi");
+    run_for(120);
+    assert_resized("200Gi 1Gi / 1Gi");
+    assert_true(has_state("Infeasible"));
+    assert_contains(events(), "data-db-0 requests 200Gi: the storage driver cannot provide that size");
+    deploy("data=3Gi");
+    run_for(120);
+    assert_resized("3Gi 3Gi / 3Gi");
+    assert_string_equal(history(), "resize failed, resize completed");
+}
+
+SCENARIO(a_pvc_that_someone_expanded_further_keeps_its_request)
+{
+    set_resizer("never");
+    edit(CLAIM "1", "spec: {resources: {requests: {storage: 9Gi}}}");
+    deploy("data=2Gi");
+    run_for(200);
+    assert_resized("2Gi 9Gi / 1Gi");
+    assert_true(has_state("Resizing"));
+    assert_contains(events(), "external-resizer");
+}
+
+SCENARIO(a_pending_pvc_and_unready_pods_hold_only_the_recreation)
+{
+    create(
+        "/apis/storage.k8s.io/v1/storageclasses",
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: late}, provisioner: example, "
+        "allowVolumeExpansion: true, volumeBindingMode: WaitForFirstConsumer}");
+    create(
+        V1 "/persistentvolumeclaims",
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-2, labels: {app: db}}, spec: "
+        "{accessModes: [ReadWriteOnce], storageClassName: late, resources: {requests: {storage: 1Gi}}}}");
+    deploy("data=2Gi");
+    run_for(120);
+    assert_resized("2Gi 2Gi 1Gi / 1Gi");
+    assert_true(has_state("ClaimNotBound"));
+    edit(SET, "spec: {template: {spec: {containers: [{name: db, image: 'db:crash'}]}}}");
+    delete_object(CLAIM "2");
+    run_for(600);
+    assert_true(has_state("AsLargeAsDeclared"));
+    assert_string_equal(uid_of(SET), first_uid);
+    assert_string_equal(history(), "resize open");
+}
+
+SCENARIO(a_file_system_that_awaits_its_node_is_followed_after_the_recreation)
+{
+    set_resizer("node-pending");
+    deploy("data=2Gi");
+    run_for(60);
+    assert_resized("2Gi 2Gi / 2Gi");
+    deploy(NULL); /* as the policy does once the templates have the sizes */
+    run_for(400);
+    assert_string_equal(history(), "resize completed");
+    assert_true(has_state("Resizing"));
+    assert_contains(events(), "restart that pod");
+    assert_null(strstr(events(), "VolumesExpanded"));
+    request("PATCH", CLAIM "0/status", KUBE_MERGE, "status: {capacity: {storage: 2Gi}}");
+    request("PATCH", CLAIM "1/status", KUBE_MERGE, "status: {capacity: {storage: 2Gi}}");
+    run_for(40);
+    assert_contains(events(), "VolumesExpanded");
+}
+
+SCENARIO(a_rollback_keeps_the_volumes_and_the_template)
+{
+    deploy("data=3Gi");
+    run_for(60);
+    deploy("data=1Gi");
+    assert_no_writes_for(120);
+    assert_resized("3Gi 3Gi / 3Gi");
+}
+
+SCENARIO(a_pvc_of_another_workload_is_not_expanded)
+{
+    create(V1 "/configmaps", "{apiVersion: v1, kind: ConfigMap, metadata: {name: owner}}");
+    create(
+        V1 "/persistentvolumeclaims",
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data-db-2, labels: {app: db}}, spec: "
+        "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}");
+    create(V1 "/pods",
+           TEXT("{apiVersion: v1, kind: Pod, metadata: {name: other, ownerReferences: [{apiVersion: "
+                "v1, kind: ConfigMap, name: owner, uid: %s, controller: true}]}, spec: {containers: [{name: "
+                "a, image: 'a:1'}], volumes: [{name: d, persistentVolumeClaim: {claimName: data-db-2}}]}}",
+                uid_of(V1 "/configmaps/owner")));
+    run_for(30);
+    annotate("data=2Gi");
+    run_for(60);
+    assert_resized("2Gi 2Gi 1Gi / 1Gi");
+    assert_contains(events(), "data-db-2 is mounted by pod other of another workload");
+}
+
+SCENARIO(a_pvc_without_the_labels_is_expanded_if_its_pod_mounts_it)
+{
+    edit(CLAIM "1", "metadata: {labels: {app: null}}");
+    deploy("data=2Gi");
+    run_for(60);
+    assert_resized("2Gi 2Gi / 2Gi");
+}
+
+SCENARIO(pvc_names_that_two_statefulsets_share_are_refused)
+{
+    create_statefulset("db-x", "data", "1Gi");
+    create_statefulset("x", "data-db", "1Gi");
+    run_for(30);
+    edit(APPS "/statefulsets/db-x", "metadata: {annotations: {" SIZES_ANNOTATION ": data=2Gi}}");
+    run_for(60);
+    assert_contains(events(), "may also belong to StatefulSet x");
+    assert_int_equal(entries("kind = 'intent'"), 0);
+}
+
+SCENARIO(a_restarted_controller_continues_the_same_operation)
+{
+    deploy("data=2Gi");
+    run_for(1);
+    kill_program(&cluster.scene->program);
+    start_controller(cluster.scene->files.path);
+    run_until_deleted();
+    kill_program(&cluster.scene->program);
+    run_for(5);
+    assert_string_equal(sizes(), "2Gi 2Gi / absent");
+    start_controller(cluster.scene->files.path);
+    run_for(5);
+    assert_resized("2Gi 2Gi / 2Gi");
+    assert_string_equal(history(), "resize completed");
+    assert_history_agrees(cluster.scene);
+}
+
+SCENARIO(a_leader_with_another_journal_recreates_the_set_at_once)
+{
+    deploy("data=2Gi");
+    run_until_deleted();
+    kill_program(&cluster.scene->program);
+    run_for(5);
+    start_controller(TEXT("%s.other", cluster.scene->files.path));
+    run_for(5);
+    assert_resized("2Gi 2Gi / 2Gi");
+}
+
+SCENARIO(a_statefulset_that_was_deployed_in_the_gap_is_left_alone)
+{
+    deploy("data=2Gi");
+    run_until_deleted();
+    kill_program(&cluster.scene->program);
+    run_for(5);
+    create_statefulset("db", "data", "1Gi");
+    const char *uid = uid_of(SET);
+    start_controller(cluster.scene->files.path);
+    run_for(300);
+    assert_resized("2Gi 2Gi / 1Gi");
+    assert_string_equal(uid_of(SET), uid);
+    assert_string_equal(history(), "resize cancelled");
+}
+
+SCENARIO(a_deleted_statefulset_cancels_its_resize)
+{
+    deploy("data=2Gi");
+    run_for(15);
+    kill_program(&cluster.scene->program);
+    delete_object(SET);
+    start_controller(cluster.scene->files.path);
+    run_for(300);
+    assert_false(exists(SET));
+    assert_string_equal(history(), "resize cancelled");
+}
+
+SCENARIO(a_resize_that_neosetctl_began_is_left_to_it)
+{
+    CLEANUP_JSON cJSON *set = sim_server_get(cluster.scene->server, SET);
+    CLEANUP_JSON cJSON *backup = backup_object(set);
+    create(APPS "/controllerrevisions", keep_text(json_print(backup)));
+    deploy("data=2Gi");
+    run_for(400);
+    assert_string_equal(sizes(), "1Gi 1Gi / 1Gi");
+    assert_true(has_backup());
+    assert_contains(events(), "neosetctl continue -n default");
+}
+
+int main(void)
+{
+#define sizes_test(name) cmocka_unit_test_setup_teardown(name, start_set, cluster_teardown)
+    const struct CMUnitTest tests[] = {
+        sizes_test(the_volumes_grow_at_once_and_the_template_follows_after_the_quiet_time),
+        sizes_test(a_helm_release_is_not_recreated_while_helm_may_wait),
+        sizes_test(an_annotation_alone_expands_present_and_future_pvcs),
+        sizes_test(an_owned_or_ignored_statefulset_is_not_recreated),
+        sizes_test(expanding_is_enough_without_the_permission_to_delete),
+        sizes_test(a_garbled_annotation_gets_a_warning_and_no_write),
+        sizes_test(a_size_that_a_quota_stopped_is_not_granted_after_its_withdrawal),
+        sizes_test(a_refusal_is_retried),
+        sizes_test(a_withdrawn_size_reaches_no_further_pvc),
+        sizes_test(an_infeasible_size_stops_at_one_pvc_and_can_be_lowered),
+        sizes_test(a_pvc_that_someone_expanded_further_keeps_its_request),
+        sizes_test(a_pending_pvc_and_unready_pods_hold_only_the_recreation),
+        sizes_test(a_file_system_that_awaits_its_node_is_followed_after_the_recreation),
+        sizes_test(a_rollback_keeps_the_volumes_and_the_template),
+        sizes_test(a_pvc_of_another_workload_is_not_expanded),
+        sizes_test(a_pvc_without_the_labels_is_expanded_if_its_pod_mounts_it),
+        sizes_test(pvc_names_that_two_statefulsets_share_are_refused),
+        sizes_test(a_restarted_controller_continues_the_same_operation),
+        sizes_test(a_leader_with_another_journal_recreates_the_set_at_once),
+        sizes_test(a_statefulset_that_was_deployed_in_the_gap_is_left_alone),
+        sizes_test(a_deleted_statefulset_cancels_its_resize),
+        sizes_test(a_resize_that_neosetctl_began_is_left_to_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
