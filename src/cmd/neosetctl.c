@@ -27,6 +27,7 @@
 #include "cmd/neosetctl/settle.h"
 #include "cmd/neosetctl/status/report.h"
 #include "cmd/neosetctl/status/snapshot.h"
+#include "cmd/neosetctl/status/statefulset.h"
 #include "cmd/neosetctl/status/watch.h"
 #include "cmd/neosetctl/undo.h"
 #include "cmd/neosetctl/write.h"
@@ -196,13 +197,31 @@ static int follow_status(struct program *program, struct ctl_follow follow, ctl_
     return r;
 }
 
-/* The NAME of gitlabcore/NAME or glc/NAME, else NULL. */
-static const char *release_name(const struct program *program)
+/* The NAME of KIND/NAME if the argument has this kind, else NULL. */
+static const char *name_of_kind(const struct program *program, enum kube_resource kind)
 {
     const char *name = NULL;
     enum kube_resource resource;
     bool has_kind = ctl_object_parse(option_argument(program->options, 0), &resource, &name, NULL) == 0;
-    return has_kind && resource == KUBE_GITLABCORE ? name : NULL;
+    return has_kind && resource == kind ? name : NULL;
+}
+
+typedef int reporter(const struct ctl_follow *what, bool is_why, bool *ret_has_failed, struct error **err);
+
+/* Runs `status` or `why` for another kind than NeoSet. */
+static int run_report(struct program *program, enum kube_resource kind, reporter *report,
+                      ctl_frame_reader *read_frame, struct error **err)
+{
+    bool is_why = str_equal(option_command_name(program->options), "why");
+    struct audit audit = {0};
+    int r = open_optional_journals(program, &audit, err);
+    struct ctl_follow subject = subject_of(program, kind, name_of_kind(program, kind), &audit);
+    if (r == 0 && !is_why && option_flag(program->options, "watch"))
+        r = follow_status(program, subject, read_frame, err);
+    else if (r == 0)
+        r = report(&subject, is_why, &program->has_failed, err);
+    audit_close(&audit);
+    return r;
 }
 
 /* Runs `bridge`, or `status` or `why` for a GitLabCore. */
@@ -212,16 +231,7 @@ static int run_gitlab(struct program *program, struct error **err)
 #if NEOSET_BRIDGE
     if (str_equal(command, "bridge"))
         return ctl_bridge(&program->server, program->options, &program->out, err);
-    bool is_why = str_equal(command, "why");
-    struct audit audit = {0};
-    int r = open_optional_journals(program, &audit, err);
-    struct ctl_follow subject = subject_of(program, KUBE_GITLABCORE, release_name(program), &audit);
-    if (r == 0 && !is_why && option_flag(program->options, "watch"))
-        r = follow_status(program, subject, ctl_release_frame, err);
-    else if (r == 0)
-        r = ctl_release_report(&subject, is_why, &program->has_failed, err);
-    audit_close(&audit);
-    return r;
+    return run_report(program, KUBE_GITLABCORE, ctl_release_report, ctl_release_frame, err);
 #else
     return error_set(err, ERROR_UNSUPPORTED,
                      "%s: this build has neither GitLabCore nor Bridge; rebuild with `make BRIDGE=1`",
@@ -511,10 +521,15 @@ static int run_command(struct program *program, struct error **err)
     const char *command = option_command_name(program->options);
     if (str_equal(command, "get"))
         return run_get(program, err);
+    bool reports = str_equal(command, "status") || str_equal(command, "why");
+    if (reports && name_of_kind(program, KUBE_STATEFULSET))
+        return run_report(program, KUBE_STATEFULSET, ctl_statefulset_report, ctl_statefulset_frame, err);
+    if (reports && name_of_kind(program, KUBE_GITLABCORE))
+        return run_gitlab(program, err);
     if (str_equal(command, "status"))
-        return release_name(program) ? run_gitlab(program, err) : run_status(program, err);
+        return run_status(program, err);
     if (str_equal(command, "why"))
-        return release_name(program) ? run_gitlab(program, err) : run_why(program, err);
+        return run_why(program, err);
     if (str_equal(command, "bridge"))
         return run_gitlab(program, err);
     if (str_equal(command, "history"))

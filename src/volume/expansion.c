@@ -145,7 +145,7 @@ static const char *condition_said(const cJSON *claim)
     return NULL;
 }
 
-static int64_t said_us(const cJSON *event)
+int64_t growth_event_us(const cJSON *event)
 {
     static const char *const keys[] = {"lastTimestamp", "eventTime"};
     int64_t at_us = 0;
@@ -169,10 +169,10 @@ char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us)
         bool is_of_it =
             str_equal(json_str(event, "reason"), "VolumeResizeFailed") &&
             str_equal(json_path_str(event, "involvedObject", "uid", NULL), kube_object_uid(claim));
-        if (!is_of_it || !message || !*message || said_us(event) < newest_us)
+        if (!is_of_it || !message || !*message || growth_event_us(event) < newest_us)
             continue;
         said = message;
-        newest_us = said_us(event);
+        newest_us = growth_event_us(event);
     }
     return said ? first_line(said) : NULL;
 }

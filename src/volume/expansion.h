@@ -58,6 +58,8 @@ bool growth_holds_others(enum growth growth);
  * PVC's conditions, else from its newest VolumeResizeFailed Event of the last few minutes. events may be
  * NULL. The caller frees the text. */
 char *growth_said(const cJSON *claim, const cJSON *events, int64_t now_us);
+/* When an Event last occurred. */
+int64_t growth_event_us(const cJSON *event);
 /* The PVC's spec.resources.requests.storage, or NULL. */
 const char *growth_request(const cJSON *claim);
 /* The merge patch that requests size. The caller frees it. */

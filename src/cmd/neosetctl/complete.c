@@ -99,6 +99,8 @@ static bool takes(const struct options *options, enum kube_resource resource)
         return resource == KUBE_POD;
     if (resource == KUBE_GITLABCORE)
         return str_equal(command, "status") || str_equal(command, "why");
+    if (resource == KUBE_STATEFULSET && (str_equal(command, "status") || str_equal(command, "why")))
+        return true;
     return resource == (adopts(options) ? KUBE_STATEFULSET : KUBE_NEOSET);
 }
 

@@ -51,26 +51,30 @@ static const struct option_command commands[] = {
          .arguments_max = 1},
     [INDEX_STATUS] = {.name = "status",
                       .arguments = "NAME",
-                      .help = "show a NeoSet's rollout and pods, or gitlabcore/NAME",
+                      .help = "show a NeoSet's rollout and pods, statefulset/NAME or gitlabcore/NAME",
                       .more =
                           "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
                           "fails or has no more pods to wait for. It does not wait for volume "
-                          "expansion.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
+                          "expansion.\nWith statefulset/NAME or sts/NAME, shows whether the PVCs have the "
+                          "sizes that the StatefulSet declares; -w then waits until they do, and exits with "
+                          "3 if they cannot.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
                           "instead; -w then waits until it fails or runs the selected version.\nThe column "
                           "IS shows a pod's revision: `stable` is the current revision (the last one that "
                           "was fully rolled out), `target` the update revision, and `other` any other. In "
                           "JSON, `fence` is the partition and `stage` is status.currentPartition.",
                       .arguments_min = 1,
                       .arguments_max = 1},
-    [INDEX_WHY] = {.name = "why",
-                   .arguments = "NAME",
-                   .help = "explain what a rollout is waiting for and how to unblock it",
-                   .more = "Reads the cluster, and the last lines of a running or failed hook's log. With "
-                           "--journal, also shows open steps and waits from the "
-                           "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
-                           "With gitlabcore/NAME or glc/NAME, explains a GitLab instance instead.",
-                   .arguments_min = 1,
-                   .arguments_max = 1},
+    [INDEX_WHY] =
+        {.name = "why",
+         .arguments = "NAME",
+         .help = "explain what a rollout is waiting for and how to unblock it",
+         .more = "Reads the cluster, and the last lines of a running or failed hook's log. With "
+                 "--journal, also shows open steps and waits from the "
+                 "controller's journal or a copy of it. Exits with 3 if the rollout has failed. "
+                 "With statefulset/NAME or sts/NAME, explains why the PVCs of a StatefulSet lack the sizes "
+                 "that it declares. With gitlabcore/NAME or glc/NAME, explains a GitLab instance.",
+         .arguments_min = 1,
+         .arguments_max = 1},
     [INDEX_HISTORY] =
         {.name = "history",
          .arguments = "NAME",

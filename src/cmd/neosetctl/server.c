@@ -220,11 +220,11 @@ static bool is_on_its_way_back(struct ctl_server *server, const char *name)
     return false;
 }
 
-static bool is_gitlabcore(struct ctl_server *server, const char *name)
+static bool exists(struct ctl_server *server, enum kube_resource resource, const char *name)
 {
-    CLEANUP_FREE char *path = kube_path(KUBE_GITLABCORE, server->namespace, name, NULL);
-    CLEANUP_JSON cJSON *core = NULL;
-    return ctl_get(server, path, "GitLabCore", &core, NULL) == 0;
+    CLEANUP_FREE char *path = kube_path(resource, server->namespace, name, NULL);
+    CLEANUP_JSON cJSON *object = NULL;
+    return ctl_get(server, path, name, &object, NULL) == 0;
 }
 
 /* Builds the error. It lists the NeoSets in this or other namespaces, since the name or -n is probably
@@ -238,6 +238,11 @@ static int no_such_set(struct ctl_server *server, const char *name, struct error
                          "no NeoSet %s in namespace %s: its conversion back to a StatefulSet was "
                          "interrupted; run `neosetctl continue -n %s`",
                          name, server->namespace, server->namespace);
+    if (exists(server, KUBE_STATEFULSET, name))
+        return error_set(err, ERROR_NOT_FOUND,
+                         "no NeoSet %s in namespace %s, but a StatefulSet; for its volumes, run "
+                         "`neosetctl why statefulset/%s -n %s`",
+                         name, server->namespace, name, server->namespace);
     (void)ctl_list(server, KUBE_NEOSET, server->namespace, NULL, "NeoSets", &here, NULL);
     if (here && cJSON_GetArraySize(here) > 0) {
         CLEANUP_FREE char *names = names_of(here, false);
@@ -273,7 +278,8 @@ int ctl_get_set(struct ctl_server *server, const char *name, cJSON **ret, struct
     int r = ctl_get(server, path, what, ret, &own);
     if (r == 0)
         return 0;
-    if (NEOSET_BRIDGE && (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED) && is_gitlabcore(server, name))
+    if (NEOSET_BRIDGE && (r == -ERROR_NOT_FOUND || r == -ERROR_UNSUPPORTED) &&
+        exists(server, KUBE_GITLABCORE, name))
         return error_set(err, ERROR_NOT_FOUND,
                          "no NeoSet %s in namespace %s; for the GitLabCore, run "
                          "`neosetctl status gitlabcore/%s -n %s`",

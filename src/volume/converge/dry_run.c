@@ -5,6 +5,7 @@
 #include "volume/converge/internal.h"
 
 #include "control/preconditions.h"
+#include "volume/deploy/sizes.h"
 
 /* The managedFields entries, except those of the status subresource. The caller frees them. */
 static cJSON *managers_of(const cJSON *metadata)
@@ -58,6 +59,10 @@ static void take_manifest(struct converge *converge, const cJSON *answered)
     recreate_put_sizes(converge->manifest, converge->desired);
     str_replace(&converge->check_uid, kube_object_uid(newest));
     str_replace(&converge->check_version, kube_object_version(newest));
+    /* So that the admission policy accepts a rollback. It has already noted the sizes that the controller
+     * replaces, and it skips a GitLabCore. */
+    if (!converge->options.is_unattended)
+        sizes_remember(converge->manifest, live);
 }
 
 /* Without a manifest, the live StatefulSet is recreated as it is, so there is no apply to dry-run. */

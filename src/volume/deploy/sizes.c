@@ -5,6 +5,7 @@
 #include "journal/history.h"
 #include "kube/object.h"
 #include "volume/quantity.h"
+#include "volume/survey.h"
 
 #include <inttypes.h>
 
@@ -102,6 +103,21 @@ void sizes_describe(const cJSON *set, cJSON *detail)
         json_set_str(detail, HISTORY_ACTOR, actor);
     if (chart)
         json_set_str(detail, HISTORY_CHART, chart);
+}
+
+void sizes_remember(cJSON *set, const cJSON *live)
+{
+    const cJSON *old = NULL;
+    cJSON_ArrayForEach (old, templates_of(live)) {
+        const cJSON *new = kube_object_find(templates_of(set), kube_object_name(old));
+        if (volume_size_compare(volume_request(new), volume_request(old)) <= 0)
+            continue;
+        const char *earlier = kube_object_annotation(set, SIZES_EARLIER_ANNOTATION);
+        CLEANUP_FREE char *text = xasprintf("%s%s%s=%s", earlier ?: "", earlier ? "," : "",
+                                            kube_object_name(old), volume_size_text(volume_request(old)));
+        json_set_str(json_ensure_object(json_get(set, "metadata"), "annotations"), SIZES_EARLIER_ANNOTATION,
+                     text);
+    }
 }
 
 char *sizes_withdraw_command(const char *namespace, const char *name)

@@ -26,5 +26,7 @@ bool sizes_allow_recreation(const cJSON *set);
 char *sizes_version(const cJSON *set);
 /* Adds who declared which sizes to an operation's detail (journal/history.h). */
 void sizes_describe(const cJSON *set, cJSON *detail);
+/* Adds each of live's sizes that `set` raises to the earlier sizes of `set`. */
+void sizes_remember(cJSON *set, const cJSON *live);
 /* The command that withdraws the sizes, whichever tool declared them. */
 char *sizes_withdraw_command(const char *namespace, const char *name);

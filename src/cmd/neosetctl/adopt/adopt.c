@@ -31,7 +31,7 @@ static int refuse_taken(const struct adoption *adoption, const struct sight *sig
                      name, adopts, kube_object_uid(sight->set), name);
 }
 
-/* The checks that need no request to the API server. */
+/* The checks that need no dry run. */
 static int check(const struct adoption *adoption, const struct sight *sight, struct error **err)
 {
     const char *name = adoption->wanted->name;
@@ -48,7 +48,7 @@ static int check(const struct adoption *adoption, const struct sight *sight, str
     migration_list_done(&refusals);
     if (count > 0)
         return error_set(err, ERROR_REFUSED, "StatefulSet %s cannot become a NeoSet: %s", name, text);
-    return 0;
+    return adoption_check_declared_sizes(adoption, sight, err);
 }
 
 static bool has_current_status(const cJSON *set)

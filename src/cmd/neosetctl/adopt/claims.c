@@ -7,7 +7,8 @@
 
 #include "neoset/model/rules/selector.h"
 #include "volume/claim_protection.h"
-#include "volume/quantity.h"
+#include "volume/deploy/progress.h"
+#include "volume/deploy/sizes.h"
 
 enum { PROTECTIONS_MAX = 10 };
 
@@ -100,6 +101,28 @@ int adoption_protect_claims(struct adoption *adoption, const struct sight *sight
 }
 
 /* --- expansions ----------------------------------------------------------------------------------------- */
+
+int adoption_check_declared_sizes(const struct adoption *adoption, const struct sight *sight,
+                                  struct error **err)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    if (sight->neo || !kube_object_annotation(sight->set, SIZES_ANNOTATION))
+        return 0;
+    int r = list_claims(adoption, sight, &claims, err);
+    if (r < 0)
+        return r;
+    CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(
+        &(struct volume_input){.live = sight->set, .claims = claims, .pods = sight->pods}, NULL, 0);
+    if (progress->is_provided)
+        return 0;
+    const char *name = adoption->wanted->name, *namespace = adoption->wanted->server->namespace;
+    CLEANUP_FREE char *command = sizes_withdraw_command(namespace, name);
+    return error_set(
+        err, ERROR_REFUSED,
+        "StatefulSet %s declares sizes that its PVCs do not have yet, and a NeoSet would ignore "
+        "them (%s). Wait with `neosetctl status statefulset/%s -n %s -w`, or withdraw them with `%s`",
+        name, progress->message, name, namespace, command);
+}
 
 static void add(struct plan_rows *rows, char *text)
 {

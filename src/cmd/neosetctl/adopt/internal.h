@@ -156,3 +156,6 @@ void adoption_add_irreversible(const struct adoption *adoption, const struct sig
  * again. Without the permission, only a StatefulSet that Argo CD tracks is refused. */
 int adoption_protect_claims(struct adoption *adoption, const struct sight *sight, bool *ret_any,
                             struct error **err);
+/* Refuses while a PVC lacks a size that the StatefulSet declares (volume/deploy/sizes.h). */
+int adoption_check_declared_sizes(const struct adoption *adoption, const struct sight *sight,
+                                  struct error **err);

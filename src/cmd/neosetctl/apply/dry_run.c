@@ -4,6 +4,7 @@
 #include "cmd/neosetctl/managers.h"
 #include "kube/object.h"
 #include "kube/response.h"
+#include "volume/converge/recreate.h"
 
 enum {
     UNDER_WAY_MAX = 48, /* a connection allows about 100 streams, and the API server has other clients */
@@ -74,6 +75,14 @@ static bool says_immutable(const struct apply_item *item, const struct kube_answ
     return item->resource == KUBE_STATEFULSET && answer->http == 422 &&
            (has_cause(answer, "FieldValueForbidden", "spec") ||
             has_cause(answer, "FieldValueInvalid", "spec.volumeClaimTemplates"));
+}
+
+/* The admission policy of deploy/resize accepts larger sizes from another field manager, and only notes them
+ * for the controller. */
+static bool keeps_smaller_sizes(const struct apply_item *item, const struct kube_answer *answer)
+{
+    return item->resource == KUBE_STATEFULSET && answer->outcome == KUBE_OK && answer->body &&
+           !recreate_has_sizes(answer->body, item->manifest->object);
 }
 
 /* The API server's full message, with a remedy. For a Secret, only a summary: the message can quote a value,
@@ -201,7 +210,9 @@ static void tried(void *context, const struct kube_answer *answer)
         look(trial);
         return;
     }
-    if (answer->outcome == KUBE_OK && answer->body) {
+    if (says_immutable(item, answer) || keeps_smaller_sizes(item, answer)) {
+        item->result = APPLY_GROWS;
+    } else if (answer->outcome == KUBE_OK && answer->body) {
         item->result = !trial->live                        ? APPLY_CREATED
                        : is_unchanged(trial, answer->body) ? APPLY_UNCHANGED
                                                            : APPLY_CHANGED;
@@ -210,8 +221,6 @@ static void tried(void *context, const struct kube_answer *answer)
         item->result = !trial->live                                    ? APPLY_CREATED
                        : contains(trial->live, item->manifest->object) ? APPLY_UNCHANGED
                                                                        : APPLY_CHANGED;
-    } else if (says_immutable(item, answer)) {
-        item->result = APPLY_GROWS;
     } else if (apply_is_about_the_object(answer)) {
         refuse(item, is_plan ? apply_rejection_summary(answer) : refusal_text(item, answer));
         str_replace(&item->rejection, is_plan ? answer->message : NULL);

@@ -9,6 +9,7 @@
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "neoset/client/forecast.h"
+#include "volume/decide/decide.h"
 
 /* What the workloads of one plan share. */
 struct plan_shared {
@@ -36,6 +37,10 @@ bool plan_awaits_prerequisite(struct plan_shared *shared, const struct rejection
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live);
 /* The manifest omits spec.replicas, which the tool that deploys it has set before and so would reset. */
 bool deployed_may_reset_replicas(const cJSON *manifest, const cJSON *live);
+/* Adds the rows for a StatefulSet that declares sizes before or after the deployment (volume/deploy/sizes.h).
+ * deployed->live is the StatefulSet afterwards. quotas may be NULL. */
+void plan_declared_sizes(const struct volume_input *deployed, const cJSON *live, const cJSON *quotas,
+                         struct forecast *forecast);
 
 struct downtime {
     int count; /* 0: unknown */

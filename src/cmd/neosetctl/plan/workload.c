@@ -8,7 +8,7 @@
 #include "neoset/client/view.h"
 #include "neoset/model/rules/defaults.h"
 #include "volume/converge/recreate.h"
-#include "volume/decide/decide.h"
+#include "volume/deploy/sizes.h"
 
 #include <unistd.h>
 
@@ -345,11 +345,57 @@ static void add_volume_refusal(struct forecast *forecast, const struct volume_de
     }
 }
 
+static void sizes_answered(void *context, const struct kube_answer *answer)
+{
+    cJSON **ret = context;
+    if (answer->outcome == KUBE_OK && answer->body)
+        *ret = json_copy(answer->body);
+}
+
+/* Returns false if the manifest's sizes are not the controller's to follow. With the admission policy, the
+ * API server accepts them and moves them to an annotation. It does so for any field manager but neosetctl,
+ * and takes the live sizes for a withdrawal if they come from the manager that declared others. */
+static bool add_declared_sizes(struct workload *workload, bool changes_sizes)
+{
+    const struct apply_item *item = workload->item;
+    const char *by = kube_object_annotation(workload->live, SIZES_BY_ANNOTATION);
+    CLEANUP_JSON cJSON *deployed = NULL;
+    if (changes_sizes || by) {
+        CLEANUP_JSON cJSON *sized = json_copy(workload->live), *patch = json_new_array();
+        recreate_put_sizes(sized, workload->manifest);
+        add_operation(patch, "/spec/volumeClaimTemplates",
+                      json_path(sized, "spec", "volumeClaimTemplates", NULL));
+        add_operation(patch, "/metadata/labels", json_path(workload->object, "metadata", "labels", NULL));
+        struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
+                                              .method = "PATCH",
+                                              .resource = item->resource,
+                                              .namespace = item->namespace,
+                                              .name = item->name,
+                                              .content_type = JSON_PATCH,
+                                              .field_manager = by ? by : "neosetctl-plan",
+                                              .body = patch};
+        if (workload->input.dry_run)
+            (void)dry_run(workload, &request, sizes_answered, &deployed);
+    }
+    if (changes_sizes && !kube_object_annotation(deployed, SIZES_ANNOTATION))
+        return false;
+    struct volume_input input = {.live = deployed ? deployed : workload->object};
+    if (by || kube_object_annotation(input.live, SIZES_ANNOTATION)) {
+        input.claims = list_once(workload, KUBE_CLAIM);
+        input.pods = list_once(workload, KUBE_POD);
+        plan_declared_sizes(&input, workload->live, read_quotas(workload), workload->forecast);
+    }
+    return true;
+}
+
 static void add_statefulset_volumes(struct workload *workload)
 {
     struct volume_input input = {.desired = workload->manifest, .live = workload->live};
     CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
     volume_decide(&input, &decision);
+    bool changes_sizes = decision.outcome == VOLUME_GROW || decision.outcome == VOLUME_SHRINK;
+    if ((changes_sizes || decision.outcome == VOLUME_NOTHING) && add_declared_sizes(workload, changes_sizes))
+        return;
     if (decision.outcome == VOLUME_GROW) { /* only now are the PVCs and their users needed */
         volume_decision_done(&decision);
         input.claims = list_once(workload, KUBE_CLAIM);

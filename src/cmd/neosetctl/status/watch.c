@@ -344,8 +344,10 @@ int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, en
             r = error_set(err, ERROR_TIMED_OUT,
                           "%s %s is not done within --timeout; for the cause: neosetctl why %s%s -n %s",
                           kube_resource_info(follow->resource)->kind, follow->name,
-                          follow->resource == KUBE_GITLABCORE ? "gitlabcore/" : "", follow->name,
-                          follow->server->namespace);
+                          follow->resource == KUBE_GITLABCORE    ? "gitlabcore/"
+                          : follow->resource == KUBE_STATEFULSET ? "statefulset/"
+                                                                 : "",
+                          follow->name, follow->server->namespace);
             break;
         }
         pause_between(&follower);

@@ -1,0 +1,71 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# status, why, plan, adopt, apply and resize converge for a StatefulSet that declares sizes, under kubesim's imitation of
+# the admission policy.
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+build=${NEOSET_BUILD:-build/gcc}
+# shellcheck source=../../lib/kubesim.sh
+. tests/lib/kubesim.sh
+# shellcheck source=../../lib/checks.sh
+. tests/lib/checks.sh
+need kubectl
+start_kubesim --crd deploy/crd.yaml --kubelet ok --volumes --statefulsets --resize-policy
+PATH=$(realpath "$build"):$(dirname "$(realpath -s "$kubectl")"):$PATH
+export XDG_STATE_HOME=$scratch
+
+manifest() { # SIZE
+    cat <<END
+{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db, labels: {apps.neo.io/resize: auto}}, spec: {replicas: 2,
+  serviceName: db, podManagementPolicy: Parallel, selector: {matchLabels: {app: db}},
+  template: {metadata: {labels: {app: db}}, spec: {containers: [{name: db, image: "db:1"}]}},
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: $1}}}}]}}
+END
+}
+deploy() { kubectl apply --server-side --field-manager ci --force-conflicts -f "$scratch/$1.yaml" >/dev/null; }
+says() { # CODE PATTERN ARGUMENT...: neosetctl exits with CODE, and its output matches
+    local code=$1 pattern=$2 output
+    shift 2
+    output=$(neosetctl "$@" 2>&1 </dev/null)
+    is "the exit code of $*" "$code" $?
+    grep -qE -e "$pattern" <<<"$(tr -s ' \n' ' ' <<<"$output")" && output=$pattern
+    is "the output of $*" "$pattern" "$output"
+}
+
+for size in 1Gi 2Gi 3Gi 200Gi; do { echo ---; manifest $size; } >"$scratch/$size.yaml"; done
+kubectl apply -f tools/kubesim/storage-class.yaml >/dev/null
+deploy 1Gi
+kubectl wait --for=jsonpath='{.status.readyReplicas}'=2 sts/db --timeout=120s >/dev/null
+says 0 'AsLargeAsDeclared: 2 of 2 .*declared nothing' why sts/db
+says 1 'but a StatefulSet.*why statefulset/db' why db
+says 1 'StatefulSet other' status sts/other
+
+says 0 'data-db-0 .*1Gi -> 2Gi, by neoset-controller.*recreated later' plan -f "$scratch/2Gi.yaml"
+kubectl create -f - >/dev/null <<<'{"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "storage"},
+    "spec": {"hard": {"requests.storage": "10Gi"}}}'
+kubectl wait --for=jsonpath='{.status.used.requests\.storage}'=2Gi quota/storage --timeout=60s >/dev/null
+says 2 'accepted, but no PVC grows: ResourceQuota storage' plan -f "$scratch/200Gi.yaml"
+deploy 200Gi
+says 3 'Refused: ResourceQuota storage.*kubectl annotate sts/db -n default apps.neo.io/volume-sizes-' why sts/db
+says 3 '"state": ?"Refused"' status sts/db -o json
+says 0 'withdraws data=200Gi' plan -f "$scratch/1Gi.yaml"
+
+deploy 2Gi
+says 0 'Growing: 0 of 2 .*data=2Gi, by ci.*controller none' why statefulset/db
+says 2 'declares sizes that its PVCs do not have yet' adopt statefulset/db --dry-run
+neoset-controller --no-lease --listen none --journal "$scratch/journal.db" --resize-statefulsets 2>"$scratch/log" &
+controller=$!
+trap 'kill $controller; wait $controller; stop_kubesim' EXIT
+says 0 'AsLargeAsDeclared: 2 of 2' status sts/db -w --timeout 2m
+
+says 0 'statefulset' apply --field-manager ci -f "$scratch/3Gi.yaml"
+is "apply resizes under any field manager" "3Gi 3Gi 3Gi" "$(kubectl get pvc,sts -o \
+    jsonpath='{.items[*].spec.resources.requests.storage} {.items[*].spec.volumeClaimTemplates[0].spec.resources.requests.storage}')"
+is "a rollback may return to the size that it replaced" data=1Gi \
+    "$(kubectl get sts/db -o jsonpath='{.metadata.annotations.apps\.neo\.io/earlier-volume-sizes}' | tr , '\n' | grep -xm1 data=1Gi)"
+
+kubectl annotate --overwrite sts/db apps.neo.io/volume-sizes=20Gi apps.neo.io/volume-sizes-by- >/dev/null
+says 3 'BadSize: entry 1 .*data=20Gi' status sts/db -w --timeout 1m
+
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]
