@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # neoset: everything is built out of tree, below build/. `make help` lists the targets.
 
+ifneq ($(shell uname -s),Linux)
+$(error neoset needs Linux, and this is $(shell uname -s); use a Linux virtual machine or container)
+endif
+
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 MAKEFLAGS += --no-builtin-rules
@@ -316,12 +320,12 @@ chart-manifests: ## (develop) copy the CRDs, RBAC and alert rules of deploy/ int
 
 .PHONY: demo
 demo: ## (start) kill and resume an update, a hook, a resize and an orphan delete, on a simulated cluster (or CLUSTER=real)
-	$(call with_deps,build,all $(if $(filter real,$(CLUSTER)),crash-programs))
+	$(if $(filter real,$(CLUSTER)),$(call with_deps,build,all crash-programs),$(call with_deps,demo,$(PROGRAM_FILES)))
 	@NEOSET_BUILD='$(abspath $(BUILD))' tools/demo $(if $(filter real,$(CLUSTER)),--real)
 
 .PHONY: sandbox
 sandbox: ## (start) open a shell with a simulated cluster and a running controller, for your own manifests
-	$(call with_deps,build,all)
+	$(call with_deps,programs,$(PROGRAM_FILES))
 	@NEOSET_BUILD='$(abspath $(BUILD))' tools/neoset-sandbox
 
 .PHONY: demo-gitlab
