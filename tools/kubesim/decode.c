@@ -2,12 +2,24 @@
 #include "kubesim/decode.h"
 
 #include "base/yaml.h"
+#include "kubesim/protobuf.h"
 #include "kubesim/schema_check.h"
 
 static bool has_media_type(const char *content_type, const char *media_type)
 {
     size_t length = content_type ? strcspn(content_type, "; ") : 0;
     return length == strlen(media_type) && strncasecmp(content_type, media_type, length) == 0;
+}
+
+static int decode_protobuf(struct call *call)
+{
+    CLEANUP_ERROR struct error *err = NULL;
+    int result = protobuf_decode(call->request->body, call->request->body_length, &call->body, &err);
+    if (result == -ERROR_NOT_FOUND)
+        return refuse(call, 415, "UnsupportedMediaType",
+                      "%s. Send JSON: to kubectl create, add --dry-run=client -o yaml | kubectl apply -f -",
+                      error_text(err));
+    return result < 0 ? refuse_bad_request(call, "%s", error_text(err)) : 0;
 }
 
 int decode_body(struct call *call)
@@ -18,8 +30,9 @@ int decode_body(struct call *call)
         return refuse_bad_request(call, "the request has no body");
     if (request->body_length > BODY_MAX)
         return refuse(call, 413, "RequestEntityTooLarge", "limit is %d", BODY_MAX);
-    if (has_media_type(type, "application/vnd.kubernetes.protobuf") ||
-        has_media_type(type, "application/cbor"))
+    if (has_media_type(type, "application/vnd.kubernetes.protobuf"))
+        return decode_protobuf(call);
+    if (has_media_type(type, "application/cbor"))
         return refuse(call, 415, "UnsupportedMediaType",
                       "kubesim does not model %s: send application/json or application/yaml", type);
     bool yaml =

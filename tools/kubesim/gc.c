@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "kubesim/charts.h"
 #include "kubesim/disruption.h"
 #include "kubesim/kinds.h"
 #include "kubesim/quotas.h"
@@ -153,6 +154,7 @@ void gc_note(struct kubesim *sim, struct kind *kind, const cJSON *before, const 
     note_existence(sim, kind, after ? after : before, after != NULL);
     statefulsets_look_soon(sim);
     workloads_note(sim, kind, after);
+    charts_note(sim, kind);
     volumes_look_soon(sim, kind);
     quotas_look_soon(sim, kind);
     disruption_look_soon(sim, kind);

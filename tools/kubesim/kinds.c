@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kubesim/kinds.h"
 
+#include "kubesim/charts.h"
 #include "kubesim/disruption.h"
 #include "kubesim/quotas.h"
 #include "kubesim/schema.h"
@@ -115,6 +116,28 @@ static const struct builtin builtins[] = {
      plain_fields, "io.k8s.api.authentication.v1.SelfSubjectReview"},
 };
 
+#define ADMISSION "admissionregistration.k8s.io"
+#define STORED(group, package, name, plural, short_name, flags)                                              \
+    {                                                                                                        \
+        group, "v1", name, plural, short_name, (flags) | U, &stored_only_hooks, plain_fields,                \
+            "io.k8s.api." package ".v1." name                                                                \
+    }
+
+static const struct builtin stored_only[] = {
+    STORED("", "core", "Endpoints", "endpoints", "ep", N),
+    STORED("apps", "apps", "ReplicaSet", "replicasets", "rs", N | S),
+    STORED("batch", "batch", "CronJob", "cronjobs", "cj", N | S),
+    STORED("discovery.k8s.io", "discovery", "EndpointSlice", "endpointslices", NULL, N),
+    STORED("networking.k8s.io", "networking", "IngressClass", "ingressclasses", NULL, 0),
+    STORED("networking.k8s.io", "networking", "NetworkPolicy", "networkpolicies", "netpol", N),
+    STORED("scheduling.k8s.io", "scheduling", "PriorityClass", "priorityclasses", "pc", 0),
+    STORED("storage.k8s.io", "storage", "VolumeAttributesClass", "volumeattributesclasses", "vac", 0),
+    STORED(ADMISSION, "admissionregistration", "MutatingWebhookConfiguration",
+           "mutatingwebhookconfigurations", NULL, 0),
+    STORED(ADMISSION, "admissionregistration", "ValidatingWebhookConfiguration",
+           "validatingwebhookconfigurations", NULL, 0),
+};
+
 /* Groups of the real server that are known and not modelled; "group/plural", or "group/" for all of a group.
  */
 static const char *const left_out[] = {
@@ -176,11 +199,10 @@ static char **split_names(const char *text)
     return names;
 }
 
-void kinds_add_builtin(struct kubesim *sim)
+static void add_kinds(struct kubesim *sim, const struct builtin *table, size_t count)
 {
-    sim->schemas = schema_set_builtin();
-    for (size_t i = 0; i < ARRAY_SIZE(builtins); i++) {
-        const struct builtin *builtin = &builtins[i];
+    for (size_t i = 0; i < count; i++) {
+        const struct builtin *builtin = &table[i];
         struct kind *kind = xcalloc(1, sizeof(*kind));
         kind->group = xstrdup(builtin->group);
         kind->version = xstrdup(builtin->version);
@@ -200,6 +222,17 @@ void kinds_add_builtin(struct kubesim *sim)
         }
         kind_add(sim, kind);
     }
+}
+
+void kinds_add_builtin(struct kubesim *sim)
+{
+    sim->schemas = schema_set_builtin();
+    add_kinds(sim, builtins, ARRAY_SIZE(builtins));
+}
+
+void kinds_add_stored_only(struct kubesim *sim)
+{
+    add_kinds(sim, stored_only, ARRAY_SIZE(stored_only));
 }
 
 struct kind *kind_find(const struct kubesim *sim, const char *group, const char *plural)

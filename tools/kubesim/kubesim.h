@@ -149,6 +149,9 @@ bool kubesim_mark(struct kubesim *sim, const char *kind_name, const char *namesp
  * The annotation kubesim/outcome, "fail" or "hold", overrides that for one object. StatefulSets are left out
  * while kubesim runs them. */
 void kubesim_mark_automatically(struct kubesim *sim, int64_t delay_us);
+/* Lets a Helm chart install, once. Common built-in kinds that are not modelled are stored, with a warning. A
+ * StorageClass that a PVC names is created. A LoadBalancer gets an address, and a Deployment a ReplicaSet. */
+void kubesim_accept_charts(struct kubesim *sim);
 /* Aggregated discovery reports this group as Stale, without resources. group is borrowed; NULL: none. */
 void kubesim_set_stale_group(struct kubesim *sim, const char *group);
 /* Binds and resizes volumes from now on, as options.volumes from the start. */

@@ -30,6 +30,7 @@ struct options {
     bool newer; /* 1.37 */
     bool volumes;
     bool resize_policy;
+    bool charts;
     bool gc_off;
     int64_t gc_delay_us, gc_blind_us;
     bool statefulsets;
@@ -73,6 +74,8 @@ static void print_help(FILE *out)
             "                          their annotation kubesim/outcome is 'fail' or 'hold'\n"
             "  --volumes               bind claims of dynamic classes, and grow volumes\n"
             "  --resize-policy         accept a larger claim template as deploy/resize/policy.yaml does\n"
+            "  --charts                for Helm charts: store CronJobs and the like, create the\n"
+            "                          StorageClass that a PVC names, and let Helm's --wait end\n"
             "  --clock-ahead SECONDS   run this far ahead of the machine's clock (0)\n"
             "  --help\n\n%s\n%s\n%s",
             kubesim_fault_help(), kubelet_behaviour_help(), kubesim_volumes_help());
@@ -134,6 +137,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         WORKLOADS,
         VOLUMES,
         RESIZE_POLICY,
+        CHARTS,
         CLOCK_AHEAD
     };
     static const struct option table[] = {{"listen", required_argument, NULL, LISTEN},
@@ -152,6 +156,7 @@ static int parse_options(int argc, char **argv, struct options *options)
                                           {"workloads", required_argument, NULL, WORKLOADS},
                                           {"volumes", no_argument, NULL, VOLUMES},
                                           {"resize-policy", no_argument, NULL, RESIZE_POLICY},
+                                          {"charts", no_argument, NULL, CHARTS},
                                           {"clock-ahead", required_argument, NULL, CLOCK_AHEAD},
                                           {"help", no_argument, NULL, 'h'},
                                           {0}};
@@ -212,6 +217,9 @@ static int parse_options(int argc, char **argv, struct options *options)
             break;
         case RESIZE_POLICY:
             options->resize_policy = true;
+            break;
+        case CHARTS:
+            options->charts = true;
             break;
         case CLOCK_AHEAD:
             if (read_seconds("clock-ahead", optarg, &options->clock_ahead_us) < 0)
@@ -339,6 +347,8 @@ static int make_sim(struct program *program, struct error **err)
                    program->options.gc_blind_us);
     if (program->options.workloads)
         kubesim_mark_automatically(program->sim, program->options.workloads_delay_us);
+    if (program->options.charts)
+        kubesim_accept_charts(program->sim);
     int result = program->options.faults ? kubesim_fault_add(program->sim, program->options.faults, err) : 0;
     if (result == 0 && program->options.definition)
         result = load_definitions(program->sim, program->options.definition, err);

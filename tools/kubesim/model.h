@@ -137,12 +137,14 @@ struct kubesim {
     size_t watch_count;
     struct fault_list *faults;
     struct gc gc;
-    int64_t sets_due_us;                  /* when StatefulSets are looked at next; INT64_MAX: nothing to do */
-    int64_t volumes_due_us;               /* the same for volumes */
-    int64_t quotas_due_us;                /* ... and for the status of quotas */
-    int64_t disruption_due_us;            /* ... and of PodDisruptionBudgets */
-    int64_t mark_due_us;                  /* ... and for marking workloads */
-    int64_t mark_delay_us;                /* negative: not marked automatically */
+    int64_t sets_due_us;       /* when StatefulSets are looked at next; INT64_MAX: nothing to do */
+    int64_t volumes_due_us;    /* the same for volumes */
+    int64_t quotas_due_us;     /* ... and for the status of quotas */
+    int64_t disruption_due_us; /* ... and of PodDisruptionBudgets */
+    int64_t mark_due_us;       /* ... and for marking workloads */
+    int64_t mark_delay_us;     /* negative: not marked automatically */
+    int64_t charts_due_us;     /* charts.c */
+    bool accepts_charts;
     struct set_note *set_notes;           /* statefulset_controller.c */
     struct volume_timer *volume_timers;   /* volumes.c */
     struct revision_note *revision_notes; /* revisions.c */
@@ -266,6 +268,7 @@ int refuse_invalid(struct call *call, const struct kind *kind, const char *name,
 /* --- kinds (kinds.c) --- */
 
 void kinds_add_builtin(struct kubesim *sim);
+void kinds_add_stored_only(struct kubesim *sim);
 /* group and plural; NULL when not served. */
 struct kind *kind_find(const struct kubesim *sim, const char *group, const char *plural);
 struct kind *kind_find_by_name(const struct kubesim *sim, const char *group, const char *name);
@@ -286,6 +289,9 @@ struct object *store_put(struct kubesim *sim, struct kind *kind, cJSON *tree);
 void store_remove(struct kubesim *sim, struct kind *kind, struct object *object, cJSON *tree);
 /* The object is as it was then, whatever it is now; version NULL: it is not there. No watch is told. */
 void store_reset(struct kubesim *sim, struct kind *kind, const char *key, struct version *version);
+/* Calls visit for each object as it is now. visit may write to the store. */
+void store_visit(struct kubesim *sim, const struct kind *kind,
+                 void (*visit)(struct kubesim *sim, const cJSON *tree));
 void snapshot_free(struct snapshot *snapshot);
 /* Everything of a kind, without a word to watches (when its definition goes). */
 void store_drop_kind(struct kind *kind);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "kubesim/audit.h"
+#include "kubesim/charts.h"
 #include "kubesim/disruption.h"
 #include "kubesim/fault.h"
 #include "kubesim/kinds.h"
@@ -24,6 +25,7 @@ struct kubesim *kubesim_make(const struct kubesim_options *options)
                                                     : "v1.36.3+kubesim");
     sim->resource_version = sim->history.forgotten = FIRST_VERSION;
     sim->sets_due_us = sim->volumes_due_us = sim->quotas_due_us = sim->disruption_due_us = INT64_MAX;
+    sim->charts_due_us = INT64_MAX;
     sim->gc = (struct gc){.off = options->gc_off, .delay_us = options->gc_delay_us, .due_us = INT64_MAX};
     kubesim_mark_automatically(sim, -1);
     kinds_add_builtin(sim);
@@ -402,6 +404,7 @@ void kubesim_tick(struct kubesim *sim)
     gc_tick(sim);
     statefulsets_tick(sim);
     workloads_tick(sim);
+    charts_tick(sim);
     volumes_tick(sim);
     quotas_tick(sim);
     disruption_tick(sim);
@@ -411,7 +414,7 @@ void kubesim_tick(struct kubesim *sim)
 int64_t kubesim_next_tick_us(const struct kubesim *sim)
 {
     int64_t due_us = MIN(sim->gc.off ? INT64_MAX : sim->gc.due_us, watches_next_us(sim));
-    due_us = MIN(due_us, MIN(sim->mark_due_us, sim->disruption_due_us));
+    due_us = MIN(due_us, MIN(MIN(sim->mark_due_us, sim->charts_due_us), sim->disruption_due_us));
     return MIN(MIN(due_us, sim->sets_due_us), MIN(sim->volumes_due_us, sim->quotas_due_us));
 }
 

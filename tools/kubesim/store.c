@@ -297,3 +297,16 @@ void store_done(struct kubesim *sim)
     for (size_t i = 0; i < sim->kind_count; i++)
         store_drop_kind(sim->kinds[i]);
 }
+
+void store_visit(struct kubesim *sim, const struct kind *kind,
+                 void (*visit)(struct kubesim *sim, const cJSON *tree))
+{
+    size_t count = kind->object_count;
+    CLEANUP_FREE struct version **versions = xcalloc(count, sizeof(*versions));
+    for (size_t i = 0; i < count; i++)
+        versions[i] = version_hold(kind->objects[i]->version);
+    for (size_t i = 0; i < count; i++)
+        visit(sim, version_tree(versions[i]));
+    for (size_t i = 0; i < count; i++)
+        version_release(versions[i]);
+}

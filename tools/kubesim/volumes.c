@@ -283,26 +283,12 @@ static void forget_unseen(struct kubesim *sim)
     }
 }
 
-/* Each object as it is now: what is done to one changes the list. */
-static void each_of(struct kubesim *sim, const struct kind *kind,
-                    void (*visit)(struct kubesim *sim, const cJSON *tree))
-{
-    size_t count = kind->object_count;
-    CLEANUP_FREE struct version **versions = xcalloc(count, sizeof(*versions));
-    for (size_t i = 0; i < count; i++)
-        versions[i] = version_hold(kind->objects[i]->version);
-    for (size_t i = 0; i < count; i++)
-        visit(sim, version_tree(versions[i]));
-    for (size_t i = 0; i < count; i++)
-        version_release(versions[i]);
-}
-
 void volumes_tick(struct kubesim *sim)
 {
     if (sim->volumes_due_us > sim_now_us(sim))
         return;
     sim->volumes_due_us = INT64_MAX;
-    each_of(sim, kind_find(sim, "", "persistentvolumes"), reclaim);
-    each_of(sim, kind_find(sim, "", "persistentvolumeclaims"), look_at);
+    store_visit(sim, kind_find(sim, "", "persistentvolumes"), reclaim);
+    store_visit(sim, kind_find(sim, "", "persistentvolumeclaims"), look_at);
     forget_unseen(sim);
 }

@@ -12,11 +12,43 @@ static void template_defaults(struct call *call, cJSON *object)
     pod_spec_set_defaults(json_ensure_object(template, "spec"), true);
 }
 
+/* Takes value. */
+static void set_default(cJSON *object, const char *key, cJSON *value)
+{
+    if (json_get(object, key))
+        json_delete(value);
+    else
+        json_add_item(object, key, value);
+}
+
+/* Helm 3 crashes on a strategy that names RollingUpdate and lacks these numbers. Takes both. */
+static void strategy_defaults(cJSON *strategy, cJSON *max_unavailable, cJSON *max_surge)
+{
+    CLEANUP_JSON cJSON *unused = json_new_object();
+    bool is_rolling = str_equal(json_str(strategy, "type"), "RollingUpdate");
+    cJSON *rolling = is_rolling ? json_ensure_object(strategy, "rollingUpdate") : unused;
+    set_default(rolling, "maxUnavailable", max_unavailable);
+    set_default(rolling, "maxSurge", max_surge);
+}
+
 static void deployment_defaults(struct call *call, cJSON *object)
 {
     template_defaults(call, object);
-    if (!json_path(object, "spec", "replicas", NULL))
-        json_add_int64(json_get(object, "spec"), "replicas", 1);
+    set_default(json_get(object, "spec"), "replicas", json_new_int64(1));
+    strategy_defaults(json_path(object, "spec", "strategy", NULL), json_new_str("25%"), json_new_str("25%"));
+}
+
+static void daemonset_defaults(struct call *call, cJSON *object)
+{
+    template_defaults(call, object);
+    strategy_defaults(json_path(object, "spec", "updateStrategy", NULL), json_new_int64(1),
+                      json_new_int64(0));
+}
+
+static void job_defaults(struct call *call, cJSON *object)
+{
+    template_defaults(call, object);
+    set_default(json_get(object, "spec"), "backoffLimit", json_new_int64(6));
 }
 
 static void validate_spec(const cJSON *object, const cJSON *old, const char *immutable, struct causes *causes)
@@ -47,8 +79,8 @@ static void job_validate(struct call *call, const cJSON *object, const cJSON *ol
 
 const struct kind_hooks deployment_hooks = {.set_defaults = deployment_defaults,
                                             .validate = workload_validate};
-const struct kind_hooks daemonset_hooks = {.set_defaults = template_defaults, .validate = workload_validate};
-const struct kind_hooks job_hooks = {.set_defaults = template_defaults, .validate = job_validate};
+const struct kind_hooks daemonset_hooks = {.set_defaults = daemonset_defaults, .validate = workload_validate};
+const struct kind_hooks job_hooks = {.set_defaults = job_defaults, .validate = job_validate};
 
 static void add_job_status(const struct kubesim *sim, cJSON *status, bool succeeded)
 {
@@ -80,6 +112,18 @@ static void add_workload_status(const cJSON *object, cJSON *status, bool ready)
     json_add_int64(status, is_daemon ? "numberAvailable" : "availableReplicas", ready ? replicas : 0);
     if (is_daemon)
         json_add_int64(status, "currentNumberScheduled", replicas);
+    if (!str_equal(json_str(object, "kind"), "Deployment"))
+        return;
+    cJSON *condition = json_new_object();
+    json_add_str(condition, "type", "Available");
+    json_add_str(condition, "status", ready ? "True" : "False");
+    json_append_item(json_add_array(status, "conditions"), condition);
+    if (!ready)
+        return;
+    condition = json_copy(condition);
+    json_set_str(condition, "type", "Progressing");
+    json_add_str(condition, "reason", "NewReplicaSetAvailable");
+    json_append_item(json_get(status, "conditions"), condition);
 }
 
 bool kubesim_mark(struct kubesim *sim, const char *kind_name, const char *namespace, const char *name,

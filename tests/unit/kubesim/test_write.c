@@ -270,11 +270,38 @@ static void what_nobody_serves_is_404(void **state)
     assert_int_equal(ask(world, "BREW", PODS, NULL), 405);
 }
 
-static void protobuf_and_huge_bodies_are_turned_away(void **state)
+/* Sends the Secret "a" with a binary value. `unknown` is the value of a field that kubesim does not know. */
+static int send_protobuf(struct world *world, const char *kind, size_t cut, char unknown)
+{
+    char body[] = "k8s\0\x0a\x0c\x0a\x02v1\x12\x06Secret\x12\x16"
+                  "\x0a\x07\x0a\x01\x61\x1a\x00\x38\x00\x12\x07\x0a\x01p\x12\x02\xff\x00\x1a\x00\x48\x00";
+    memcpy(body + 12, kind, 6);
+    body[sizeof(body) - 2] = unknown;
+    return ask_raw(world, &(struct kubesim_request){.method = "POST",
+                                                    .path = "/api/v1/namespaces/default/secrets",
+                                                    .content_type = "application/vnd.kubernetes.protobuf",
+                                                    .body = body,
+                                                    .body_length = sizeof(body) - 1 - cut});
+}
+
+static void protobuf_is_read_whole_or_refused(void **state)
 {
     (void)state;
     WORLD world = world_make();
-    assert_int_equal(ask_as(world, "POST", PODS, "application/vnd.kubernetes.protobuf", "k8s"), 415);
+    for (size_t cut = 1; cut < 24; cut++)
+        assert_int_equal(send_protobuf(world, "Secret", cut, 0), 400);
+    assert_int_equal(send_protobuf(world, "Secret", 0, 1), 415);
+    assert_int_equal(send_protobuf(world, "Widget", 0, 0), 415);
+    assert_non_null(strstr(message(world), "kubectl apply -f -"));
+    assert_int_equal(send_protobuf(world, "Secret", 0, 0), 201);
+    assert_string_equal(json_path_str(world->body, "data", "p", NULL), "/wA=");
+    assert_string_equal(json_str(world->body, "type"), "Opaque");
+}
+
+static void huge_bodies_are_turned_away(void **state)
+{
+    (void)state;
+    WORLD world = world_make();
     size_t length = 9 * 1024 * 1024;
     char *body = xmalloc(length + 1);
     memset(body, ' ', length);
@@ -350,7 +377,8 @@ int main(void)
         cmocka_unit_test(an_exists_conflict_names_the_object),
         cmocka_unit_test(what_is_not_modelled_is_said_so),
         cmocka_unit_test(what_nobody_serves_is_404),
-        cmocka_unit_test(protobuf_and_huge_bodies_are_turned_away),
+        cmocka_unit_test(protobuf_is_read_whole_or_refused),
+        cmocka_unit_test(huge_bodies_are_turned_away),
         cmocka_unit_test(bad_paths_are_answered),
         cmocka_unit_test(a_namespace_that_goes_takes_its_objects_along),
         cmocka_unit_test(a_pod_is_bound_once),
