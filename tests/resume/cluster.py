@@ -63,6 +63,7 @@ class Cluster(ExitStack):
     kubeconfig: Path
     audit_log: Path
     controller: subprocess.Popen
+    controller_flags: list[str] = []
 
     def __init__(self, folder: Path, namespace: str) -> None:
         super().__init__()
@@ -107,7 +108,7 @@ class Cluster(ExitStack):
 
     def start_controller(self, crash: str = "", **variables: Any) -> None:
         command = [f"{BUILD}-crash/neoset-controller", "-n", self.namespace, "--listen=none",
-                   f"--lease={self.namespace}/neoset", f"--journal={self.home}/journal.db"]
+                   f"--lease={self.namespace}/neoset", f"--journal={self.home}/journal.db", *self.controller_flags]
         self.controller = self.spawn("controller.log", command, NEOSET_CRASH=crash, ENABLE_DYNAMIC_CHART_PULL="false",
                                      **variables)
 

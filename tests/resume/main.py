@@ -15,16 +15,18 @@ from pathlib import Path
 
 from cluster import Cluster, Failure, Kubesim, RealCluster, interrupted, require
 from commands import Adopt, Apply, Command, Replace, Resize, Undo
+from declared import Declared
 from operation import Operation
 from rollouts import GitLabCore, Hook, InPlace
 
 OPERATIONS = {"resize": Resize, "apply": Apply, "adopt": Adopt, "undo": Undo, "replace": Replace, "hook": Hook,
-              "in-place": InPlace, "gitlabcore": GitLabCore}
+              "in-place": InPlace, "gitlabcore": GitLabCore, "declared": Declared}
 EDGES = {"before": "send", "after": "outcome"}  # src/control/crash.h
 SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delete.StatefulSet/after/newer",
            "adopt/create-neoset.NeoSet/after/delete", "undo/orphan-delete.NeoSet/after/lose-pod",
            "replace/delete.PersistentVolumeClaim/after/lose-pod", "hook/create-pod.Pod/after/newer",
-           "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old"]
+           "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old",
+           "declared/orphan-delete.StatefulSet/after/lose-pod"]
 serials = itertools.count(1)
 
 

@@ -88,6 +88,7 @@ struct converge_options {
      * unfinished. */
     bool follows_annotation;
     const char *quiet_version; /* the sizes_version() that may be recreated, or NULL; borrowed, not copied */
+    const char *open_from;     /* "from" of the open operation, or NULL; borrowed, not copied */
     int64_t waited_us;         /* how long the PVCs have lacked the declared sizes */
 };
 struct converge *converge_make(const struct converge_options *options);
@@ -164,6 +165,9 @@ const struct volume_decision *converge_decision(const struct converge *converge)
 /* With follows_annotation: the PVCs in the last snapshot. NULL if the StatefulSet was absent, terminating or
  * backed up. Borrowed. */
 const struct sizes_progress *converge_progress(const struct converge *converge);
+/* With follows_annotation: the run has ended without a write, because the open operation was begun for an
+ * earlier StatefulSet of this name. The caller ends that operation first. */
+bool converge_finds_successor(const struct converge *converge);
 /* The PVC whose expansion has stalled, or NULL. The next snapshot should include its Events. Valid until the
  * next action. */
 const char *converge_asks_about(const struct converge *converge);

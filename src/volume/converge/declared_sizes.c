@@ -7,6 +7,32 @@
 
 #include "volume/deploy/sizes.h"
 
+/* The journal's "from". A template that is never recreated says nothing of its PVCs, so their requests count.
+ */
+static char *sizes_before(const struct converge *converge, const struct volume_items *claims)
+{
+    CLEANUP_JSON cJSON *set = json_copy(converge->snapshot->set);
+    for (size_t i = claims->count; i-- > 0;) {
+        const cJSON *template =
+            kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), claims->items[i].template);
+        cJSON *requests = json_path(template, "spec", "resources", "requests", NULL);
+        if (requests && claims->items[i].from)
+            json_set_str(requests, "storage", claims->items[i].from);
+    }
+    CLEANUP_FREE char *sizes = recreate_sizes_text(set);
+    return xasprintf("%s (uid %s)", sizes, kube_object_uid(set));
+}
+
+/* A new leader may first have to block the delete. That step begins the operation that it then goes on with.
+ */
+static void take_undeleted(struct converge *converge)
+{
+    if (converge->sizes || !backup_is_of(converge->backup, converge->snapshot->set))
+        return;
+    converge->sizes = recreate_sizes_text(backup_manifest(converge->backup));
+    converge->made_of = sizes_before(converge, &(struct volume_items){0});
+}
+
 bool leaves_to_others(struct converge *converge)
 {
     const cJSON *set = converge->snapshot->set, *backup = converge->backup;
@@ -19,26 +45,9 @@ bool leaves_to_others(struct converge *converge)
     else if (!backup && !converge->went && (!set || kube_object_is_deleting(set)))
         converge_end(converge, ERROR_NONE, xasprintf("StatefulSet %s was deleted", converge->name));
     else
-        return false;
-    converge->lacks_set = false;
-    return true;
-}
-
-/* The journal's "from". A template that is never recreated says nothing of its PVCs, so their requests count.
- */
-static char *sizes_before(const struct converge *converge)
-{
-    const struct volume_items *claims = &converge->progress->decision.claims;
-    CLEANUP_JSON cJSON *set = json_copy(converge->snapshot->set);
-    for (size_t i = claims->count; i-- > 0;) {
-        const cJSON *template =
-            kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), claims->items[i].template);
-        cJSON *requests = json_path(template, "spec", "resources", "requests", NULL);
-        if (requests && claims->items[i].from)
-            json_set_str(requests, "storage", claims->items[i].from);
-    }
-    CLEANUP_FREE char *sizes = recreate_sizes_text(set);
-    return xasprintf("%s (uid %s)", sizes, kube_object_uid(set));
+        take_undeleted(converge);
+    converge->lacks_set = converge->lacks_set && converge->stage != CONVERGE_END;
+    return converge->stage == CONVERGE_END;
 }
 
 static void take_progress(struct converge *converge)
@@ -54,7 +63,7 @@ static void take_progress(struct converge *converge)
     converge->desired = json_copy(converge->progress->desired);
     str_replace(&converge->sizes, converge->progress->goal);
     if (!converge->made_of)
-        converge->made_of = sizes_before(converge);
+        converge->made_of = sizes_before(converge, &converge->progress->decision.claims);
 }
 
 static void choose_claims(struct converge *converge)
@@ -80,6 +89,15 @@ static void choose_recreation(struct converge *converge)
         choose_expansion(converge);
 }
 
+/* The operation's own recreation changes the uid too, but then the templates have the sizes. */
+bool converge_finds_successor(const struct converge *converge)
+{
+    const char *from = converge->options.open_from;
+    const cJSON *set = converge->snapshot->set;
+    return converge->progress && from && !strstr(from, kube_object_uid(set) ?: "") &&
+           !recreate_has_sizes(set, converge->progress->desired);
+}
+
 void choose_declared(struct converge *converge)
 {
     CLEANUP_FREE char *version = sizes_version(converge->snapshot->set);
@@ -90,7 +108,9 @@ void choose_declared(struct converge *converge)
     str_replace(&converge->followed, version);
     take_progress(converge);
     const struct sizes_progress *progress = converge->progress;
-    if (progress->state == SIZES_GROWING)
+    if (converge_finds_successor(converge))
+        converge_end(converge, ERROR_NONE, xasprintf("StatefulSet %s was replaced", converge->name));
+    else if (progress->state == SIZES_GROWING)
         choose_claims(converge);
     else if (progress->is_provided && progress->needs_recreation &&
              str_equal(converge->options.quiet_version, version))

@@ -40,7 +40,7 @@ struct sized_set {
 
     /* The run. */
     struct drive *drive;
-    char *quiet_version;
+    char *quiet_version, *open_from; /* for its options */
     bool is_busy;
     bool is_due;     /* another run is wanted at once */
     bool is_waiting; /* the last run left work */

@@ -43,8 +43,8 @@ static struct sized_set *find_or_add(struct sizes_reconciler *reconciler, const 
 static void set_free(struct sized_set *set)
 {
     drive_free(set->drive);
-    char *const texts[] = {set->key,           set->namespace, set->name,   set->uid,  set->version,
-                           set->quiet_version, set->problem,   set->logged, set->sizes};
+    char *const texts[] = {set->key,           set->namespace, set->name,   set->uid,   set->version,
+                           set->quiet_version, set->problem,   set->logged, set->sizes, set->open_from};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     free(set);
@@ -169,6 +169,9 @@ static void handle(void *context, const char *key)
         return;
     int64_t now_us = env_boot_us(reconciler->services->env);
     str_replace(&set->quiet_version, now_us >= set->changed_us + set->quiet_us ? set->version : NULL);
+    const struct journal_open_operation *open =
+        managed_resize_find(reconciler->services, set->namespace, set->name);
+    str_replace(&set->open_from, open ? open->come_from : NULL);
     set->is_due = false;
     set->is_busy = true;
     reconciler->busy++;
@@ -178,6 +181,7 @@ static void handle(void *context, const char *key)
                                             .name = set->name,
                                             .follows_annotation = true,
                                             .quiet_version = set->quiet_version,
+                                            .open_from = set->open_from,
                                             .waited_us = set->lacking_us ? now_us - set->lacking_us : 0,
                                             .is_unattended = true,
                                             .never_deletes = true},

@@ -64,6 +64,16 @@ static const struct journal_open_operation *open_operation(const struct sized_se
     return managed_resize_find(set->reconciler->services, set->namespace, set->name);
 }
 
+/* The end of a withdrawn size's operation waits for its steps in doubt, and must keep its outcome meanwhile.
+ */
+static void end_operation_for(const struct sized_set *set, const struct sizes_progress *progress,
+                              const char *outcome, const char *reason)
+{
+    const struct journal_open_operation *open = open_operation(set);
+    if (open && str_equal(open->go_to, progress->goal))
+        end_operation(set, outcome, reason);
+}
+
 /* The run dealt with a backup or with a deleted StatefulSet. */
 static enum sizes_next report_recreation(struct sized_set *set, const char *sentence)
 {
@@ -109,15 +119,17 @@ static void report_claims(struct sized_set *set, const struct sizes_progress *pr
         set->awaits_volumes = false;
     }
     if (progress->state == SIZES_INFEASIBLE) {
-        end_operation(set, "failed", growth_text(GROWTH_INFEASIBLE));
+        end_operation_for(set, progress, "failed", growth_text(GROWTH_INFEASIBLE));
         set->awaits_volumes = false;
     } else if (progress->state == SIZES_DONE && !progress->needs_recreation) {
-        end_operation(set, "completed", NULL);
+        end_operation_for(set, progress, "completed", NULL);
     }
 }
 
 /* The volumes have their size, so this is no failure of the expansion. */
-static enum sizes_next report_forbidden_recreation(struct sized_set *set, const char *sentence)
+static enum sizes_next report_forbidden_recreation(struct sized_set *set,
+                                                   const struct sizes_progress *progress,
+                                                   const char *sentence)
 {
     CLEANUP_FREE char *note =
         xasprintf("The volumeClaimTemplates keep their sizes, and new PVCs are expanded later: %s", sentence);
@@ -125,7 +137,7 @@ static enum sizes_next report_forbidden_recreation(struct sized_set *set, const 
         record(set, false, "VolumeSizesNotApplied", note);
     if (set->state != SIZES_DONE)
         return SIZES_NEXT_POLL;
-    end_operation(set, "completed", NULL);
+    end_operation_for(set, progress, "completed", NULL);
     return SIZES_NEXT_NOTHING;
 }
 
@@ -146,7 +158,7 @@ static enum sizes_next report_progress(struct sized_set *set, const struct sizes
     }
     report_claims(set, progress);
     if (code == ERROR_FORBIDDEN)
-        return report_forbidden_recreation(set, sentence);
+        return report_forbidden_recreation(set, progress, sentence);
     if (code != ERROR_NONE && !set->problem)
         warn(set, sentence, false);
     if (progress->state != SIZES_DONE || (progress->needs_recreation && set->quiet_version))
@@ -166,6 +178,10 @@ enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, co
         return SIZES_NEXT_POLL;
     if (code == ERROR_NONE)
         set->has_backup = false;
+    if (progress && converge_finds_successor(converge)) {
+        end_operation(set, "cancelled", sentence);
+        return SIZES_NEXT_POLL;
+    }
     if (progress)
         return report_progress(set, progress, code, sentence);
     if (code == ERROR_NONE)
@@ -175,6 +191,9 @@ enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, co
         set_state(set, SIZES_REFUSED);
         warn(set, sentence, false);
     }
+    /* Such as an outdated backup. If a later run can go on, it begins another operation. */
+    if (code == ERROR_FAILED)
+        end_operation(set, "failed", sentence);
     return SIZES_NEXT_POLL;
 }
 

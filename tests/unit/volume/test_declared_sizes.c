@@ -401,6 +401,24 @@ SCENARIO(a_leader_with_another_journal_recreates_the_set_at_once)
     assert_resized("2Gi 2Gi / 2Gi");
 }
 
+SCENARIO(a_leader_with_another_journal_blocks_a_delete_that_may_still_arrive)
+{
+    fault(cluster.scene, "late=10s,verb=delete,resource=statefulsets,nth=3"); /* after two dry runs */
+    deploy("data=2Gi");
+    for (int i = 0; i < 600 && !has_backup(); i++)
+        pass(cluster.scene, 100 * US_PER_MS);
+    pass(cluster.scene, 100 * US_PER_MS);
+    kill_program(&cluster.scene->program);
+    const char *journal = TEXT("%s.other", cluster.scene->files.path);
+    start_controller(journal);
+    run_for(20);
+    assert_string_equal(uid_of(SET), first_uid);
+    run_for(20);
+    assert_resized("2Gi 2Gi / 2Gi");
+    assert_string_equal(journal_fixture_sql(journal, "SELECT group_concat(outcome) FROM operation"),
+                        "completed");
+}
+
 SCENARIO(a_statefulset_that_was_deployed_in_the_gap_is_left_alone)
 {
     deploy("data=2Gi");
@@ -426,6 +444,21 @@ SCENARIO(a_deleted_statefulset_cancels_its_resize)
     run_for(300);
     assert_false(exists(SET));
     assert_string_equal(history(), "resize cancelled");
+}
+
+SCENARIO(a_reinstalled_statefulset_gets_an_operation_of_its_own)
+{
+    deploy("data=2Gi");
+    run_for(15);
+    kill_program(&cluster.scene->program);
+    delete_object(SET);
+    run_for(60);
+    create_statefulset("db", "data", "1Gi");
+    deploy("data=2Gi");
+    start_controller(cluster.scene->files.path);
+    run_for(120);
+    assert_string_equal(sizes(), "2Gi 2Gi / 2Gi");
+    assert_string_equal(history(), "resize cancelled, resize completed");
 }
 
 SCENARIO(a_resize_that_neosetctl_began_is_left_to_it)
@@ -463,8 +496,10 @@ int main(void)
         sizes_test(pvc_names_that_two_statefulsets_share_are_refused),
         sizes_test(a_restarted_controller_continues_the_same_operation),
         sizes_test(a_leader_with_another_journal_recreates_the_set_at_once),
+        sizes_test(a_leader_with_another_journal_blocks_a_delete_that_may_still_arrive),
         sizes_test(a_statefulset_that_was_deployed_in_the_gap_is_left_alone),
         sizes_test(a_deleted_statefulset_cancels_its_resize),
+        sizes_test(a_reinstalled_statefulset_gets_an_operation_of_its_own),
         sizes_test(a_resize_that_neosetctl_began_is_left_to_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
