@@ -8,6 +8,7 @@
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/defaults.h"
 #include "volume/backup.h"
+#include "volume/deploy/sizes.h"
 
 #define RETENTION "persistentVolumeClaimRetentionPolicy"
 enum { TEXT_MAX = 1 << 20, NAME_BYTES_MAX = 52, COLLISIONS_MAX = 20, REFUSALS_MAX = 200 };
@@ -334,7 +335,9 @@ static cJSON *shared_spec(const cJSON *set)
 
 static cJSON *spec_of(const cJSON *statefulset)
 {
-    cJSON *spec = shared_spec(statefulset);
+    CLEANUP_JSON cJSON *sized = json_copy(statefulset);
+    (void)sizes_move_to_templates(sized, NULL); /* adopt refuses a garbled annotation */
+    cJSON *spec = shared_spec(sized);
     json_add_item(spec, "updateStrategy", strategy_of(json_get(statefulset, "spec")));
     return spec;
 }

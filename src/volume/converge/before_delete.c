@@ -6,6 +6,7 @@
 
 #include "volume/decide/quota.h"
 #include "volume/decide/recover.h"
+#include "volume/deploy/sizes.h"
 #include "volume/verify.h"
 
 static enum error_code code_of_outcome(enum volume_outcome outcome)
@@ -197,6 +198,23 @@ static void wait_for_retry(struct converge *converge, const cJSON *claim, enum g
     converge_wait(converge, POLL_US, xasprintf("PVC %s: %s", kube_object_name(claim), state));
 }
 
+/* A user who corrects a mistyped size with a command must not leave it in the annotation, from where the
+ * controller would grant it later. */
+static bool refuses_declared(struct converge *converge)
+{
+    const cJSON *set = converge->snapshot->set;
+    if (converge->options.is_unattended || !converge->has_manifest || !sizes_exceed(set, converge->desired))
+        return false;
+    CLEANUP_FREE char *command = sizes_withdraw_command(converge->namespace, converge->name);
+    converge_end(
+        converge, ERROR_REFUSED,
+        xasprintf("StatefulSet %s declares %.200s, more than the manifest's %s, and neoset-controller "
+                  "would still grant that. Withdraw it with `%s`%s",
+                  converge->name, kube_object_annotation(set, SIZES_ANNOTATION), converge->sizes, command,
+                  converge_rerun_text(converge)));
+    return true;
+}
+
 void choose_before(struct converge *converge)
 {
     int count = 0;
@@ -218,6 +236,8 @@ void choose_before(struct converge *converge)
         refuse(converge);
         return;
     }
+    if (refuses_declared(converge))
+        return;
     CLEANUP_FREE char *owner = converge_owner_text(converge);
     if (owner && decision->recreate && !converge->warning)
         converge->warning = xasprintf(

@@ -101,6 +101,11 @@ void converge_free(struct converge *converge)
     free(converge);
 }
 
+bool converge_has_ended(const struct converge *converge)
+{
+    return converge->stage == CONVERGE_END;
+}
+
 bool converge_has_written(const struct converge *converge)
 {
     return converge->has_written;

@@ -145,6 +145,8 @@ void converge_take_outcome(struct converge *converge, const struct converge_outc
 /* The step was not sent. The next action reads the cluster again. */
 void converge_read_again(struct converge *converge);
 
+/* False also after a drive has given up reading. */
+bool converge_has_ended(const struct converge *converge);
 /* Whether this run has written anything. */
 bool converge_has_written(const struct converge *converge);
 /* Whether the StatefulSet is deleted, or may be, and is not recreated yet. */

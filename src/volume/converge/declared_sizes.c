@@ -7,7 +7,8 @@
 
 #include "volume/deploy/sizes.h"
 
-/* The journal's "from". A template that is never recreated says nothing of its PVCs, so their requests count.
+/* The sizes that the operation starts from, for the journal. They are those of the PVCs to patch, because a
+ * StatefulSet that is never recreated keeps its first sizes through every expansion.
  */
 static char *sizes_before(const struct converge *converge, const struct volume_items *claims)
 {
@@ -23,7 +24,8 @@ static char *sizes_before(const struct converge *converge, const struct volume_i
     return xasprintf("%s (uid %s)", sizes, kube_object_uid(set));
 }
 
-/* A new leader may first have to block the delete. That step begins the operation that it then goes on with.
+/* A new leader that finds the backup beside the original StatefulSet first blocks the delete. That step needs
+ * the goal, or the rest of the resize would become a second operation.
  */
 static void take_undeleted(struct converge *converge)
 {

@@ -59,8 +59,8 @@ static void take_manifest(struct converge *converge, const cJSON *answered)
     recreate_put_sizes(converge->manifest, converge->desired);
     str_replace(&converge->check_uid, kube_object_uid(newest));
     str_replace(&converge->check_version, kube_object_version(newest));
-    /* So that the admission policy accepts a rollback. It has already noted the sizes that the controller
-     * replaces, and it skips a GitLabCore. */
+    /* The admission policy accepts a rollback only to a size that is noted as an earlier one. The policy
+     * notes those that a deployment replaces, but never sees a command's recreation. */
     if (!converge->options.is_unattended)
         sizes_remember(converge->manifest, live);
 }

@@ -138,7 +138,8 @@ static void run_ended(void *context, enum error_code code, const char *sentence)
     bool leads = manager_may_reconcile(reconciler->manager);
     enum sizes_next next = leads ? sizes_report_run(set, code, sentence) : SIZES_NEXT_POLL;
     drive_free(STEAL(set->drive));
-    if (leads)
+    /* With a conflict, the open steps are those of a GitLabCore or of an abandoned resize. */
+    if (leads && code != ERROR_CONFLICT)
         managed_resize_end(reconciler->services, set->namespace, set->name, NULL, NULL);
     make_room(set);
     set->is_waiting = next != SIZES_NEXT_NOTHING;
@@ -165,7 +166,7 @@ static void handle(void *context, const char *key)
         return;
     }
     /* `resume` and the end of the first list enqueue it again. */
-    if (!manager_may_reconcile(reconciler->manager) || !reconciler->has_listed)
+    if (!manager_may_reconcile(reconciler->manager) || (!reconciler->has_listed && !set->has_backup))
         return;
     int64_t now_us = env_boot_us(reconciler->services->env);
     str_replace(&set->quiet_version, now_us >= set->changed_us + set->quiet_us ? set->version : NULL);
@@ -225,8 +226,9 @@ static void object_seen(void *context, const cJSON *object)
     if (!str_equal(version, set->version)) {
         str_replace(&set->version, version);
         take_change(set, object);
-    } else if (set->sizes) {
-        /* A new pod, and so a new PVC with the template's size, shows in the StatefulSet's status. */
+    } else if (set->sizes && !set->problem) {
+        /* A new pod, and so a new PVC with the template's size, shows in the StatefulSet's status. A run that
+         * failed keeps its back-off, because its own writes come back through the watch too. */
         loop_wake_at(reconciler->loop, set->key, env_boot_us(reconciler->services->env) + POLL_MIN_US);
     }
 }
@@ -287,7 +289,8 @@ static bool takes_backup(void *context, const cJSON *backup)
     set->has_backup = true;
     if (!set->uid)
         set->uid = xstrdup(kube_object_label(backup, BACKUP_LABEL));
-    enqueue(set);
+    if (!set->drive)
+        enqueue(set);
     return true;
 }
 

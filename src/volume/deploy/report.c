@@ -17,15 +17,18 @@ static struct event_subject subject_of(const struct sized_set *set)
     return (struct event_subject){KUBE_STATEFULSET, set->namespace, set->name, set->uid};
 }
 
-/* Logs a repeated note only once. */
+static void log_once(struct sized_set *set, enum report_level level, const char *note)
+{
+    CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, set->namespace, set->name);
+    if (!str_equal(note, set->logged))
+        manager_report(set->reconciler->manager, level, object, "%s", note);
+    str_replace(&set->logged, note);
+}
+
 static void record(struct sized_set *set, bool is_warning, const char *reason, const char *note)
 {
     const struct event_subject subject = subject_of(set);
-    CLEANUP_FREE char *object = kube_object_ref_text(KUBE_STATEFULSET, set->namespace, set->name);
-    if (!str_equal(note, set->logged))
-        manager_report(set->reconciler->manager, is_warning ? REPORT_WARNING : REPORT_INFO, object, "%s",
-                       note);
-    str_replace(&set->logged, note);
+    log_once(set, is_warning ? REPORT_WARNING : REPORT_INFO, note);
     event_record(set->reconciler->services->recorder, &subject, is_warning, reason, note);
 }
 
@@ -64,7 +67,8 @@ static const struct journal_open_operation *open_operation(const struct sized_se
     return managed_resize_find(set->reconciler->services, set->namespace, set->name);
 }
 
-/* The end of a withdrawn size's operation waits for its steps in doubt, and must keep its outcome meanwhile.
+/* A cancelled operation stays open until its steps in doubt are resolved. It must not be ended again, as
+ * completed, for the sizes that are declared by then.
  */
 static void end_operation_for(const struct sized_set *set, const struct sizes_progress *progress,
                               const char *outcome, const char *reason)
@@ -85,7 +89,8 @@ static enum sizes_next report_recreation(struct sized_set *set, const char *sent
     return set->list_number ? SIZES_NEXT_POLL : SIZES_NEXT_NOTHING;
 }
 
-/* A new size that reaches a PVC supersedes the operation in the gateway. This is any other change of mind. */
+/* Cancels the operation of sizes that are no longer declared. If new sizes have reached a PVC, the gateway
+ * has already superseded it. */
 static void report_withdrawal(struct sized_set *set, const struct sizes_progress *progress)
 {
     const struct journal_open_operation *open = open_operation(set);
@@ -127,9 +132,8 @@ static void report_claims(struct sized_set *set, const struct sizes_progress *pr
 }
 
 /* The volumes have their size, so this is no failure of the expansion. */
-static enum sizes_next report_forbidden_recreation(struct sized_set *set,
-                                                   const struct sizes_progress *progress,
-                                                   const char *sentence)
+static enum sizes_next report_refused_recreation(struct sized_set *set, const struct sizes_progress *progress,
+                                                 const char *sentence)
 {
     CLEANUP_FREE char *note =
         xasprintf("The volumeClaimTemplates keep their sizes, and new PVCs are expanded later: %s", sentence);
@@ -157,8 +161,8 @@ static enum sizes_next report_progress(struct sized_set *set, const struct sizes
         return SIZES_NEXT_POLL;
     }
     report_claims(set, progress);
-    if (code == ERROR_FORBIDDEN)
-        return report_forbidden_recreation(set, progress, sentence);
+    if (code == ERROR_FORBIDDEN || code == ERROR_REFUSED || code == ERROR_INVALID)
+        return report_refused_recreation(set, progress, sentence);
     if (code != ERROR_NONE && !set->problem)
         warn(set, sentence, false);
     if (progress->state != SIZES_DONE || (progress->needs_recreation && set->quiet_version))
@@ -169,13 +173,16 @@ static enum sizes_next report_progress(struct sized_set *set, const struct sizes
 enum sizes_next sizes_report_run(struct sized_set *set, enum error_code code, const char *sentence)
 {
     const struct converge *converge = drive_converge(set->drive);
-    const struct sizes_progress *progress = converge ? converge_progress(converge) : NULL;
-    free(STEAL(set->problem));
+    bool could_read = converge && converge_has_ended(converge);
+    const struct sizes_progress *progress = could_read ? converge_progress(converge) : NULL;
     if (code == ERROR_CANCELLED)
         return SIZES_NEXT_NOW;
-    /* The watches already report an API server that is away. */
-    if (code == ERROR_UNREACHABLE || code == ERROR_TIMED_OUT)
+    /* The API server's trouble says nothing about the resize. */
+    if (code == ERROR_UNREACHABLE || code == ERROR_TIMED_OUT || (!could_read && code != ERROR_FORBIDDEN)) {
+        log_once(set, REPORT_WARNING, sentence);
         return SIZES_NEXT_POLL;
+    }
+    free(STEAL(set->problem));
     if (code == ERROR_NONE)
         set->has_backup = false;
     if (progress && converge_finds_successor(converge)) {

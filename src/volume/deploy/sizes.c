@@ -4,6 +4,7 @@
 #include "base/json_make.h"
 #include "journal/history.h"
 #include "kube/object.h"
+#include "volume/converge/recreate.h"
 #include "volume/quantity.h"
 #include "volume/survey.h"
 
@@ -65,10 +66,32 @@ int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err)
                              "templates",
                              place, problem, example ? example : "data");
     }
+    for (cJSON *item = templates->child, *next = NULL; item; item = next) {
+        next = item->next;
+        const cJSON *live = kube_object_find(templates_of(set), kube_object_name(item));
+        if (volume_size_compare(volume_request(item), volume_request(live)) < 0)
+            json_delete(cJSON_DetachItemViaPointer(templates, item));
+    }
     cJSON *declared = json_copy(set);
     json_set_item(json_ensure_object(declared, "spec"), "volumeClaimTemplates", STEAL(templates));
     *ret_declared = declared;
     return 0;
+}
+
+int sizes_move_to_templates(cJSON *set, struct error **err)
+{
+    CLEANUP_JSON cJSON *declared = NULL;
+    int r = sizes_read(set, &declared, err);
+    recreate_raise_sizes(set, declared);
+    return r;
+}
+
+bool sizes_exceed(const cJSON *live, const cJSON *manifest)
+{
+    CLEANUP_JSON cJSON *declared = NULL;
+    return !str_equal(kube_object_annotation(live, SIZES_ANNOTATION),
+                      kube_object_annotation(manifest, SIZES_ANNOTATION)) &&
+           sizes_read(live, &declared, NULL) == 0 && !recreate_has_sizes(manifest, declared);
 }
 
 bool sizes_allow_recreation(const cJSON *set)

@@ -15,9 +15,15 @@
  */
 #define SIZES_EARLIER_ANNOTATION "apps.neo.io/earlier-volume-sizes"
 
-/* A StatefulSet with only the claim templates that the annotation names, and with its sizes. Without the
- * annotation it has none. Errors: -ERROR_INVALID, with the remedy. */
+/* A StatefulSet with only the claim templates that the annotation names, and with its sizes. A size below the
+ * template's, as after a rollback, asks for nothing and is left out. Errors: -ERROR_INVALID, with the remedy.
+ */
 int sizes_read(const cJSON *set, cJSON **ret_declared, struct error **err);
+/* Raises the claim templates of a StatefulSet that becomes a NeoSet, which ignores the annotation. Errors:
+ * those of sizes_read(). */
+int sizes_move_to_templates(cJSON *set, struct error **err);
+/* Whether the live StatefulSet declares more than a manifest that does not set the annotation itself. */
+bool sizes_exceed(const cJSON *live, const cJSON *manifest);
 /* Whether the controller may recreate the StatefulSet with the declared sizes. Otherwise the next deployment,
  * or the owner, would send the old sizes again, and the API server would refuse them. */
 bool sizes_allow_recreation(const cJSON *set);

@@ -54,6 +54,10 @@ status: {replicas: 3}
 END
 )"
 
+claims='volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]'
+is "a declared size" 2Gi "$(set_of db 'annotations: {apps.neo.io/volume-sizes: data=2Gi}' "$claims" | convert | values storage)"
+refuses "a garbled size" "is not TEMPLATE=SIZE" "$(set_of db 'annotations: {apps.neo.io/volume-sizes: 2Gi}' "$claims")"
+
 others='---
 # Source: db/templates/config.yaml
 apiVersion: v1

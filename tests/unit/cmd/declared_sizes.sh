@@ -48,15 +48,17 @@ says 2 'accepted, but no PVC grows: ResourceQuota storage' plan -f "$scratch/200
 deploy 200Gi
 says 3 'Refused: ResourceQuota storage.*kubectl annotate sts/db -n default apps.neo.io/volume-sizes-' why sts/db
 says 3 '"state": ?"Refused"' status sts/db -o json
+says 2 'declares data=200Gi, more than the manifest.s data=2Gi.*kubectl annotate' resize converge -f "$scratch/2Gi.yaml"
 says 0 'withdraws data=200Gi' plan -f "$scratch/1Gi.yaml"
 
 deploy 2Gi
 says 0 'Growing: 0 of 2 .*data=2Gi, by ci.*controller none' why statefulset/db
 says 2 'declares sizes that its PVCs do not have yet' adopt statefulset/db --dry-run
-neoset-controller --no-lease --listen none --journal "$scratch/journal.db" --resize-statefulsets 2>"$scratch/log" &
+neoset-controller --no-lease --listen none --journal "$scratch/journal.db" --resize-statefulsets --resize-quiet 1h 2>"$scratch/log" &
 controller=$!
 trap 'kill $controller; wait $controller; stop_kubesim' EXIT
 says 0 'AsLargeAsDeclared: 2 of 2' status sts/db -w --timeout 2m
+says 0 'storage: "2Gi"' adopt statefulset/db --dry-run -o yaml
 
 says 0 'statefulset' apply --field-manager ci -f "$scratch/3Gi.yaml"
 is "apply resizes under any field manager" "3Gi 3Gi 3Gi" "$(kubectl get pvc,sts -o \

@@ -191,6 +191,27 @@ SCENARIO(expanding_is_enough_without_the_permission_to_delete)
     assert_no_writes_for(600);
 }
 
+SCENARIO(a_failed_read_fails_no_resize)
+{
+    deploy("data=2Gi");
+    run_for(3);
+    fault(cluster.scene, "500,verb=get,resource=statefulsets,times=2");
+    run_for(60);
+    assert_resized("2Gi 2Gi / 2Gi");
+    assert_null(strstr(events(), "Warning"));
+    assert_string_equal(history(), "resize completed");
+}
+
+SCENARIO(a_delete_that_fails_after_its_dry_run_is_retried_slowly)
+{
+    fault(cluster.scene, "403,verb=delete,resource=statefulsets,dry=0,times=0");
+    deploy("data=2Gi");
+    run_for(330);
+    assert_string_equal(uid_of(SET), first_uid);
+    assert_contains(events(), "cannot delete StatefulSet db");
+    assert_in_range(entries("kind = 'intent' AND action = 'orphan-delete'"), 2, 30);
+}
+
 SCENARIO(a_garbled_annotation_gets_a_warning_and_no_write)
 {
     static const char *const garbled[][2] = {
@@ -396,6 +417,7 @@ SCENARIO(a_leader_with_another_journal_recreates_the_set_at_once)
     run_until_deleted();
     kill_program(&cluster.scene->program);
     run_for(5);
+    fault(cluster.scene, "slow=60s,verb=list,resource=statefulsets"); /* it does not wait for its watch */
     start_controller(TEXT("%s.other", cluster.scene->files.path));
     run_for(5);
     assert_resized("2Gi 2Gi / 2Gi");
@@ -482,6 +504,8 @@ int main(void)
         sizes_test(an_annotation_alone_expands_present_and_future_pvcs),
         sizes_test(an_owned_or_ignored_statefulset_is_not_recreated),
         sizes_test(expanding_is_enough_without_the_permission_to_delete),
+        sizes_test(a_failed_read_fails_no_resize),
+        sizes_test(a_delete_that_fails_after_its_dry_run_is_retried_slowly),
         sizes_test(a_garbled_annotation_gets_a_warning_and_no_write),
         sizes_test(a_size_that_a_quota_stopped_is_not_granted_after_its_withdrawal),
         sizes_test(a_refusal_is_retried),

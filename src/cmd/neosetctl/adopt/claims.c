@@ -117,11 +117,10 @@ int adoption_check_declared_sizes(const struct adoption *adoption, const struct 
         return 0;
     const char *name = adoption->wanted->name, *namespace = adoption->wanted->server->namespace;
     CLEANUP_FREE char *command = sizes_withdraw_command(namespace, name);
-    return error_set(
-        err, ERROR_REFUSED,
-        "StatefulSet %s declares sizes that its PVCs do not have yet, and a NeoSet would ignore "
-        "them (%s). Wait with `neosetctl status statefulset/%s -n %s -w`, or withdraw them with `%s`",
-        name, progress->message, name, namespace, command);
+    return error_set(err, ERROR_REFUSED,
+                     "StatefulSet %s declares sizes that its PVCs do not have yet (%s). Wait with `neosetctl "
+                     "status statefulset/%s -n %s -w`, or withdraw them with `%s`",
+                     name, progress->message, name, namespace, command);
 }
 
 static void add(struct plan_rows *rows, char *text)

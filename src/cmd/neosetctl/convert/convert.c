@@ -12,6 +12,7 @@
 #include "neoset/client/migration.h"
 #include "neoset/model/cache/object.h"
 #include "neoset/model/rules/turn.h"
+#include "volume/deploy/sizes.h"
 
 #define NEOSET_API_VERSION "apps.neo.io/v1alpha1"
 #define OPT_OUT_ANNOTATION "apps.neo.io/convert"
@@ -202,8 +203,12 @@ static int prepare_set(struct conversion *conversion, cJSON *set, struct error *
     if (!cJSON_IsObject(json_get(set, "spec")))
         return error_set(err, ERROR_INVALID, "spec is missing or not an object");
     remove_server_fields(set);
-    if (has_type(set, "apps/v1", "StatefulSet"))
+    if (has_type(set, "apps/v1", "StatefulSet")) {
         default_strategy(set);
+        int r = sizes_move_to_templates(set, err);
+        if (r < 0)
+            return r;
+    }
     const cJSON *patch = NULL;
     cJSON_ArrayForEach (patch, conversion->patches) {
         int r = convert_patch_apply(set, patch, err);
