@@ -10,6 +10,7 @@
 #include "kube/diff.h"
 #include "kube/object.h"
 
+#define CHART_LABEL "helm.sh/chart"
 enum { TEXT_MAX = 512 };
 /* How long before or after an edit its change-cause may have been written. */
 #define CAUSE_LEAD_US (60 * US_PER_S)
@@ -83,6 +84,28 @@ static void take_managers(struct change *change, const cJSON *object, int64_t la
     }
 }
 
+bool change_is_by_deployment(const struct change *change, const char *manager)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, change->managers)
+        if (str_equal(json_str(entry, "manager"), manager) &&
+            json_path(entry, "fieldsV1", "f:metadata", "f:labels", "f:" CHART_LABEL, NULL))
+            return true;
+    return false;
+}
+
+void change_attribute_by_mark(const struct change *change, const char *field, cJSON *detail)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, change->managers) {
+        if (json_get(detail, HISTORY_CHANGED_US) || !time_of(entry) ||
+            !json_path(entry, "fieldsV1", "f:metadata", "f:annotations", field, NULL))
+            continue;
+        json_set_str(detail, HISTORY_ACTOR, json_str(entry, "manager"));
+        json_add_int64(detail, HISTORY_CHANGED_US, time_of(entry));
+    }
+}
+
 /* --- change-cause --------------------------------------------------------------------------------------- */
 
 static uint32_t hash_cause(const char *cause)
@@ -139,7 +162,7 @@ struct change *change_observe(struct change_observer *observer, const cJSON *obj
     change->generation = observer->generation;
     change->spec = json_get(object, "spec") ? json_copy(json_get(object, "spec")) : json_new_object();
     change->seen_us = is_next && change->generation == last.generation + 1 ? wall_us : 0;
-    change->chart = xstrdup_or_null(kube_object_label(object, "helm.sh/chart"));
+    change->chart = xstrdup_or_null(kube_object_label(object, CHART_LABEL));
     take_managers(change, object, last.written_us);
     if (is_new_cause && !change->seen_us)
         change->cause_us = time_of(cause_entry(object));
@@ -276,6 +299,8 @@ static cJSON *finish(struct description *description)
     int64_t at_us = description->changed_us ? description->changed_us : change->seen_us / US_PER_S * US_PER_S;
     if (at_us)
         json_add_int64(description->detail, HISTORY_CHANGED_US, at_us);
+    if (change->seen_us)
+        json_add_int64(description->detail, HISTORY_SEEN_US, change->seen_us);
     if (!change->cause_us || (at_us >= change->cause_us && at_us - change->cause_us <= CAUSE_LEAD_US))
         add_text(description->detail, HISTORY_CAUSE, change->cause);
     return description->detail;

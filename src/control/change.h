@@ -49,5 +49,10 @@ cJSON *change_describe(const struct change *change, const cJSON *before, const c
 cJSON *change_describe_whole(const struct change *change);
 /* The same for a write of the change-cause alone. NULL if the object has none. */
 cJSON *change_describe_cause(const cJSON *object);
+/* Whether this field manager owns the label of the chart, as the tool that deploys the chart does. */
+bool change_is_by_deployment(const struct change *change, const char *manager);
+/* For an edit whose time is unknown, by a client that also sets an annotation: takes the actor and the time
+ * from the manager of that. field is "f:" and the annotation's key. */
+void change_attribute_by_mark(const struct change *change, const char *field, cJSON *detail);
 /* Appends to detail's `changes`, up to the limit. from and to may be NULL. */
 void change_add_path(cJSON *detail, const char *path, const char *from, const char *to);

@@ -133,6 +133,10 @@ void trouble_record(struct trouble_log *log, const struct trouble *trouble)
         json_add_str(detail, HISTORY_CONTAINER, trouble->container);
     if (trouble->node)
         json_add_str(detail, HISTORY_NODE, trouble->node);
+    if (trouble->predates)
+        json_add_int64(detail, HISTORY_PREDATES, trouble->predates);
+    if (trouble->release)
+        json_add_item(detail, HISTORY_RELEASE, json_copy(trouble->release));
     if (trouble->has_exit_code)
         json_add_int64(detail, HISTORY_EXIT_CODE, trouble->exit_code);
     if (trouble->scope)

@@ -4,6 +4,7 @@
  * termination message or a driver's message may hold a secret. */
 #pragma once
 
+#include "base/json.h"
 #include "journal/journal.h"
 
 struct trouble_log;
@@ -12,6 +13,7 @@ enum { TROUBLES_PER_OBJECT = 8, TROUBLE_OBJECTS_MAX = 20000 };
 
 struct trouble {
     int64_t operation; /* 0: none */
+    int64_t predates;  /* HISTORY_PREDATES, or 0 */
     const char *object;
     const char *namespace;
     const char *name;
@@ -21,6 +23,7 @@ struct trouble {
     const char *reason;    /* stored as "Unknown" unless it is one word */
     const char *container; /* or NULL */
     const char *node;      /* the node that is at fault, or NULL */
+    const cJSON *release;  /* HISTORY_RELEASE of a pod whose container fails, or NULL */
     bool has_exit_code;
     int exit_code;
 };

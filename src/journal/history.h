@@ -5,9 +5,10 @@
  * member can be absent, which means unknown. Times are microseconds since the epoch. See schema/README.md. */
 #pragma once
 
-/* Members of a `begin` entry's detail, next to "from" and "to". */
+/* Members of a `begin` entry's detail, next to "from" and "to". neosetctl's intents have an actor too. */
 #define HISTORY_ACTOR "actor"           /* field managers joined by ", ", or the user who ran neosetctl */
 #define HISTORY_CHANGED_US "changed_us" /* when the API server stored the change; whole seconds */
+#define HISTORY_SEEN_US "seen_us"       /* when a watch delivered it to the controller or a standby */
 #define HISTORY_CAUSE "cause"           /* kubernetes.io/change-cause, cut before a possible secret */
 #define HISTORY_CHANGES "changes"       /* array of {path, from?, to?}; all three are strings */
 #define HISTORY_PATH "path"
@@ -23,6 +24,12 @@
 /* In neosetctl's journal: the identity of the generation that its edit creates. */
 #define HISTORY_CREATES "creates"
 #define HISTORY_CHART "chart" /* the object's label helm.sh/chart after the edit */
+/* Of a NeoSet's rollout or undo, and of a container's trouble: {revision, chart?}. The number is that of the
+ * time, because a rollback renumbers a revision. */
+#define HISTORY_RELEASE "release"
+#define HISTORY_REVISION "revision"
+#define HISTORY_FROM_RELEASE "from_release" /* the release that it replaces */
+#define HISTORY_RESTORES "restores"         /* the number that a reused revision had before */
 /* In an `edit` of HISTORY_CAUSE_PATH alone: the identity of a recent edit that had no cause. */
 #define HISTORY_FOLLOWS "follows"
 #define HISTORY_CAUSE_PATH "metadata.annotations[kubernetes.io/change-cause]"
@@ -92,10 +99,18 @@ enum { HISTORY_LONG_OVERLAP_S = 5 };
 #define HISTORY_BOUND_AT_LEAST "at_least"
 #define HISTORY_BOUND_AT_MOST "at_most"
 #define HISTORY_OWNER_UID "owner_uid"
-#define HISTORY_FLAPPING "flapping" /* `down`: later outages are merged into this one */
-#define HISTORY_FLAPS "flaps"       /* `up`: the number of Ready periods that were merged */
-#define HISTORY_REMOVED "removed"   /* `up`: the pod is no longer desired */
-#define HISTORY_SCOPE "scope"       /* `trouble`: it is recorded again when this or the uid changes */
+#define HISTORY_TRACKS_PRIMARY "tracks_primary" /* true: times without a primary are recorded too */
+#define HISTORY_FLAPPING "flapping"             /* `down`: later outages are merged into this one */
+#define HISTORY_FLAPS "flaps"                   /* `up`: the number of Ready periods that were merged */
+#define HISTORY_REMOVED "removed"               /* `up`: the pod is no longer desired */
+/* `down`, `trouble`: the id of a rollout. If the note is in that rollout, the pod ran the release before. */
+#define HISTORY_PREDATES "predates"
+#define HISTORY_SCOPE "scope" /* `trouble`: it is recorded again when this or the uid changes */
 
-/* On a ControllerRevision: the actor of the edit that created it. */
+/* On a NeoSet: `neosetctl undo` sets it with the template. */
+#define HISTORY_UNDO_ANNOTATION "apps.neo.io/undo"
+/* On a ControllerRevision: the actor of the edit that created it, its chart, and the name of the revision
+ * that was the newest until then. */
 #define HISTORY_ACTOR_ANNOTATION "apps.neo.io/changed-by"
+#define HISTORY_CHART_ANNOTATION "apps.neo.io/chart"
+#define HISTORY_REPLACES_ANNOTATION "apps.neo.io/replaces"

@@ -2,6 +2,7 @@
 #include "base/redact.h"
 #include "control/gateway/internal.h"
 #include "control/preconditions.h"
+#include "journal/history.h"
 #include "journal/step_key.h"
 #include "journal/write/carry.h"
 #include "kube/object.h"
@@ -193,6 +194,8 @@ static char *intent_detail(const struct flight *flight)
         json_add_str(detail, "subresource", flight->subresource);
     if (flight->owner)
         json_add_str(detail, "owner", flight->owner);
+    if (flight->gateway->options.actor)
+        json_add_str(detail, HISTORY_ACTOR, flight->gateway->options.actor);
     if (flight->lowers_availability)
         json_add_bool(detail, "lowers_availability", true);
     if (flight->applied_before) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/client/undo.h"
 
+#include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/rules/change.h"
 
@@ -8,7 +9,7 @@
 
 /* "REVISION/NUMBER": the revision that the last undo restored, and the number that the controller gives it.
  * Any later template gets a higher number, which outdates the annotation. */
-#define UNDO_ANNOTATION "apps.neo.io/undo"
+#define UNDO_ANNOTATION HISTORY_UNDO_ANNOTATION
 
 enum { NUMBERS_SHOWN_MAX = 20 };
 

@@ -12,7 +12,7 @@
 
 #include "base/redact.h"
 #include "journal/history.h"
-#include "neoset/controller/internal.h"
+#include "neoset/controller/releases.h"
 #include "neoset/model/bodies/edit.h"
 #include "neoset/model/bodies/revision.h"
 #include "neoset/model/rules/defaults.h"
@@ -38,8 +38,9 @@ struct set_history {
 };
 
 /* Members of a running operation's detail that stay in memory. */
-#define INHERITED "inherited" /* read from the status */
-#define BEGUN "begun"         /* this journal has it */
+#define INHERITED "inherited"         /* read from the status */
+#define BEGUN "begun"                 /* this journal has it */
+#define RELEASE_CHART "release_chart" /* the chart that has the template */
 
 /* One reconcile. */
 struct recording {
@@ -216,13 +217,23 @@ static cJSON *journal_detail(const struct cached_set *set, const cJSON *detail)
     json_remove(result, "generation");
     json_remove(result, INHERITED);
     json_remove(result, BEGUN);
+    json_remove(result, RELEASE_CHART);
     return result;
+}
+
+/* edit is that of the present template, or NULL. */
+static void name_release(const struct recording *recording, const cJSON *edit, cJSON *detail)
+{
+    struct release release = release_of_template(recording->controller, recording->set);
+    release_describe(&release, json_str(edit, RELEASE_CHART), detail);
 }
 
 static void record(const struct recording *recording, const char *kind, const cJSON *detail)
 {
     const struct cached_set *set = recording->set;
     CLEANUP_JSON cJSON *stored = journal_detail(set, detail);
+    if (str_equal(kind, HISTORY_KIND_UNDO) && json_int64_or(detail, "generation", 0) == set->generation)
+        name_release(recording, detail, stored);
     if (str_equal(kind, HISTORY_KIND_SETTINGS)) {
         edit_set_summary(stored);
         /* One generation can yield several of these. */
@@ -293,20 +304,10 @@ static void take_edit(const struct recording *recording, const char *kind, const
 
 /* --- edits ---------------------------------------------------------------------------------------------- */
 
-/* The newest revision with this name, or whose digest starts with prefix. Either may be NULL. */
 static const struct cached_revision *find_revision(const struct recording *recording, const char *name,
                                                    const char *prefix)
 {
-    const struct owner_slot *owner = cache_find_revisions(recording->controller->store, recording->set->uid);
-    const struct cached_revision *found = NULL;
-    for (size_t i = 0; owner && i < owner->count; i++) {
-        const struct cached_revision *revision = owner->items[i]->cached;
-        bool matches =
-            prefix ? str_starts_with(revision->template_digest, prefix) : str_equal(revision->name, name);
-        if (matches && revision->template_text && (!found || revision->number > found->number))
-            found = revision;
-    }
-    return found;
+    return release_find_revision(recording->controller, recording->set, name, prefix);
 }
 
 static char *first_image(const cJSON *template)
@@ -326,15 +327,6 @@ static void take_undo(const struct recording *recording, const cJSON *rollout, c
     take_edit(recording, HISTORY_KIND_UNDO, detail);
 }
 
-/* A rollout is named after its new first image, so an edit that keeps this image begins no operation. */
-static bool continues_rollout(const struct recording *recording, const char *old_image, const char *image)
-{
-    const struct cached_revision *current =
-        find_revision(recording, recording->set->rollout.current_revision, NULL);
-    return json_get(recording->history->running, "rollout") && current && str_equal(old_image, image) &&
-           !str_equal(current->first_image, image);
-}
-
 /* previous: the template before this generation, if that was pending too and so may have no revision. */
 static void take_template(const struct recording *recording, const char *old_digest, const cJSON *previous,
                           const char *digest)
@@ -349,18 +341,22 @@ static void take_template(const struct recording *recording, const char *old_dig
     CLEANUP_JSON cJSON *parsed = previous || !from ? NULL : parse_or_null(from->template_text);
     const cJSON *before = previous ? previous : parsed;
     CLEANUP_JSON cJSON *detail = edit_describe_template(change, before);
-    CLEANUP_FREE char *old_image = first_image(before);
-    CLEANUP_FREE char *image = first_image(json_get(change->spec, "template"));
     /* A revision that merely exists may have been created for this very edit, just before a restart. */
     bool is_undo = to && (cached_set_was_available_on(set, to->name) || (from && to->number < from->number));
+    /* neosetctl returns the template's fields to the deployment tool, so they do not show who undid it. */
+    if (is_undo)
+        change_attribute_by_mark(change, "f:" HISTORY_UNDO_ANNOTATION, detail);
+    /* `neosetctl undo` restores only the template, so the label still names the chart that is undone. */
+    bool keeps_chart = is_undo && !change_is_by_deployment(change, json_str(detail, HISTORY_ACTOR));
+    const char *chart = keeps_chart ? to->chart : change->chart;
+    if (chart)
+        json_add_str(detail, RELEASE_CHART, chart);
     if (is_undo) {
+        CLEANUP_FREE char *old_image = first_image(before);
         json_add_bool(detail, HISTORY_UNDO, true);
         take_undo(recording, detail, old_image, from, to);
     }
-    if (!continues_rollout(recording, old_image, image))
-        take_edit(recording, "rollout", detail);
-    else if (!is_undo)
-        take_edit(recording, HISTORY_KIND_SETTINGS, detail);
+    take_edit(recording, "rollout", detail);
 }
 
 /* Returns false if an earlier edit had this change-cause, which must be redacted. */
@@ -497,6 +493,11 @@ int64_t history_rollout_changed_us(const struct set_history *history)
     return history ? json_int64_or(json_get(history->running, "rollout"), HISTORY_CHANGED_US, 0) : 0;
 }
 
+bool history_is_rolling_back(const struct set_history *history)
+{
+    return history && json_path(history->running, "rollout", HISTORY_UNDO, NULL);
+}
+
 static void mark_begun(cJSON *detail)
 {
     if (detail && !json_get(detail, BEGUN))
@@ -514,10 +515,16 @@ static void annotate_revision(const struct recording *recording, struct step_req
 {
     const cJSON *running = recording->history->running;
     const cJSON *edit = json_get(running, recording->set->generation == 1 ? "scale" : "rollout");
+    const char *chart = json_get(running, "rollout") ? json_path_str(running, "rollout", RELEASE_CHART, NULL)
+                                                     : json_path_str(running, "scale", HISTORY_CHART, NULL);
     if (json_int64_or(edit, "generation", 0) != recording->set->generation)
         edit = NULL;
+    const struct cached_revision *replaced =
+        release_of_template(recording->controller, recording->set).replaced;
     const char *const annotations[][2] = {{HISTORY_ACTOR_ANNOTATION, json_str(edit, HISTORY_ACTOR)},
-                                          {CHANGE_CAUSE_ANNOTATION, json_str(edit, HISTORY_CAUSE)}};
+                                          {CHANGE_CAUSE_ANNOTATION, json_str(edit, HISTORY_CAUSE)},
+                                          {HISTORY_CHART_ANNOTATION, chart},
+                                          {HISTORY_REPLACES_ANNOTATION, replaced ? replaced->name : NULL}};
     bool is_reused = step->kind == STEP_PATCH && recording->set->generation > 1;
     for (size_t i = 0; i < ARRAY_SIZE(annotations); i++)
         if (annotations[i][1])
@@ -555,16 +562,72 @@ static void add_late_cause(const struct recording *recording, struct neoset_deci
     APPEND(decision->steps, decision->step_count, step);
 }
 
+/* The planner names a rollout after its first image. A later template with the same image is another release
+ * all the same. */
+static bool is_of_earlier_release(const struct recording *recording,
+                                  const struct journal_open_operation *open, const cJSON *detail)
+{
+    int64_t generation = 0;
+    if (!str_equal(open->action, "rollout") || !json_int64(detail, "generation", &generation) ||
+        json_get(detail, BEGUN) || !open->detail || !strstr(open->detail, recording->set->uid))
+        return false;
+    CLEANUP_FREE char *identity = xasprintf("\"%s/%lld\"", recording->set->uid, (long long)generation);
+    return !strstr(open->detail, identity);
+}
+
+/* The rollout ends at once, unless one of its steps is open. A later step then tries again. */
+static void end_earlier_release(const struct recording *recording, const struct journal_open_operation *open,
+                                const cJSON *detail)
+{
+    struct controller *controller = recording->controller;
+    CLEANUP_FREE char *failure = xstrdup_or_null(journal_operation_failure(controller->journal, open->seq));
+    const char *reason = json_get(detail, HISTORY_UNDO) ? "undone" : "replaced";
+    gateway_end_operation(controller->gateway, "rollout", KUBE_NEOSET, recording->set->namespace,
+                          recording->set->name, failure ? "failed" : "superseded",
+                          failure ? failure : reason);
+}
+
 static void describe_step(const struct recording *recording, struct step_request *step, bool may_end_first)
 {
     cJSON *detail = json_get(recording->history->running, step->operation_kind);
     const struct journal_open_operation *open = find_open(recording, step->operation_kind);
+    bool continues = open && !may_end_first && str_equal(open->go_to, step->go_to ? step->go_to : "");
+    if (continues && is_of_earlier_release(recording, open, detail)) {
+        end_earlier_release(recording, open, detail);
+        if (find_open(recording, step->operation_kind))
+            return;
+        continues = false;
+    }
     mark_begun(detail);
-    if (open && !may_end_first && str_equal(open->go_to, step->go_to ? step->go_to : ""))
+    if (continues)
         return;
     step->operation_detail = journal_detail(recording->set, detail);
+    if (str_equal(step->operation_kind, "rollout"))
+        name_release(recording, detail, step->operation_detail);
     if (!step->come_from)
         step->come_from = xstrdup_or_null(json_str(detail, HISTORY_FROM));
+}
+
+static bool has_surplus_pod(const struct set_group *group)
+{
+    for (size_t i = 0; i < group->pod_count; i++)
+        if (!spec_has_ordinal(&group->set->spec, group->pods[i].cached->ordinal))
+            return true;
+    return false;
+}
+
+/* The planner cannot tell a lost pod with the highest ordinal from a new one. Without an unfinished edit of
+ * the replicas, every desired pod has existed. */
+static void rename_repair(const struct recording *recording, const struct set_group *group,
+                          struct step_request *step)
+{
+    if (!str_equal(step->operation_kind, "scale") || !recording->set->rollout.current_was_available ||
+        json_get(recording->history->running, "scale") || find_open(recording, "scale") ||
+        has_surplus_pod(group))
+        return;
+    str_replace(&step->operation_kind, "repair");
+    free(STEAL(step->come_from));
+    free(STEAL(step->go_to));
 }
 
 static void take_end(const struct recording *recording, const struct neoset_operation_end *end)
@@ -595,6 +658,7 @@ void history_follow(struct controller *controller, struct set_group *group, stru
             take_end(&recording, &decision->ends[i]);
     }
     for (size_t i = 0; i < decision->step_count; i++) {
+        rename_repair(&recording, group, decision->steps[i]);
         describe_step(&recording, decision->steps[i], may_end_first);
         const char *fingerprint = decision->steps[i]->fingerprint;
         if (decision->steps[i]->resource == KUBE_REVISION && fingerprint &&

@@ -111,6 +111,8 @@ static void write_note(struct controller *controller, const struct set_group *gr
     CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
     CLEANUP_JSON cJSON *detail = describe(group, tracked, outage, is_up);
     json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
+    if (!is_up && group->set && group->set->primary_text)
+        json_add_bool(detail, HISTORY_TRACKS_PRIMARY, true);
     int64_t operation = operation_of_outage(controller, group, outage);
     /* A crash loop stays with the operation in which it began, so an undo is not blamed for it. */
     int64_t first = operation && outage->has_exit_code
@@ -118,6 +120,10 @@ static void write_note(struct controller *controller, const struct set_group *gr
                                             group->namespace, name)
                         : 0;
     operation = first ? first : operation;
+    if (operation && outage->has_exit_code &&
+        operation == tracking_open_operation(controller, group, "rollout") &&
+        tracking_runs_replaced_release(controller, group, tracking_find_pod(group, outage->ordinal)))
+        json_add_int64(detail, HISTORY_PREDATES, operation);
     outage->has_operation |= operation != 0;
     /* A `down` note is repeated only to name its operation. */
     if (!is_up && outage->note_seq && !operation)

@@ -7,6 +7,9 @@
 #include "control/trouble.h"
 #include "journal/history.h"
 #include "journal/write/notes.h"
+#include "neoset/controller/history.h"
+#include "neoset/controller/releases.h"
+#include "neoset/model/bodies/revision.h"
 #include "neoset/model/rules/kubelet_reason.h"
 #include "neoset/model/rules/lost_node.h"
 
@@ -59,6 +62,28 @@ static bool rollout_explains(const struct cached_set *set, int ordinal, const ch
     return rollout_status_is_updating(&set->rollout, ordinal) || (has_failed && !rollout_rests(set));
 }
 
+const struct cached_pod *tracking_find_pod(const struct set_group *group, int ordinal)
+{
+    for (size_t i = 0; i < group->pod_count; i++)
+        if (group->pods[i].cached->ordinal == ordinal)
+            return group->pods[i].cached;
+    return NULL;
+}
+
+/* A rollback or a fix is not to blame for the release that it replaces. But a pod that is resized in place
+ * keeps the current revision until the end, so that revision counts only in a rollback. */
+bool tracking_runs_replaced_release(const struct controller *controller, const struct set_group *group,
+                                    const struct cached_pod *pod)
+{
+    const struct cached_set *set = group->set;
+    const struct set_state *state = group->state;
+    const struct cached_revision *revision =
+        set && pod && pod->ordinal >= 0 ? release_find_revision(controller, set, pod->revision, NULL) : NULL;
+    return revision && !revision_matches(revision, set) &&
+           (!str_equal(revision->name, set->rollout.current_revision) ||
+            (state && history_is_rolling_back(state->history)));
+}
+
 /* The operation that can explain the problem of a pod; ordinal is -1 for a prefetch pod. A scale explains
  * only new replicas. */
 int64_t tracking_operation_of_pod(const struct controller *controller, const struct set_group *group,
@@ -99,8 +124,19 @@ void tracking_record_pod_trouble(const struct controller *controller, const stru
     const struct tracked_set *tracked = tracking_find(controller, group->key);
     if (pod->deleting && outage_expects_trouble(outages_find(&tracked->outages, pod->ordinal), pod))
         return;
-    struct trouble trouble = {.operation = tracking_operation_of_pod(controller, group, pod->ordinal,
-                                                                     pod->trouble->cause, pod->was_ready),
+    int64_t operation =
+        tracking_operation_of_pod(controller, group, pod->ordinal, pod->trouble->cause, pod->was_ready);
+    int64_t rollout = tracking_open_operation(controller, group, "rollout");
+    bool predates = operation == rollout && tracking_runs_replaced_release(controller, group, pod);
+    const struct cached_revision *revision =
+        pod->trouble->container ? release_find_revision(controller, group->set, pod->revision, NULL) : NULL;
+    bool is_between_revisions =
+        operation && operation == rollout && !predates && !revision_matches(revision, group->set);
+    CLEANUP_JSON cJSON *release =
+        revision && !is_between_revisions ? release_name(revision->number, revision->chart) : NULL;
+    struct trouble trouble = {.operation = operation,
+                              .predates = predates ? rollout : 0,
+                              .release = release,
                               .object = "Pod",
                               .name = pod->name,
                               .uid = pod->uid,
@@ -149,14 +185,6 @@ void controller_record_creation(struct controller *controller, const struct set_
                                                                                          : "FailedCreate"});
 }
 
-static const struct cached_pod *find_pod(const struct set_group *group, int ordinal)
-{
-    for (size_t i = 0; i < group->pod_count; i++)
-        if (group->pods[i].cached->ordinal == ordinal)
-            return group->pods[i].cached;
-    return NULL;
-}
-
 /* A trouble that the pod itself does not show. pod is NULL if it is missing. */
 static void record_cause(const struct controller *controller, const struct set_group *group,
                          const struct outage *outage, const struct cached_pod *pod, const char *reason)
@@ -189,7 +217,7 @@ void controller_record_takeover(struct controller *controller, const struct set_
         return;
     int64_t now_us = env_wall_us(controller->env);
     for (const struct outage *outage = tracked->outages.open; outage; outage = outage->hh.next) {
-        const struct cached_pod *pod = find_pod(group, outage->ordinal);
+        const struct cached_pod *pod = tracking_find_pod(group, outage->ordinal);
         if (waits_for_controller(pod) &&
             (outage->bound == OUTAGE_AT_LEAST || now_us - outage->down_us >= LONG_US))
             record_cause(controller, group, outage, pod, HISTORY_REASON_NO_LEADER);

@@ -387,6 +387,33 @@ static void reports_are_as_agreed(void **state)
     pod_views_done(&views);
 }
 
+/* Revision 2 was rolled back to, and so became revision 4. */
+static void a_revision_has_the_changes_from_the_one_that_it_replaced(void **state)
+{
+    struct history *history = *state;
+    static const char *const annotations[] = {"", "'apps.neo.io/replaces':'r4','apps.neo.io/chart':'db-1.2'",
+                                              ""};
+    static const int numbers[] = {1, 3, 4};
+    CLEANUP_JSON cJSON *object = set_of("", COMPLETED), *objects = json_new_array();
+    for (size_t i = 0; i < ARRAY_SIZE(numbers); i++)
+        json_append_item(objects,
+                         tree_of("{'metadata':{'name':'r%d',%s,'annotations':{%s}},'revision':%d,'data':{"
+                                 "'spec':{'template':{'spec':{'hostname':'%s','subdomain':'%s'}}}}}",
+                                 numbers[i], owner, annotations[i], numbers[i], i == 0 ? "a" : "b",
+                                 i == 1 ? "b" : "a"));
+    struct set_view set;
+    struct revision_views revisions;
+    set_view_make(object, &set);
+    revision_views_make(&set, objects, &(struct pod_views){0}, &revisions);
+    ctl_report_history(&history->out, &(struct sheet_look){.format = SHEET_CSV}, &set, &revisions, objects,
+                       NOW_US);
+    assert_int_equal(out_flush(&history->out, NULL), 0);
+    CLEANUP_FREE char *text = history_take(history);
+    assert_non_null(strstr(text, "\"subdomain\",\"db-1.2\""));
+    assert_null(strstr(text, "hostname"));
+    revision_views_done(&revisions);
+}
+
 static void the_table_shows_that_a_stalled_set_lacks_a_pod(void **state)
 {
     struct history *history = *state;
@@ -430,6 +457,7 @@ int main(void)
         cmocka_unit_test(a_lost_node_is_named_instead_of_undo),
         cmocka_unit_test(malformed_objects_are_shown_as_far_as_they_go),
         history_test(reports_are_as_agreed),
+        history_test(a_revision_has_the_changes_from_the_one_that_it_replaced),
         history_test(the_table_shows_that_a_stalled_set_lacks_a_pod),
         history_test(why_tells_what_the_journal_knows),
     };

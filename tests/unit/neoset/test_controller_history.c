@@ -108,16 +108,69 @@ static void the_status_of_an_older_controller_yields_no_false_edit(void **state)
     assert_edits(scene, "pause partition resume");
 }
 
-static void an_edit_that_joins_a_rollout_is_recorded(void **state)
+#define RELEASES                                                                                             \
+    "SELECT group_concat(concat, '; ') FROM (SELECT printf('%s %s > %s %s', detail ->> "                     \
+    "'$.from_release.revision',"                                                                             \
+    " detail ->> '$.from_release.chart', detail ->> '$.release.revision', detail ->> '$.release.chart')"     \
+    " AS concat FROM entry WHERE kind = 'begin' AND action = 'rollout')"
+
+static void deploy_chart(struct scene *scene, const char *manager, const char *chart, const char *subdomain)
+{
+    CLEANUP_FREE char *path = xasprintf(SET_PATH "?fieldManager=%s", manager);
+    CLEANUP_FREE char *patch = xasprintf("{\"metadata\":{\"labels\":{\"helm.sh/chart\":\"%s\"}},"
+                                         "\"spec\":{\"template\":{\"spec\":{\"subdomain\":\"%s\"}}}}",
+                                         chart, subdomain);
+    merge(scene, path, patch);
+    pass(scene, 60 * US_PER_S);
+}
+
+static void each_template_is_a_release_with_its_chart(void **state)
 {
     struct scene *scene = *state;
     start_settled(scene);
     patch_set(scene, STRATEGY("\"partition\":2"));
     set_image(scene, "mysql:8.1");
     assert_edits(scene, "partition");
-    patch_set(scene, "{\"spec\":{\"template\":{\"spec\":{\"subdomain\":\"x\"}}}}");
-    assert_edits(scene, "partition edit");
-    assert_string_equal(sql(scene, NEWEST("edit", "to")), "spec.template.spec.subdomain");
+    deploy_chart(scene, "helm", "db-1", "a");
+    deploy_chart(scene, "helm", "db-2", "b");
+    deploy_chart(scene, "neosetctl", "db-2", "a"); /* an undo leaves the label */
+    deploy_chart(scene, "helm", "db-3", "b");
+    assert_string_equal(sql(scene, RELEASES),
+                        "1  > 2 ; 2  > 3 db-1; 3 db-1 > 4 db-2; 4 db-2 > 5 db-1; 5 db-1 > 6 db-3");
+    assert_string_equal(sql(scene, NEWEST("rollout", "restores")), "4");
+    assert_string_equal(sql(scene, "SELECT count(*) FROM operation WHERE outcome = 'superseded'"), "4");
+}
+
+static void only_an_edit_of_the_replicas_is_a_scale(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-2", NULL, NULL, NULL), 200);
+    pass(scene, 120 * US_PER_S);
+    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
+    pass(scene, 60 * US_PER_S);
+    assert_string_equal(sql(scene, OPERATIONS), "scale:completed repair:completed scale:completed");
+}
+
+static void a_new_leader_does_not_blame_a_rollback_for_the_crash(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_settled(scene);
+    set_image(scene, "mysql:crash");
+    pass(scene, 50 * US_PER_S);
+    assert_string_equal(
+        sql(scene, "SELECT detail ->> '$.release.revision' FROM entry WHERE action = 'trouble'"), "2");
+    kill_program(&scene->program);
+    set_image(scene, "mysql:8.0");
+    CLEANUP_FREE char *path = xasprintf("%s-other", scene->files.path);
+    start_program(scene, &scene->program, path, "pod-1");
+    pass(scene, 400 * US_PER_S);
+    assert_string_equal(journal_fixture_sql(path, OPERATIONS), "undo:completed rollout:completed");
+    assert_string_equal(
+        journal_fixture_sql(path, "SELECT min(detail ->> 'predates' IS operation) FROM entry"
+                                  " WHERE action IN ('down', 'trouble') AND detail ->> 'exit_code'"),
+        "1");
 }
 
 static void scale_with_cause(struct scene *scene, int replicas, const char *cause)
@@ -254,7 +307,9 @@ int main(void)
         scene_test(an_edit_that_is_found_again_keeps_its_identity_and_event),
         scene_test(edits_without_a_controller_are_found),
         scene_test(the_status_of_an_older_controller_yields_no_false_edit),
-        scene_test(an_edit_that_joins_a_rollout_is_recorded),
+        scene_test(each_template_is_a_release_with_its_chart),
+        scene_test(only_an_edit_of_the_replicas_is_a_scale),
+        scene_test(a_new_leader_does_not_blame_a_rollback_for_the_crash),
         scene_test(the_status_has_no_hash_of_a_redacted_value),
         scene_test(a_rollback_takes_only_a_new_cause),
         scene_test(a_deletion_is_recorded_once),

@@ -280,6 +280,7 @@ enum {
     REVISION_ACTOR,
     REVISION_CAUSE,
     REVISION_CHANGES,
+    REVISION_CHART,
     REVISION_COLUMNS
 };
 
@@ -294,6 +295,7 @@ static const struct sheet_column revision_columns[REVISION_COLUMNS] = {
     [REVISION_ACTOR] = {"actor", "ACTOR", SHEET_TEXT, IN_ALL, 8, NARROW_CUT},
     [REVISION_CAUSE] = {"cause", "CHANGE-CAUSE", SHEET_TEXT, IN_ALL, 9, NARROW_CUT},
     [REVISION_CHANGES] = {"changes", "CHANGES", SHEET_TEXT, IN_ALL, 10, NARROW_CUT_FRONT | NARROW_DROP(1)},
+    [REVISION_CHART] = {"chart", "CHART", SHEET_TEXT, IN_ALL, 11, NARROW_CUT_FRONT},
 };
 
 static const cJSON *find_revision(const cJSON *objects, const char *name)
@@ -303,6 +305,19 @@ static const cJSON *find_revision(const cJSON *objects, const char *name)
         if (str_equal(kube_object_name(object), name))
             return object;
     return NULL;
+}
+
+/* NULL if it was deleted or is unknown. Releases up to 0.6 stored no name. The number below tells then,
+ * unless a rollback has renumbered that revision. */
+static const cJSON *find_replaced(const cJSON *objects, const struct revision_views *revisions, size_t index)
+{
+    const struct revision_view *revision = &revisions->items[index];
+    const char *name =
+        kube_object_annotation(find_revision(objects, revision->name), HISTORY_REPLACES_ANNOTATION);
+    if (!name && index + 1 < revisions->count && revision[1].number < revision->number &&
+        revision[1].number + 1 == revision->number)
+        name = revision[1].name;
+    return name ? find_revision(objects, name) : NULL;
 }
 
 static void add_changed_path(void *context, const struct kube_difference *difference)
@@ -349,7 +364,7 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
     for (size_t i = 0; i < revisions->count; i++) {
         const struct revision_view *revision = &revisions->items[i];
         const cJSON *object = find_revision(objects, revision->name);
-        const cJSON *previous = i + 1 < revisions->count ? find_revision(objects, revision[1].name) : NULL;
+        const cJSON *previous = find_replaced(objects, revisions, i);
         CLEANUP_BUF struct buf changes = BUF_INIT(FINDING_BYTES_MAX);
         if (previous)
             add_changed_paths(&changes, previous, object);
@@ -357,6 +372,7 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
             [REVISION_ACTOR] = cell_text(kube_object_annotation(object, HISTORY_ACTOR_ANNOTATION)),
             [REVISION_CAUSE] = cell_text(kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION)),
             [REVISION_CHANGES] = cell_text(changes.length ? buf_text(&changes) : NULL),
+            [REVISION_CHART] = cell_text(kube_object_annotation(object, HISTORY_CHART_ANNOTATION)),
             [REVISION_NUMBER] = cell_number(revision->number),
             [REVISION_NAME] = cell_text(revision->name),
             [REVISION_IMAGES] = cell_text(revision->images),

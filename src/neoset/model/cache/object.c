@@ -3,6 +3,7 @@
 
 #include "base/redact.h"
 #include "base/time_text.h"
+#include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/observed/admission.h"
@@ -146,6 +147,7 @@ struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *o
         CLEANUP_FREE char *labels = labels_print(json_get(metadata, "labels"));
         cached->labels = intern_get(pool, labels);
     }
+    cached->chart = intern_get(pool, kube_object_annotation(object, HISTORY_CHART_ANNOTATION));
     read_template(cached, object);
     return cached;
 }
@@ -157,6 +159,7 @@ void cached_revision_free(struct cached_revision *cached)
     intern_put(cached->pool, cached->namespace);
     intern_put(cached->pool, cached->owner_uid);
     intern_put(cached->pool, cached->labels);
+    intern_put(cached->pool, cached->chart);
     free(cached->name);
     free(cached->uid);
     free(cached->version);

@@ -359,6 +359,7 @@ struct cached_revision {
     char *first_image;
     cJSON *images;         /* of the template, by container name */
     char *first_container; /* its name */
+    const char *chart;     /* HISTORY_CHART_ANNOTATION, or NULL; pool */
 };
 struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *object);
 void cached_revision_free(struct cached_revision *cached);
