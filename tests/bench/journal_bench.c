@@ -82,20 +82,93 @@ static int64_t slow_wall_us(struct env *env)
 
 static void append_note(struct writing *writing, const char *action, const char *members)
 {
+    bool is_of_set = str_starts_with(action, "primary") || str_starts_with(action, "overlap");
     CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/%s\",%s}", writing->workload.name, members);
-    journal_append(writing->journal, &(struct journal_entry){.kind = JOURNAL_NOTE,
-                                                             .operation = writing->operation,
-                                                             .action = action,
-                                                             .object = "Pod",
-                                                             .namespace = "databases",
-                                                             .name = writing->workload.pod,
-                                                             .detail = detail});
+    journal_append(writing->journal,
+                   &(struct journal_entry){.kind = JOURNAL_NOTE,
+                                           .operation = writing->operation,
+                                           .action = action,
+                                           .object = is_of_set ? "NeoSet" : "Pod",
+                                           .namespace = "databases",
+                                           .name = is_of_set ? writing->workload.name : writing->workload.pod,
+                                           .detail = detail});
     writing->left--;
 }
 
-/* Gives each rollout an actor and three outages, and a failed one troubles too: about one entry in eight. */
+static void append_step(struct writing *writing, struct journal_entry intent)
+{
+    intent.kind = JOURNAL_INTENT;
+    intent.operation = writing->operation;
+    intent.attempt = 1;
+    intent.namespace = "databases";
+    int64_t step = journal_append_intent(writing->journal, &intent, "{}", 2, false);
+    journal_append(writing->journal, &(struct journal_entry){.kind = JOURNAL_APPLIED,
+                                                             .operation = writing->operation,
+                                                             .step = step,
+                                                             .attempt = 1,
+                                                             .http = 200});
+    writing->left -= 2;
+}
+
+static void append_wait(struct writing *writing, int64_t operation, struct journal_entry wait)
+{
+    int64_t id = journal_wait_begin(writing->journal, operation, wait.action, wait.object, "databases",
+                                    wait.name, 0, wait.reason);
+    writing->wall_us += ENTRY_EVERY_US;
+    journal_wait_end(writing->journal, id, "done");
+    writing->left -= 2;
+}
+
+/* A hook that switches over, with a moment of two primaries. */
+static void append_switchover(struct writing *writing)
+{
+    const char *set = writing->workload.name;
+    CLEANUP_FREE char *pod = xasprintf("%s-hook-%010lld", set, (long long)writing->operation);
+    CLEANUP_FREE char *reason = xasprintf("run the beforeUpdate hook for %s-0, attempt 1", set);
+    append_step(writing, (struct journal_entry){.action = "create-pod",
+                                                .object = "Pod",
+                                                .name = pod,
+                                                .reason = reason,
+                                                .detail = "{\"fingerprint\":\"hook/beforeUpdate/0/1\"}"});
+    append_wait(writing, writing->operation,
+                (struct journal_entry){.action = "hook", .object = "Pod", .name = pod, .reason = reason});
+    CLEANUP_FREE char *change =
+        xasprintf("\"down_us\":%lld,\"up_us\":%lld,\"from\":\"%s-0\",\"to\":\"%s-1\",\"reason\":\"Demoted\"",
+                  (long long)writing->wall_us - 1000, (long long)writing->wall_us, set, set);
+    static const char *const actions[] = {"overlap", "overlap-end", "primary-down", "primary-up"};
+    for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
+        append_note(writing, actions[i], change);
+}
+
+/* Its wait for the storage driver belongs to no operation. */
+static void append_expansion(struct writing *writing)
+{
+    const char *set = writing->workload.name;
+    CLEANUP_FREE char *pvc = xasprintf("data-%s-0", set);
+    writing->operation = journal_append(writing->journal, &(struct journal_entry){.kind = JOURNAL_BEGIN,
+                                                                                  .action = "resize",
+                                                                                  .object = "NeoSet",
+                                                                                  .namespace = "databases",
+                                                                                  .name = set});
+    append_step(writing, (struct journal_entry){
+                             .action = "grow-claim", .object = "PersistentVolumeClaim", .name = pvc});
+    append_wait(writing, 0,
+                (struct journal_entry){.action = "storage-driver", .object = "NeoSet", .name = set});
+    journal_append(
+        writing->journal,
+        &(struct journal_entry){.kind = JOURNAL_END, .operation = writing->operation, .action = "completed"});
+    writing->left -= 2;
+}
+
+/* Gives each rollout an actor and three outages, and a failed one troubles too. Every second one has a
+ * switchover, and every tenth follows a volume expansion. */
 static void add_incident_records(struct writing *writing, struct journal_entry *entry, bool has_failed)
 {
+    int64_t rollouts = writing->workload.number / WORKLOAD_ENTRIES;
+    if (entry->kind == JOURNAL_END && rollouts % 2 == 0)
+        append_switchover(writing);
+    if (entry->kind == JOURNAL_BEGIN && rollouts % 10 == 0)
+        append_expansion(writing);
     if (entry->kind == JOURNAL_BEGIN) {
         writing->outages = 0;
         entry->detail =

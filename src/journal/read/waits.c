@@ -105,6 +105,7 @@ int journal_read_waits(struct journal_reader *reader, const struct journal_wait_
         .object = filter->object,
         .namespace = filter->namespace,
         .name = filter->name,
+        .limit = filter->open_only ? 0 : filter->limit,
     };
     int64_t left = filter->limit > 0 ? filter->limit : INT64_MAX;
     struct entry_cursor cursor;
