@@ -16,7 +16,9 @@ enum { AUDIT_JOURNALS_MAX = 32 };
 struct audit_journal {
     struct journal_reader *reader;
     const struct journal_meta *meta;
-    char prefix[33]; /* of its ids: the first four digits of journal_id, more where those are not unique */
+    char prefix[33];   /* of its ids: the first four digits of journal_id, more where those are not unique */
+    bool is_neosetctl; /* a user wrote it, and not a controller */
+    bool is_implicit;  /* see audit_add_own_journal() */
 };
 
 /* A remark for people (a plain copy, nothing found): a sentence. */
@@ -41,6 +43,9 @@ struct audit {
  * one. Errors: as journal_reader_open; -ERROR_FORKED when two files share an id and differ. audit is undone
  * by audit_close in any case. */
 int audit_open(struct audit *audit, const char *const *paths, size_t count, struct error **err);
+/* Also reads a journal of neosetctl that the user did not name, unless it is open already. The ids of the
+ * other journals stay as they are. After an error, audit is unchanged. */
+int audit_add_own_journal(struct audit *audit, const char *path, struct error **err);
 /* The backup at path was just copied from a running controller, so its newest run lives. */
 void audit_assume_live(struct audit *audit, const char *path);
 void audit_close(struct audit *audit);

@@ -137,6 +137,25 @@ static void set_prefixes(struct audit *audit)
                  audit->journals[i].meta->journal_id);
 }
 
+/* neosetctl calls itself USER@HOST. The name of a pod or a host has no @. */
+static bool take_writer(void *context, const struct journal_run_record *run)
+{
+    ((struct audit_journal *)context)->is_neosetctl = run->identity && strchr(run->identity, '@');
+    return false;
+}
+
+static int open_journal(const char *path, struct audit_journal *ret, struct error **err)
+{
+    *ret = (struct audit_journal){0};
+    int r = journal_reader_open(path, &ret->reader, err);
+    if (r < 0)
+        return r;
+    ret->meta = journal_reader_meta(ret->reader);
+    /* `verify` must be able to open a journal with a damaged entry. */
+    (void)journal_read_runs(ret->reader, 1, take_writer, ret, NULL);
+    return 0;
+}
+
 int audit_open(struct audit *audit, const char *const *paths, size_t count, struct error **err)
 {
     PRE(audit->count == 0);
@@ -145,10 +164,9 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
                          AUDIT_JOURNALS_MAX);
     for (size_t i = 0; i < count; i++) {
         struct audit_journal *journal = &audit->journals[audit->count];
-        int r = journal_reader_open(paths[i], &journal->reader, err);
+        int r = open_journal(paths[i], journal, err);
         if (r < 0)
             return r;
-        journal->meta = journal_reader_meta(journal->reader);
         audit->count++;
         if (journal->meta->notice)
             audit_say(audit, "%s", journal->meta->notice);
@@ -160,6 +178,27 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
     set_prefixes(audit);
     audit->joins = xcalloc(1, sizeof *audit->joins);
     audit->joins->audit = audit;
+    return 0;
+}
+
+int audit_add_own_journal(struct audit *audit, const char *path, struct error **err)
+{
+    if (audit->count == AUDIT_JOURNALS_MAX)
+        return error_set(err, ERROR_USAGE, "too many journals: at most %d at a time", AUDIT_JOURNALS_MAX);
+    struct audit_journal journal;
+    int r = open_journal(path, &journal, err);
+    if (r < 0)
+        return r;
+    for (size_t i = 0; i < audit->count; i++) {
+        if (str_equal(audit->journals[i].meta->journal_id, journal.meta->journal_id)) {
+            journal_reader_close(journal.reader);
+            return 0;
+        }
+    }
+    journal.is_implicit = true;
+    audit->journals[audit->count++] = journal;
+    set_prefixes(audit);
+    joins_done(audit->joins);
     return 0;
 }
 
@@ -189,7 +228,7 @@ void audit_close(struct audit *audit)
 void audit_id_text(const struct audit *audit, const struct audit_journal *journal, int64_t seq,
                    struct id_text *ret)
 {
-    if (audit->count > 1)
+    if (journal->is_implicit || (audit->count > 1 && !audit->journals[1].is_implicit))
         snprintf(ret->text, sizeof ret->text, "%s:%" PRId64, journal->prefix, seq);
     else
         snprintf(ret->text, sizeof ret->text, "%" PRId64, seq);
@@ -249,7 +288,8 @@ int audit_find_operation(struct audit *audit, const char *text, struct audit_jou
     struct audit_journal *found = NULL;
     for (size_t i = 0; i < audit->count; i++) {
         struct audit_journal *journal = &audit->journals[i];
-        if (has_prefix && (prefix == 0 || strncmp(journal->meta->journal_id, rest, prefix) != 0))
+        if (has_prefix ? prefix == 0 || strncmp(journal->meta->journal_id, rest, prefix) != 0
+                       : journal->is_implicit)
             continue;
         bool is_there = false;
         struct journal_operation_filter one = {.id = id};

@@ -362,12 +362,20 @@ static int read_word(struct reader *reader, const char *argument, struct error *
     return 0;
 }
 
+/* Text that begins with an SQL comment. No option's name has a space or a line break. */
+static bool is_commented_text(const char *argument)
+{
+    return str_starts_with(argument, "--") && strchr(argument, '\n') &&
+           strcspn(argument, " \t\r\n") < strcspn(argument, "=");
+}
+
 static int read_all(struct reader *reader, struct error **err)
 {
     while (reader->next < reader->argc) {
         const char *argument = reader->argv[reader->next++];
         int r = 0;
-        if (reader->only_arguments || argument[0] != '-' || argument[1] == '\0')
+        if (reader->only_arguments || argument[0] != '-' || argument[1] == '\0' ||
+            is_commented_text(argument))
             r = read_word(reader, argument, err);
         else if (str_equal(argument, "--"))
             reader->only_arguments = true;

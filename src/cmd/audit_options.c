@@ -78,7 +78,8 @@ static const struct option_command commands[] = {
                    .help = "query the exports with SQL",
                    .more = "Each export is a table with the same columns. Join them on whole_operation. "
                            "QUERY is one SELECT statement in SQLite's dialect, and runs on a temporary copy. "
-                           "Without QUERY or --save, prints the schema.",
+                           "Without QUERY or --save, reads the query from a file or a pipe on stdin. Without "
+                           "any, prints the schema.",
                    .arguments_max = 1},
     [INDEX_STATS] = {.name = "stats",
                      .help = "summarize success, duration and outage by object or week",
@@ -92,11 +93,12 @@ static const struct option_command commands[] = {
                     .more = "A run is one process, from its start to its exit. END is `lives` while it is "
                             "running, `stopped` after a clean exit, and otherwise `died`. EPOCH is the "
                             "leadership term, which rises when a process becomes the leader."},
-    [INDEX_VERIFY] = {.name = "verify",
-                      .help = "check the journal for tampering and corruption",
-                      .more = "Checks the hash chain, the derived tables and SQLite's integrity. Truncation "
-                              "cannot be detected from the file alone: pass --head with the Lease annotation "
-                              "apps.neo.io/journal-head, or with the head that an earlier verify printed."},
+    [INDEX_VERIFY] =
+        {.name = "verify",
+         .help = "check the journal for tampering and corruption",
+         .more = "Checks the hash chain, the derived tables and SQLite's integrity. Missing last entries "
+                 "cannot be detected from the file alone: pass --head with the Lease annotation "
+                 "apps.neo.io/journal-head, or with the head that an earlier verify printed."},
     [INDEX_BACKUP] = {.name = "backup",
                       .arguments = "FILE",
                       .help = "copy the journal safely while it is in use",
@@ -146,6 +148,11 @@ static const struct option_spec specs[] = {
      .help = "also write the report's tables as CSV files in DIR",
      .commands = OF(POSTMORTEM),
      .is_file = true},
+    {.name = "cluster",
+     .value = "UID",
+     .help = "in HTML and Markdown, add what your own neosetctl journal has of the cluster whose kube-system "
+             "has this UID; neoset-history sets this",
+     .commands = OF(POSTMORTEM)},
     {.name = "save",
      .value = "FILE",
      .help = "write all tables to a new SQLite database",
@@ -282,6 +289,7 @@ static const struct option_example examples[] = {
     {"export", "Export all entries as JSON lines", "neoset-audit export entries -o jsonl > history.jsonl"},
     {"sql", "Downtime by pod",
      "neoset-audit sql 'SELECT pod, sum(duration_s) FROM outages GROUP BY pod' --since 30d"},
+    {"sql", "Run a query from a file", "neoset-audit sql -o csv < query.sql > report.csv"},
     {"sql", "Save all tables for another tool", "neoset-audit sql --save history.db"},
     {"in-doubt", "Alert when a step has been in doubt for over a minute",
      "neoset-audit in-doubt --check --older-than 1m"},

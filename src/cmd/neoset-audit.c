@@ -28,6 +28,7 @@ enum {
     HEADS_MAX = 64,
     CURSOR_BYTES_MAX = 64 * 1024,
     MESSAGE_BYTES_MAX = 64 * 1024,
+    QUERY_BYTES_MAX = 1024 * 1024,
 };
 
 static volatile sig_atomic_t was_interrupted;
@@ -95,7 +96,7 @@ static void suggest_neosetctl_journal(const struct options *options, const struc
     for (size_t i = 0; i < audit->count; i++)
         if (str_ends_with(audit->journals[i].meta->path, "neosetctl.db"))
             return;
-    CLEANUP_FREE char *own = state_path_user(NULL, "neosetctl.db");
+    CLEANUP_FREE char *own = state_path_neosetctl(1);
     /* --journal replaces the default journal, so that must then be named too. */
     bool is_default =
         audit->count > 0 && (option_count(options, "journal") == 0 ||
@@ -123,6 +124,43 @@ static int run_export(struct audit *audit, const struct options *options, const 
     return error_set(err, ERROR_USAGE, "export takes one of %s, not %s", names, what);
 }
 
+/* neosetctl numbers its further journals from 2. A report is still useful without them. */
+static void add_own_journals(struct audit *audit)
+{
+    for (int number = 1; number <= AUDIT_JOURNALS_MAX; number++) {
+        CLEANUP_FREE char *path = state_path_neosetctl(number);
+        CLEANUP_ERROR struct error *err = NULL;
+        if (!path || access(path, F_OK) != 0)
+            return;
+        if (audit_add_own_journal(audit, path, &err) < 0)
+            audit_say(audit, "the report lacks your own journal: %s", error_text(err));
+    }
+}
+
+/* A sandbox has a state directory of its own, so every journal in it is of its cluster. */
+static const char *own_cluster(const struct options *options)
+{
+    const char *sandbox = getenv("NEOSET_SANDBOX");
+    bool is_in_sandbox =
+        sandbox && str_equal(sandbox, getenv("XDG_STATE_HOME")) && !option_is_given(options, "journal");
+    return is_in_sandbox ? POSTMORTEM_ANY_CLUSTER : option_text(options, "cluster");
+}
+
+/* The CSV files are written first, because data formats read only the journals that were named. */
+static int add_report(struct audit *audit, const struct options *options, struct postmortem_request request,
+                      struct error **err)
+{
+    request.cluster = request.is_csv ? NULL : own_cluster(options);
+    if (request.cluster) {
+        int r = request.csv_directory ? audit_postmortem(audit, &request, NULL, err) : 0;
+        if (r < 0)
+            return r;
+        request.csv_directory = NULL;
+        add_own_journals(audit);
+    }
+    return audit_postmortem(audit, &request, &audit->out->text, err);
+}
+
 static int run_postmortem(struct audit *audit, const struct options *options,
                           const struct audit_filter *filter, struct error **err)
 {
@@ -134,12 +172,43 @@ static int run_postmortem(struct audit *audit, const struct options *options,
                                          .is_markdown = is_preview || str_equal(format, "markdown"),
                                          .is_csv = str_equal(format, "csv"),
                                          .csv_directory = option_text(options, "csv")};
-    int r = audit_postmortem(audit, &request, &audit->out->text, err);
+    int r = add_report(audit, options, request, err);
     if (r == 0)
         r = out_flush(audit->out, err);
     if (r == 0 && is_preview)
         say("for the HTML report, add `> report.html`");
     return r;
+}
+
+/* Leaves query empty on a terminal, where reading would look like a hang. */
+static int read_query(struct buf *query, struct error **err)
+{
+    struct stat input;
+    if (fstat(STDIN_FILENO, &input) < 0 || S_ISCHR(input.st_mode))
+        return 0;
+    char chunk[4096];
+    for (ssize_t length; !query->overflowed && (length = read(STDIN_FILENO, chunk, sizeof chunk)) != 0;) {
+        if (length < 0)
+            return error_set(err, ERROR_USAGE, "cannot read the query from stdin: %s", strerror(errno));
+        if (memchr(chunk, '\0', (size_t)length))
+            return error_set(err, ERROR_USAGE, "the query on stdin has a NUL byte: save it as UTF-8 text");
+        buf_add(query, chunk, (size_t)length);
+    }
+    if (query->overflowed)
+        return error_set(err, ERROR_USAGE, "the query on stdin exceeds %d MiB: give one SELECT statement",
+                         QUERY_BYTES_MAX >> 20);
+    return 0;
+}
+
+static int run_sql(struct audit *audit, const struct options *options, const struct audit_filter *filter,
+                   struct error **err)
+{
+    const char *query = option_argument(options, 0), *save_path = option_text(options, "save");
+    CLEANUP_BUF struct buf input = BUF_INIT(QUERY_BYTES_MAX);
+    int r = query || save_path ? 0 : read_query(&input, err);
+    if (strspn(buf_text(&input), " \t\r\n") < input.length)
+        query = buf_text(&input);
+    return r < 0 ? r : audit_sql(audit, query, save_path, filter, err);
 }
 
 static int run_in_doubt(struct audit *audit, const struct options *options, const struct audit_filter *filter,
@@ -188,6 +257,26 @@ static int run_verify(struct audit *audit, const struct options *options, int *r
     if ((r == 0 && !is_intact) || r == -ERROR_CORRUPT)
         *ret_exit = AUDIT_EXIT_BROKEN;
     return r;
+}
+
+/* SQLite does not recognize a file that was cut within its header. */
+static bool is_cut_in_header(const char *path)
+{
+    enum { HEADER_BYTES = 100 };
+    static const char magic[] = "SQLite format 3";
+    CLEANUP_BUF struct buf start = BUF_INIT(HEADER_BYTES);
+    struct stat file;
+    return stat(path, &file) == 0 && S_ISREG(file.st_mode) && real_read_file(NULL, path, &start, NULL) == 0 &&
+           memcmp(buf_text(&start), magic, MIN(start.length, sizeof magic)) == 0;
+}
+
+/* result is that of opening the journals. */
+static bool is_truncated(const struct options *options, int result)
+{
+    for (int i = 0; result < 0 && i < option_count(options, "journal"); i++)
+        if (is_cut_in_header(option_text_at(options, "journal", i)))
+            return true;
+    return result == -ERROR_CORRUPT;
 }
 
 /* Replaces the file atomically. */
@@ -302,7 +391,7 @@ static int run_command(struct audit *audit, const struct options *options, const
     if (str_equal(command, "export"))
         return run_export(audit, options, filter, err);
     if (str_equal(command, "sql"))
-        return audit_sql(audit, option_argument(options, 0), option_text(options, "save"), filter, err);
+        return run_sql(audit, options, filter, err);
     if (str_equal(command, "stats"))
         return audit_stats(audit, filter, str_equal(option_text(options, "by"), "week"), err);
     if (str_equal(command, "in-doubt"))
@@ -341,6 +430,8 @@ static int run(const struct options *options)
                       "add the offset, as in 07:05+01:00",
                       time);
         r = audit_options_open(options, &audit, &err);
+        if (str_equal(option_command_name(options), "verify") && is_truncated(options, r))
+            exit_code = AUDIT_EXIT_BROKEN;
         /* The exit code for "not found" is for a missing operation or object, not a missing file. */
         if (r == -ERROR_NOT_FOUND)
             r = -ERROR_FAILED;

@@ -40,3 +40,9 @@ char *state_path_user(option_variable *variable, const char *file)
     const char *home = value_of(variable, "HOME");
     return home ? xasprintf("%s/.local/state/neoset/%s", home, file) : NULL;
 }
+
+char *state_path_neosetctl(int number)
+{
+    CLEANUP_FREE char *file = number == 1 ? xstrdup("neosetctl.db") : xasprintf("neosetctl-%d.db", number);
+    return state_path_user(NULL, file);
+}

@@ -50,6 +50,24 @@ int chronology_add_loose_waits(struct chronology *chronology, struct activities 
     return r;
 }
 
+static bool take_late_edit(void *events, struct model_operation *operation)
+{
+    events_add_edit(events, operation);
+    return true;
+}
+
+int chronology_add_late_edits(struct chronology *chronology, int64_t after_us, struct error **err)
+{
+    const struct restarts *restarts = &chronology->restarts;
+    struct audit_filter later = model_operations_in(chronology->scope);
+    later.overlaps = false;
+    later.since_us = after_us;
+    later.until_us = restarts->count > 0 ? restarts->items[restarts->count - 1].until_us + SETTLE_US : 0;
+    if (after_us == 0 || later.until_us <= after_us)
+        return 0;
+    return model_each_operation(chronology->audit, &later, false, take_late_edit, &chronology->events, err);
+}
+
 /* The attempt's own event says more. */
 static bool is_told_by_hook(const struct hook_attempts *hooks, const struct event *event)
 {
@@ -113,6 +131,41 @@ static int64_t add_hooks(struct chronology *chronology, int64_t until_us)
     return until_us;
 }
 
+/* A new leader records the trouble of a pod that is down once more. */
+static bool is_inherited(const struct model_notes *notes, const struct model_trouble *trouble)
+{
+    for (const struct model_trouble *other = trouble;
+         trouble->outage && other-- > notes->troubles && other->at_us >= trouble->outage->down_us;)
+        if (other->outage == trouble->outage && other->operation.journal != trouble->operation.journal &&
+            str_equal(other->reason, trouble->reason) && other->exit_code == trouble->exit_code)
+            return true;
+    return false;
+}
+
+/* The hooks that can explain this change of primary, or a later one. */
+static struct hook_attempts recent_hooks(struct chronology *chronology, const struct model_outage *change)
+{
+    struct hook_attempts hooks = chronology->hooks;
+    size_t *first = &chronology->first_cause;
+    while (*first < hooks.count && hooks.items[*first].ended_us + HOOK_SWITCHOVER_US < change->down_us)
+        ++*first;
+    hooks.count -= *first;
+    hooks.items = hooks.count > 0 ? hooks.items + *first : NULL;
+    return hooks;
+}
+
+/* The earlier of the next overlap and the next failover, if it began before until_us. */
+static const struct model_outage *take_primary_change(struct chronology *chronology, int64_t until_us)
+{
+    const struct model_notes *notes = chronology->notes;
+    size_t *overlap = &chronology->next_overlap, *failover = &chronology->next_failover;
+    int64_t overlap_us = *overlap < notes->overlap_count ? notes->overlaps[*overlap].down_us : INT64_MAX;
+    int64_t failover_us = *failover < notes->failover_count ? notes->failovers[*failover].down_us : INT64_MAX;
+    if (MIN(overlap_us, failover_us) >= until_us)
+        return NULL;
+    return overlap_us <= failover_us ? &notes->overlaps[(*overlap)++] : &notes->failovers[(*failover)++];
+}
+
 /* It has no operation, or was noted before or after that. */
 static void add_other_trouble(struct chronology *chronology, struct model_trouble trouble)
 {
@@ -129,14 +182,12 @@ static void add_notes(struct chronology *chronology, int64_t until_us)
         events_add_outage(events, &notes->outages[*i]);
     for (size_t *i = &chronology->next_trouble;
          *i < notes->trouble_count && notes->troubles[*i].at_us < until_us; ++*i)
-        if (!chronology->told_troubles[*i])
+        if (!chronology->told_troubles[*i] && !is_inherited(notes, &notes->troubles[*i]))
             add_other_trouble(chronology, notes->troubles[*i]);
-    for (size_t *i = &chronology->next_overlap;
-         *i < notes->overlap_count && notes->overlaps[*i].down_us < until_us; ++*i)
-        events_add_primary(events, &notes->overlaps[*i], &chronology->hooks);
-    for (size_t *i = &chronology->next_failover;
-         *i < notes->failover_count && notes->failovers[*i].down_us < until_us; ++*i)
-        events_add_primary(events, &notes->failovers[*i], &chronology->hooks);
+    for (const struct model_outage *change; (change = take_primary_change(chronology, until_us));) {
+        struct hook_attempts hooks = recent_hooks(chronology, change);
+        events_add_primary(events, change, &hooks);
+    }
 }
 
 static bool is_in_scope(const struct audit_filter *scope, const struct event *event)
@@ -170,27 +221,15 @@ static bool is_repeated_edit(const struct events *events, const struct event *ev
     return false;
 }
 
-static bool is_scale_down_after(const struct event *removal, const struct event *pvc)
-{
-    return removal->type == EVENT_POD_REMOVED && !removal->has_duration && removal->at_us >= pvc->at_us &&
-           removal->at_us - pvc->at_us < SETTLE_US && str_equal(removal->owner, pvc->owner) &&
-           str_equal(removal->namespace, pvc->namespace);
-}
-
 /* The controller gives the PVCs to their pods in an operation of its own, just before a scale-down removes
  * the first pod. */
-static void attribute_to_scale_down(struct events *events, size_t index)
+static void attribute_to_scale_down(struct event *pvc, const struct event *end)
 {
-    struct event pvc = events->items[index];
-    for (size_t i = 0; i < events->count; i++) {
-        if (!is_scale_down_after(&events->items[i], &pvc))
+    for (const struct event *later = pvc + 1; later < end && later->at_us - pvc->at_us < SETTLE_US; later++) {
+        if (later->type != EVENT_POD_REMOVED || later->has_duration || !str_equal(later->owner, pvc->owner) ||
+            !str_equal(later->namespace, pvc->namespace))
             continue;
-        pvc.actor = events->items[i].actor;
-        pvc.operation = events->items[i].operation;
-        events_add(events, pvc, "%s", pvc.message);
-        free(pvc.message);
-        events->items[index] = events->items[--events->count];
-        events->items[index].order = pvc.order;
+        pvc->operation = later->operation;
         return;
     }
 }
@@ -202,15 +241,25 @@ static int by_time(const void *a, const void *b)
                                        : COMPARE(left->order, right->order);
 }
 
+/* A new leader can still record edits from the time without one. Returns its start, or else final_us. */
+static int64_t before_late_edits(struct chronology *chronology, int64_t final_us)
+{
+    const struct restarts *restarts = &chronology->restarts;
+    size_t *next = &chronology->next_restart;
+    while (*next < restarts->count && restarts->items[*next].until_us <= final_us)
+        ++*next;
+    return *next < restarts->count ? MIN(final_us, restarts->items[*next].since_us - US_PER_S) : final_us;
+}
+
 size_t chronology_settle(struct chronology *chronology, int64_t added_us)
 {
     struct events *events = &chronology->events;
-    int64_t final_us = add_hooks(chronology, added_us - SETTLE_US);
+    int64_t final_us = add_hooks(chronology, before_late_edits(chronology, added_us - SETTLE_US));
     add_notes(chronology, final_us);
-    for (size_t i = 0; i < events->count; i++)
-        if (events->items[i].type == EVENT_PVC_DELETED && !events->items[i].actor)
-            attribute_to_scale_down(events, i);
     SORT(events->items, events->count, by_time);
+    for (size_t i = 0; i < events->count; i++)
+        if (events->items[i].awaits_scale_down)
+            attribute_to_scale_down(&events->items[i], events->items + events->count);
     CLEANUP_FREE bool *keeps = xcalloc(events->count + 1, sizeof *keeps);
     for (size_t i = 0; i < events->count; i++)
         keeps[i] =

@@ -19,6 +19,8 @@ struct chronology {
 
     /* What has its events already. */
     size_t next_outage, next_failover, next_overlap, next_trouble, next_hook;
+    size_t first_cause;  /* no earlier hook can explain a change of primary that is still to come */
+    size_t next_restart; /* the first whose new leader may still record edits */
     bool *told_troubles; /* by their operations */
 };
 
@@ -29,6 +31,9 @@ int chronology_begin(struct audit *audit, const struct audit_filter *scope, cons
 int chronology_add_loose_waits(struct chronology *chronology, struct activities *ret, struct error **err);
 int chronology_add_operation(struct chronology *chronology, struct model_operation *operation,
                              struct activities *ret, struct error **err);
+/* An edit that was made in the range while there was no leader is recorded after the range. This adds those
+ * of the operations that began at after_us or later. */
+int chronology_add_late_edits(struct chronology *chronology, int64_t after_us, struct error **err);
 /* A model_gap_each. */
 void chronology_add_gap(void *context, const struct model_gap *gap);
 /* All operations that began before added_us were added; INT64_MAX if there are no more. Sorts the events,

@@ -16,6 +16,7 @@ static const struct sheet_column event_columns[] = {
     COLUMN("message", "MESSAGE", SHEET_TEXT, IN_ALL, 1, NARROW_CUT),
     COLUMN("whole_operation", "OPERATION", SHEET_ID, IN_WIDE | IN_DATA, 0, 0),
     DATA("bound", SHEET_TEXT),
+    COLUMN("cluster", "CLUSTER", SHEET_TEXT, IN_WIDE | IN_DATA, 2, NARROW_DROP(5)),
 };
 const struct audit_sheet audit_event_sheet = {event_columns, ARRAY_SIZE(event_columns)};
 
@@ -34,6 +35,7 @@ static const struct sheet_column hook_columns[] = {
     DATA("manual", SHEET_BOOL),
     COLUMN("reason", "REASON", SHEET_TEXT, IN_WIDE | IN_DATA, 1, NARROW_CUT),
     COLUMN("whole_operation", "OPERATION", SHEET_ID, IN_ALL, 0, NARROW_DROP(6)),
+    COLUMN("cluster", "CLUSTER", SHEET_TEXT, IN_WIDE | IN_DATA, 2, NARROW_DROP(7)),
 };
 const struct audit_sheet audit_hook_sheet = {hook_columns, ARRAY_SIZE(hook_columns)};
 
@@ -55,7 +57,8 @@ void audit_row_of_event(const struct audit *audit, const struct event *event, st
         event->has_duration ? cell_number(event->duration_us) : cell_null(),
         cell_text(event->message),
         audit_id_cell(audit, event->operation.journal, event->operation.id, &row->ids[0]),
-        cell_text(event->has_duration ? model_bound_name(event->bound) : NULL)};
+        cell_text(event->has_duration ? model_bound_name(event->bound) : NULL),
+        cell_text(event->cluster)};
     memcpy(row->cells, cells, sizeof cells);
 }
 
@@ -126,6 +129,8 @@ static int print_events(struct audit *audit, const struct audit_filter *filter, 
     if (r == 0)
         r = model_each_operation(audit, &operations, false, take_operation, &stream, err);
     if (r == 0 && stream.result == 0 && !stream.is_stopped)
+        r = chronology_add_late_edits(&stream.chronology, operations.until_us, err);
+    if (r == 0 && stream.result == 0 && !stream.is_stopped)
         print_settled(&stream, INT64_MAX);
     chronology_done(&stream.chronology);
     model_notes_done(&notes);
@@ -154,7 +159,8 @@ static bool print_attempt(const struct audit *audit, const struct hook_attempt *
         cell_text(attempt->actor),
         cell_number(attempt->is_manual),
         cell_text(attempt->failure),
-        audit_id_cell(audit, attempt->operation.journal, attempt->operation.id, &id)};
+        audit_id_cell(audit, attempt->operation.journal, attempt->operation.id, &id),
+        cell_text(attempt->cluster)};
     return sheet_row(sheet, cells);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/events/sources.h"
 
+#include "audit/model/resize.h"
 #include "audit/model/trouble.h"
 #include "journal/history.h"
 #include "neoset/model/observed/waits.h"
@@ -8,7 +9,22 @@
 /* A shorter wait for a role, a hook or a PodDisruptionBudget is a normal part of a rollout. */
 #define LONG_WAIT_US (60 * US_PER_S)
 
-static void add_start(struct events *events, const struct model_operation *operation)
+/* ": CHANGES. Change cause: TEXT". The caller frees it. */
+static char *describe_edit(const struct model_operation *operation)
+{
+    struct buf text = BUF_INIT(SIZE_MAX);
+    CLEANUP_FREE char *change = phrase_changes(operation);
+    if (*change)
+        buf_addf(&text, ": %s", change);
+    int64_t earlier = 0;
+    if (json_int64(operation->detail, HISTORY_RESTORES, &earlier))
+        buf_addf(&text, ". That template was revision %lld", (long long)earlier);
+    if (operation->cause)
+        buf_addf(&text, ". Change cause: %s", operation->cause);
+    return buf_take(&text);
+}
+
+void events_add_edit(struct events *events, const struct model_operation *operation)
 {
     static const struct {
         const char *kind, *text;
@@ -18,23 +34,37 @@ static void add_start(struct events *events, const struct model_operation *opera
                  {HISTORY_KIND_UNDO, "rolled back", EVENT_UNDO},
                  {HISTORY_KIND_DELETE, "deleted", EVENT_DELETED},
                  {NULL, "edited", EVENT_EDIT}};
-    struct event event = event_of_operation(operation, EVENT_STARTED, operation->record.begun_us);
-    event.actor = operation->actor;
-    CLEANUP_FREE char *change = phrase_changes(operation);
-    CLEANUP_FREE char *rest =
-        xasprintf("%s%s%s%s", *change ? ": " : "", change, operation->cause ? ". Change cause: " : "",
-                  text_or(operation->cause, ""));
-    if (!operation->is_edit) {
-        event.until_us = operation->record.ended_us ? operation->record.ended_us : INT64_MAX;
-        events_add(events, event, "The %s began%s", phrase_noun(operation), rest);
+    struct event event = event_of_operation(operation, EVENT_EDIT, model_edit_us(operation));
+    bool is_late = event.at_us != operation->record.begun_us;
+    /* A rollback has its undo, and neosetctl's edit has its step. */
+    if (operation->is_edit ? operation->record.steps > 0
+                           : !is_late || operation->is_undo || operation->request.id != 0)
         return;
-    }
     size_t i = 0;
     while (edits[i].kind && !str_equal(edits[i].kind, operation->record.kind))
         i++;
     event.type = edits[i].type;
+    event.actor = operation->actor;
     event.request = operation->request;
-    events_add(events, event, "%s %s was %s%s", event.kind, event.name, edits[i].text, rest);
+    CLEANUP_FREE char *rest = describe_edit(operation);
+    CLEANUP_FREE char *delay =
+        is_late ? xasprintf(". The controller recorded that %s later",
+                            phrase_duration(operation->record.begun_us - event.at_us, BOUND_EXACT).text)
+                : NULL;
+    if (!is_late && !operation->changed_us && json_get(operation->detail, HISTORY_CHANGES))
+        delay = xstrdup(". The controller found this edit now, and it can be older");
+    events_add(events, event, "%s %s was %s%s%s%s%s", event.kind, event.name, edits[i].text,
+               operation->release ? " to " : "", text_or(operation->release, ""), rest, text_or(delay, ""));
+}
+
+static void add_start(struct events *events, const struct model_operation *operation)
+{
+    struct event event = event_of_operation(operation, EVENT_STARTED, operation->record.begun_us);
+    event.actor = operation->actor;
+    event.until_us = operation->record.ended_us ? operation->record.ended_us : INT64_MAX;
+    CLEANUP_FREE char *subject = phrase_subject(operation);
+    CLEANUP_FREE char *rest = describe_edit(operation);
+    events_add(events, event, "The %s began%s", subject, rest);
 }
 
 static void add_deleted_pvcs(struct events *events, const struct model_operation *operation)
@@ -66,18 +96,20 @@ void events_add_operation(struct events *events, const struct model_operation *o
     const struct journal_operation_record *record = &operation->record;
     if (is_wrapper(operation))
         return;
-    add_start(events, operation);
+    events_add_edit(events, operation);
+    if (!operation->is_edit)
+        add_start(events, operation);
     add_deleted_pvcs(events, operation);
     /* An end in failure is among the operation's own events. */
     if (operation->is_edit || record->ended_us == 0 || str_equal(record->outcome, "failed"))
         return;
     struct event event = event_of_operation(operation, EVENT_ENDED, record->ended_us);
-    event.actor =
-        str_equal(record->outcome, "completed") ? operation->actor : NULL; /* others may have stopped it */
     event_set_duration(&event, record->ended_us - record->begun_us, BOUND_EXACT);
-    events_add(events, event, "The %s was %s after %s", phrase_noun(operation),
+    CLEANUP_FREE char *subject = phrase_subject(operation);
+    const char *remark = operation->only_expanded ? RESIZE_ONLY_EXPANDED : operation->cancellation;
+    events_add(events, event, "The %s was %s after %s%s%s", subject,
                str_equal(record->outcome, "superseded") ? "replaced by a later change" : record->outcome,
-               phrase_duration(event.duration_us, event.bound).text);
+               phrase_duration(event.duration_us, event.bound).text, remark ? ": " : "", text_or(remark, ""));
 }
 
 void events_add_wait(struct events *events, const struct model_operation *operation,
@@ -96,7 +128,9 @@ void events_add_wait(struct events *events, const struct model_operation *operat
                          str_equal(begin->action, WAIT_TURN);
     if (!holds_rollout || wait->end_us - begin->at_us < LONG_WAIT_US)
         return;
-    event_set_problem(&event, EVENT_WARNING, "long wait");
+    /* Waiting for another NeoSet is what an order asks for. If that takes too long, the NeoSet stalls. */
+    if (!str_equal(begin->action, WAIT_TURN))
+        event_set_problem(&event, EVENT_WARNING, "long wait");
     event_set_duration(&event, wait->end_us - begin->at_us, wait->bound);
     CLEANUP_FREE char *detail =
         xasprintf("waited %s %s", phrase_duration(event.duration_us, event.bound).text,
@@ -126,7 +160,8 @@ void events_add_hook(struct events *events, const struct hook_attempt *attempt)
                           .owner = attempt->owner,
                           .kind = attempt->pod ? "Pod" : attempt->runner_kind,
                           .name = attempt->pod ? attempt->pod : attempt->runner,
-                          .actor = attempt->actor,
+                          .actor = hook_attempt_starter(attempt),
+                          .cluster = attempt->cluster,
                           .operation = attempt->operation};
     CLEANUP_FREE char *title = hook_attempt_title(attempt);
     if (attempt->number == MODEL_UNKNOWN)
@@ -137,6 +172,7 @@ void events_add_hook(struct events *events, const struct hook_attempt *attempt)
     if (attempt->result == ATTEMPT_RUNNING && event.duration_us < LONG_WAIT_US)
         return;
     event.type = ends[attempt->result].type;
+    event.actor = NULL;
     event.at_us = attempt->result == ATTEMPT_RUNNING ? attempt->begun_us : attempt->ended_us;
     event.detail = attempt->failure;
     event_set_problem(&event, ends[attempt->result].severity, ends[attempt->result].label);
@@ -227,7 +263,7 @@ void events_add_primary(struct events *events, const struct model_outage *change
         CLEANUP_FREE char *title = hook_attempt_title(hook);
         buf_addf(&text, ". The %s %s", title,
                  hook->ended_us < change->down_us ? "had just succeeded" : "was running");
-        event.actor = hook_moved_primary(hook, change) ? hook->actor : NULL;
+        event.actor = hook_moved_primary(hook, change) ? hook_attempt_starter(hook) : NULL;
     }
     events_add(events, event, "%s", buf_text(&text));
 }

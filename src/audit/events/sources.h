@@ -8,7 +8,9 @@
 #include "audit/model/wording.h"
 #include "control/step.h"
 
-/* Its start and end, or the edit that it stands for. */
+/* The edit that it stands for, or the one that began it if the controller noticed that late. */
+void events_add_edit(struct events *events, const struct model_operation *operation);
+/* That edit, its start and its end. */
 void events_add_operation(struct events *events, const struct model_operation *operation);
 void events_add_wait(struct events *events, const struct model_operation *operation,
                      const struct activity *wait);

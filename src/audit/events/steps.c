@@ -97,7 +97,8 @@ static void add_effect(struct events *events, const struct model_operation *oper
     if (!rule || !rule->text || (str_equal(record->kind, "hooks") && rule->type != EVENT_PVC_DELETED))
         return;
     struct event event = event_of_entry(operation, rule->type, step->begin);
-    event.actor = operation->actor;
+    CLEANUP_FREE char *writer = activity_writer(step);
+    event.actor = writer;
     /* The only trace of a PVC that another client deleted. */
     if (rule->type == EVENT_PVC_CREATED && str_equal(record->kind, "repair")) {
         event.type = EVENT_PVC_RECREATED;
@@ -105,6 +106,7 @@ static void add_effect(struct events *events, const struct model_operation *oper
         events_add(events, event, "PVC %s was missing, so its pod got a new one", event.name);
         return;
     }
+    event.awaits_scale_down = rule->type == EVENT_PVC_DELETED && !operation->actor;
     if (rule->type == EVENT_PVC_DELETED || entry_has_fingerprint(step->begin, "repair"))
         event.severity = EVENT_WARNING;
     CLEANUP_FREE char *reason = rule->has_reason ? phrase_reason(step->begin) : NULL;
@@ -116,6 +118,7 @@ static void add_effect(struct events *events, const struct model_operation *oper
         return;
     event_set_duration(&event, record->ended_us - event.at_us, BOUND_AT_MOST);
     event.type = EVENT_PVC_EXPANDED;
+    event.actor = NULL;
     event.at_us = record->ended_us;
     events_add(events, event, "PVC %s reached its size after %s", event.name,
                phrase_duration(event.duration_us, event.bound).text);

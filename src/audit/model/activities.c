@@ -2,11 +2,13 @@
 #include "audit/model/activities.h"
 
 #include "audit/query/records.h"
+#include "journal/history.h"
 
 struct reading {
     const struct audit *audit;
     struct activities *list;
     const struct audit_journal *journal;
+    const char *actor;
     int64_t taken_over_us;
     int64_t handed_over_us;
     /* Only for loose waits. */
@@ -32,7 +34,8 @@ static bool keep_step(void *context, const struct journal_step_record *step)
     const struct reading *reading = context;
     struct journal_step_record *copy = record_copy_step(step);
     APPEND(reading->list->items, reading->list->count,
-           (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us, BOUND_EXACT});
+           (struct activity){reading->journal, copy, NULL, &copy->intent, step->last_at_us, BOUND_EXACT,
+                             reading->actor});
     return true;
 }
 
@@ -46,9 +49,9 @@ static bool keep_wait(void *context, const struct journal_wait_record *stored)
          reading->handed_over_us - wait->end.at_us < US_PER_S))
         bound = BOUND_AT_MOST;
     int64_t end_us = wait->has_end ? wait->end.at_us : model_known_until_us(reading->audit, reading->journal);
-    APPEND(
-        reading->list->items, reading->list->count,
-        (struct activity){reading->journal, NULL, wait, &wait->begin, MAX(end_us, wait->begin.at_us), bound});
+    APPEND(reading->list->items, reading->list->count,
+           (struct activity){reading->journal, NULL, wait, &wait->begin, MAX(end_us, wait->begin.at_us),
+                             bound, reading->actor});
     return true;
 }
 
@@ -67,8 +70,10 @@ int activities_read(const struct audit *audit, const struct model_operation *ope
     for (size_t i = 0; r == 0 && i < operation->part_count; i++) {
         const struct model_part *part = &operation->parts[i];
         struct reading reading = {.audit = audit, .list = ret, .journal = part->journal};
-        if (operation->takeovers_us)
+        if (operation->takeovers_us) {
             reading.taken_over_us = operation->takeovers_us[i];
+            reading.actor = operation->actors[i];
+        }
         if (i + 1 == operation->part_count)
             reading.handed_over_us = operation->handed_over_us;
         struct journal_step_filter steps = {.operation = part->id, .name = name};
@@ -85,7 +90,7 @@ static bool keep_loose(void *context, const struct journal_entry *begin)
 {
     struct reading *reading = context;
     const struct audit_filter *scope = reading->scope;
-    struct journal_wait_filter one = {.after_seq = begin->seq - 1, .name = begin->name, .limit = 1};
+    struct journal_wait_filter one = {.after_seq = begin->seq - 1, .limit = 1};
     if (begin->operation == 0 &&
         (scope->object_count == 0 || audit_filter_names(scope, begin->object, begin->name)))
         reading->result =
@@ -120,6 +125,16 @@ void activities_done(struct activities *activities)
     }
     free(activities->items);
     *activities = (struct activities){0};
+}
+
+char *activity_writer(const struct activity *activity)
+{
+    if (!activity->journal->is_neosetctl)
+        return xstrdup(MODEL_CONTROLLER);
+    /* Up to 0.6, only the start of an operation named its user. */
+    CLEANUP_JSON cJSON *detail = record_detail(activity->begin);
+    const char *user = json_str(detail, HISTORY_ACTOR);
+    return xstrdup_or_null(user ? user : activity->actor);
 }
 
 bool entry_has_fingerprint(const struct journal_entry *intent, const char *prefix)

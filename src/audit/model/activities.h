@@ -12,6 +12,7 @@ struct activity {
     const struct journal_entry *begin;
     int64_t end_us;         /* of an open one: the last time at which it is known to be open */
     enum model_bound bound; /* of a wait's length; BOUND_AT_MOST if another leader took over */
+    const char *actor;      /* that began its part; the operation owns it */
 };
 
 struct activities {
@@ -31,6 +32,10 @@ int activities_compare(const void *a, const void *b);
 /* A former leader drops its waits when it returns, which can be days later, or never. This ends such a wait
  * when the next leader began its part (0: none did), and returns whether it did so. */
 bool wait_end_at_takeover(struct journal_wait_record *wait, int64_t taken_over_us);
+
+/* Whose process wrote it: MODEL_CONTROLLER, the user of neosetctl, or NULL if unknown. The caller frees it.
+ */
+char *activity_writer(const struct activity *activity);
 
 /* A fingerprint begins with the purpose of its step, such as "retry/". */
 bool entry_has_fingerprint(const struct journal_entry *intent, const char *prefix);

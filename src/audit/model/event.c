@@ -27,8 +27,8 @@ void events_add(struct events *events, struct event event, const char *format, .
     va_start(args, format);
     CLEANUP_FREE char *message = xvasprintf(format, args);
     va_end(args);
-    const char **texts[] = {&event.namespace, &event.owner, &event.kind,  &event.name,
-                            &event.actor,     &event.label, &event.detail};
+    const char **texts[] = {&event.namespace, &event.owner, &event.kind,   &event.name,
+                            &event.actor,     &event.label, &event.detail, &event.cluster};
     size_t size = strlen(message) + 1;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         size += *texts[i] ? strlen(*texts[i]) + 1 : 0;
@@ -59,6 +59,7 @@ struct event event_of_operation(const struct model_operation *operation, enum ev
                           .at_us = at_us,
                           .namespace = operation->record.namespace,
                           .owner = operation->owner,
+                          .cluster = operation->cluster,
                           .kind = operation->record.object,
                           .name = operation->record.name,
                           .operation = {operation->journal, operation->record.id}};

@@ -63,13 +63,15 @@ enum sheet_tone event_severity_tone(enum event_severity severity);
 struct event {
     enum event_type type;
     enum event_severity severity;
-    bool is_trouble; /* it makes its operation troubled */
+    bool is_trouble;        /* it makes its operation troubled */
+    bool awaits_scale_down; /* a deleted PVC whose own operation has no actor */
     int64_t at_us;
     int64_t until_us; /* of a state that lasted, so that a report on a later time shows it; else 0 */
     const char *namespace;
     const char *owner;       /* Kind/name; NULL if the event concerns all objects */
     const char *kind, *name; /* of the target, which can be the owner */
-    const char *actor;
+    const char *actor;   /* who made the edit, or whose process wrote the step; NULL for what just happened */
+    const char *cluster; /* of an operation that neosetctl recorded */
     bool has_duration;
     int64_t duration_us;
     enum model_bound bound;

@@ -148,6 +148,8 @@ int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, mode
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         search.journal = &audit->journals[i];
         struct journal_reader *reader = search.journal->reader;
+        if (search.journal->is_implicit)
+            continue;
         if (search.journal->meta->pruned_seq > 0)
             r = journal_read_entries(reader, &(struct journal_entry_filter){.limit = 1}, report_pruned,
                                      &search, err);

@@ -14,6 +14,8 @@
 
 /* A new leader that records a result sooner than this found the hook ended already. */
 #define CATCH_UP_US (2 * US_PER_S)
+/* An operation that begins this long after an attempt was last seen does not continue it. */
+#define CONTINUE_US (3600 * US_PER_S)
 
 struct reading {
     struct hook_attempts *hooks;
@@ -56,6 +58,7 @@ static struct hook_attempt *begin(const struct reading *reading, const struct ac
                                         .runner_kind = arena_copy_text(arena, activity->begin->object),
                                         .runner = arena_copy_text(arena, activity->begin->name),
                                         .actor = arena_copy_text(arena, operation->actor),
+                                        .cluster = arena_copy_text(arena, operation->cluster),
                                         .number = MODEL_UNKNOWN,
                                         .exit_code = MODEL_UNKNOWN,
                                         .begun_us = activity->begin->at_us,
@@ -99,7 +102,7 @@ static void leave_open(const struct reading *reading, struct hook_attempt *attem
 /* The newest attempt of this hook that had begun by then, or NULL. */
 static struct hook_attempt *find(const struct reading *reading, const struct title *title, int64_t at_us)
 {
-    for (size_t i = reading->hooks->count; i-- > 0;) {
+    for (size_t i = reading->hooks->count; i-- > reading->hooks->first_recent;) {
         struct hook_attempt *attempt = &reading->hooks->items[i];
         if (!attempt->is_manual && attempt->begun_us <= at_us && str_equal(attempt->pod, title->pod) &&
             str_equal(attempt->hook, title->hook) &&
@@ -230,6 +233,9 @@ void hooks_add(struct hook_attempts *hooks, const struct audit *audit,
                const struct model_operation *operation, const struct activities *activities)
 {
     const struct reading reading = {hooks, audit, operation};
+    while (hooks->first_recent < hooks->count &&
+           hooks->items[hooks->first_recent].ended_us + CONTINUE_US < operation->record.begun_us)
+        hooks->first_recent++;
     for (size_t i = 0; i < activities->count; i++) {
         take_create(&reading, &activities->items[i], activities->items + activities->count);
         take_wait(&reading, &activities->items[i]);

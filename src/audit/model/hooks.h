@@ -19,7 +19,8 @@ struct hook_attempt {
     const char *hook;                 /* "afterUpdate"; of a GitLabCore, "Job/NAME" */
     const char *pod;                  /* the replica that it ran for; NULL for a GitLabCore */
     const char *runner_kind, *runner; /* the Pod or Job that ran it */
-    const char *actor;
+    const char *actor;                /* who began its operation */
+    const char *cluster;
     const char *failure;
     int number, exit_code;
     enum attempt_result result;
@@ -35,6 +36,7 @@ struct hook_attempt {
 struct hook_attempts {
     struct hook_attempt *items;
     size_t count;
+    size_t first_recent; /* no later operation can continue an attempt before this one */
     struct arena arena;
 };
 
@@ -60,5 +62,10 @@ const struct hook_attempt *hooks_find_cause(const struct hook_attempts *hooks,
                                             const struct model_outage *change);
 /* Whether that attempt explains the change, and did not only run at the same time. */
 bool hook_moved_primary(const struct hook_attempt *attempt, const struct model_outage *change);
+/* Whose process started it. */
+static inline const char *hook_attempt_starter(const struct hook_attempt *attempt)
+{
+    return attempt->is_manual ? attempt->actor : MODEL_CONTROLLER;
+}
 /* "afterUpdate hook for db-0". The caller frees it. */
 char *hook_attempt_title(const struct hook_attempt *attempt);

@@ -161,11 +161,12 @@ static int join_request(const struct audit *audit, struct joined_object *object,
     const struct journal_operation_record *record = edit->part.record;
     if (audit->count == 1 || record->steps > 0)
         return 0;
-    struct model_part request = {0};
-    CLEANUP_FREE char *user = NULL;
+    struct request found = {0};
     int r = read_candidate(edit, err);
     if (r == 0)
-        r = request_find(audit, record, edit->detail, &request, &user, err);
+        r = request_find(audit, record, edit->detail, &found, err);
+    free(found.user);
+    const struct model_part request = found.part;
     for (size_t i = 0; request.id && i < list->count; i++) {
         struct candidate *other = &list->items[i];
         if (other->part.journal == request.journal && other->part.record->id == request.id && !other->join &&
@@ -211,7 +212,9 @@ int64_t join_replaced_us(const struct join *join)
 
 struct model_part join_cause_of(const struct join *join, const struct model_outage *outage)
 {
-    if (join->replaces && outage->down_us < join_replaced_us(join->replaces))
+    if (outage->predates && !join->replaces)
+        return (struct model_part){outage->operation.journal, 0};
+    if (join->replaces && (outage->predates || outage->down_us < join_replaced_us(join->replaces)))
         join = join->replaces;
     return (struct model_part){join->parts[0].journal, join->parts[0].record->id};
 }

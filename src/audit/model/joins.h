@@ -23,7 +23,7 @@ struct join {
 
 /* When a new leader replaced this rollout, or 0. */
 int64_t join_replaced_us(const struct join *join);
-/* The operation that an outage counts towards, if it was noted in this one. */
+/* The operation that an outage counts towards, if it was noted in this one. Its id can be 0. */
 struct model_part join_cause_of(const struct join *join, const struct model_outage *outage);
 
 /* Initialize as {.audit = audit}. */

@@ -11,6 +11,7 @@
 #include "audit/model/restarts.h"
 #include "audit/model/trouble.h"
 #include "audit/model/unplanned.h"
+#include "audit/model/wording.h"
 #include "audit/query/filter_values.h"
 #include "audit/report/rows.h"
 #include "base/time_text.h"
@@ -21,6 +22,8 @@
 enum { TEXT_BYTES_MAX = 1024 * 1024 };
 /* A `retry` wait with a longer back-off follows a recreated pod that timed out again. */
 #define FIRST_BACKOFF_US (10 * US_PER_S)
+/* The API server rounds the time of an edit down to a second, and its clock can differ a little. */
+#define LATE_US (3 * US_PER_S)
 
 /* What the entries of one part add to the operation. */
 struct summary {
@@ -58,13 +61,34 @@ static const char *changes_text(struct model_operation *operation, const cJSON *
     return text.length ? keep(operation, buf_text(&text)) : NULL;
 }
 
+static const char *keep_release(struct model_operation *operation, const cJSON *release)
+{
+    CLEANUP_FREE char *text = phrase_release(release);
+    return keep(operation, text);
+}
+
+static void take_origin(struct model_operation *operation, const cJSON *detail)
+{
+    operation->actors[operation->part_count] = keep(operation, json_str(detail, HISTORY_ACTOR));
+    if (!operation->release) {
+        operation->release = keep_release(operation, json_get(detail, HISTORY_RELEASE));
+        operation->from_release = keep_release(operation, json_get(detail, HISTORY_FROM_RELEASE));
+    }
+    const cJSON *cluster = json_get(detail, HISTORY_CLUSTER);
+    if (cluster && !operation->cluster) {
+        operation->server = keep(operation, json_str(cluster, "server"));
+        operation->cluster = keep(operation, text_or(json_str(cluster, "uid"), operation->server));
+    }
+}
+
 static void take_begin(struct summary *summary, const struct journal_entry *entry)
 {
     struct model_operation *operation = summary->operation;
     CLEANUP_JSON cJSON *detail = record_detail(entry);
+    take_origin(operation, detail);
     if (!operation->actor) {
         operation->actor = keep(operation, json_str(detail, HISTORY_ACTOR));
-        operation->changed_us = json_int64_or(detail, HISTORY_CHANGED_US, 0);
+        operation->changed_us = json_int64_or(detail, HISTORY_CHANGED_US, operation->changed_us);
     }
     if (!operation->cause)
         operation->cause = keep(operation, json_str(detail, HISTORY_CAUSE));
@@ -102,6 +126,8 @@ static void take_end(struct summary *summary, const struct journal_entry *entry)
 {
     CLEANUP_JSON cJSON *detail = record_detail(entry);
     summary->is_handed_over = json_bool_or(detail, HISTORY_HANDED_OVER, false);
+    if (str_equal(entry->action, "cancelled"))
+        summary->operation->cancellation = keep(summary->operation, entry->reason);
     if (!str_equal(entry->action, "failed"))
         return;
     summary->failures += summary->has_last_retry || summary->failures == 0;
@@ -196,16 +222,26 @@ static int add_part(struct model_operation *operation, const struct join_part *p
     return r;
 }
 
-static bool take_outage_note(void *context, const struct journal_entry *entry)
+static bool take_note(void *context, const struct journal_entry *entry)
 {
     const struct summary *summary = context;
-    if (entry->kind == JOURNAL_NOTE && !str_equal(entry->action, HISTORY_NOTE_TROUBLE) &&
-        !str_equal(entry->action, HISTORY_NOTE_STALLED))
+    if (entry->kind == JOURNAL_NOTE)
         notes_add(&summary->operation->notes, summary->journal, entry);
     return true;
 }
 
-/* The new leader noted the outages that it saw as a standby in its own rollout. */
+/* From the index `first` on, keeps the troubles that predate the rollout in which they were noted, or the
+ * others. */
+static void keep_troubles(struct model_notes *notes, size_t first, bool predates)
+{
+    size_t kept = first;
+    for (size_t i = first; i < notes->trouble_count; i++)
+        if (notes->troubles[i].predates == predates)
+            notes->troubles[kept++] = notes->troubles[i];
+    notes->trouble_count = kept;
+}
+
+/* The new leader noted what it found of this release in its own rollout. */
 static int add_replacement(struct model_operation *operation, const struct join *join, struct error **err)
 {
     const struct join_part *next = &join->replaced_by->parts[0];
@@ -213,7 +249,10 @@ static int add_replacement(struct model_operation *operation, const struct join 
     operation->record.ended_us = join_replaced_us(join);
     operation->handed_over_us = 0;
     struct summary summary = {.operation = operation, .journal = next->journal};
-    return journal_read_summary(next->journal->reader, next->record->id, take_outage_note, &summary, err);
+    size_t own = operation->notes.trouble_count;
+    int r = journal_read_summary(next->journal->reader, next->record->id, take_note, &summary, err);
+    keep_troubles(&operation->notes, own, true);
+    return r;
 }
 
 static bool has_part(const struct join *join, struct model_part part)
@@ -268,10 +307,13 @@ static void sum_outages(struct model_operation *operation, const struct join *jo
 
 static int name_user(const struct audit *audit, struct model_operation *operation, struct error **err)
 {
-    CLEANUP_FREE char *user = NULL;
-    int r = request_find(audit, &operation->record, operation->detail, &operation->request, &user, err);
-    if (user)
-        operation->actor = keep(operation, user);
+    struct request request;
+    int r = request_find(audit, &operation->record, operation->detail, &request, err);
+    operation->request = request.part;
+    operation->requested_us = request.begun_us;
+    if (request.user)
+        operation->actor = keep(operation, request.user);
+    free(request.user);
     return r;
 }
 
@@ -280,12 +322,14 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
 {
     begin_operation(ret, &join->parts[0]);
     ret->takeovers_us = xcalloc(join->count, sizeof *ret->takeovers_us);
+    ret->actors = xcalloc(join->count, sizeof(const char *));
     for (size_t i = 0; i < join->count; i++)
         ret->takeovers_us[i] =
             i + 1 < join->count ? join->parts[i + 1].record->begun_us : join_replaced_us(join);
     int r = 0;
     for (size_t i = 0; r == 0 && i < join->count; i++)
         r = add_part(ret, &join->parts[i], &join->parts[join->count - 1], err);
+    keep_troubles(&ret->notes, 0, false);
     if (r == 0 && join->replaced_by)
         r = add_replacement(ret, join, err);
     if (r == 0)
@@ -302,10 +346,21 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
     return trouble_find(audit, ret, err);
 }
 
+int64_t model_edit_us(const struct model_operation *operation)
+{
+    int64_t edit_us = json_int64_or(operation->detail, HISTORY_SEEN_US,
+                                    operation->changed_us ? operation->changed_us : operation->requested_us);
+    /* Retention begins an operation again, long after its edit was recorded. */
+    bool is_late = edit_us && operation->record.begun_us - edit_us >= LATE_US &&
+                   !json_get(operation->detail, "first_begun_us");
+    return is_late ? edit_us : operation->record.begun_us;
+}
+
 void model_operation_done(struct model_operation *operation)
 {
     free(operation->parts);
     free(operation->takeovers_us);
+    free(operation->actors);
     events_done(&operation->events);
     json_delete(operation->detail);
     model_notes_done(&operation->notes);

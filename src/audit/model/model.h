@@ -15,6 +15,9 @@ enum { MODEL_UNKNOWN = -1, MODEL_OUTAGE_TEXT_SIZE = 48 };
 /* The outcome of an operation that another leader took over, when that leader's part was not read. */
 #define MODEL_HANDED_OVER "handed-over"
 
+/* The actor of a controller's steps. */
+#define MODEL_CONTROLLER "neoset-controller"
+
 /* The bound of a sum is the bitwise OR of its terms' bounds. */
 enum model_bound { BOUND_EXACT = 0, BOUND_AT_LEAST = 1, BOUND_AT_MOST = 2, BOUND_MIXED = 3 };
 /* "exact", "at_least", "at_most" or "mixed" */
@@ -59,10 +62,12 @@ struct model_outage {
     int ready_down;  /* the owner's Ready pods just after each transition */
     int ready_up;
     int replicas;
-    const char *reason; /* its first trouble, or one of HISTORY_REASON_* */
+    bool tracks_primary; /* the controller recorded its owner's times without a primary too */
+    const char *reason;  /* its first trouble, or one of HISTORY_REASON_* */
     int exit_code;
     struct model_part operation; /* first part of the operation that it counts towards */
-    struct model_run observer;   /* the run that noted up_us */
+    bool predates;             /* the pod ran the release before that of the rollout in which it was noted */
+    struct model_run observer; /* the run that noted up_us */
     /* Its first note. */
     const struct audit_journal *journal;
     int64_t seq;
@@ -100,11 +105,13 @@ struct model_trouble {
     const char *name;
     const char *reason;
     const char *container;
-    const char *node; /* only of a lost node */
+    const char *node;    /* only of a lost node */
+    const char *release; /* that the failing container ran; see phrase_release() */
     int exit_code;
     const char *message;         /* only of a stall: the reason and message of the condition */
     const char *owner;           /* Kind/name */
     struct model_part operation; /* the part in which it was noted; it has a journal even if its id is 0 */
+    bool predates;               /* as for an outage; the id of its operation is then 0 */
     int64_t seq;
     const struct model_outage *outage; /* during which it was noted; only model_read_notes() sets this */
 };
@@ -144,6 +151,7 @@ struct model_operation {
     struct model_part *parts;            /* oldest first */
     size_t part_count;
     int64_t *takeovers_us;  /* for each part, when the next one or a replacement began; 0 if none did */
+    const char **actors;    /* for each part, the actor in its begin entry */
     int64_t handed_over_us; /* when the last part learned of a leader whose journal was not read */
     const char *owner;      /* the record's object as Kind/name */
     struct events events;   /* what went wrong in it; see trouble.h */
@@ -154,15 +162,20 @@ struct model_operation {
     bool is_recorded;  /* written by a version that records actors, troubles and outages */
     bool is_undo;      /* a rollout to an earlier revision */
     const char *actor;
-    struct model_part request; /* neosetctl's operation that made the edit; its user is the actor */
+    struct model_part request;    /* neosetctl's operation that made the edit; its user is the actor */
+    int64_t requested_us;         /* when that began, by the user's clock */
+    const char *cluster, *server; /* as neosetctl recorded them; see HISTORY_CLUSTER */
     int64_t changed_us;
+    const char *release, *from_release; /* see phrase_release() */
     const char *cause;
     const char *changes; /* "path: from -> to; path" */
     cJSON *detail;       /* of the first part's begin entry; see journal/history.h */
     int replicas;
-    const char *reason;  /* the distinct troubles, or else `failure` */
-    const char *failure; /* the controller's message about the last failure */
-    int64_t absent_us;   /* of an interrupted resize: how long the StatefulSet was deleted */
+    const char *reason;       /* the distinct troubles, or else `failure` */
+    const char *failure;      /* the controller's message about the last failure */
+    const char *cancellation; /* why it was cancelled */
+    int64_t absent_us;        /* of an interrupted resize: how long the StatefulSet was deleted */
+    bool only_expanded;       /* a completed resize that did not recreate its StatefulSet */
     int failures;
     int recreations;
     int64_t outage_us; /* sum over notes.outages */
@@ -174,6 +187,15 @@ struct model_operation {
 int model_read_operation(struct audit *audit, struct model_part part, struct model_operation *ret,
                          struct error **err);
 void model_operation_done(struct model_operation *operation);
+static inline bool model_has_part(const struct model_operation *operation, struct model_part part)
+{
+    for (size_t i = 0; i < operation->part_count; i++)
+        if (operation->parts[i].journal == part.journal && operation->parts[i].id == part.id)
+            return true;
+    return false;
+}
+/* When its edit was made. That is its start, unless the controller noticed the edit later. */
+int64_t model_edit_us(const struct model_operation *operation);
 /* It had a trouble, a failure or a recreation, whatever its outcome. */
 bool model_is_troubled(const struct model_operation *operation);
 

@@ -3,6 +3,7 @@
 
 #include "audit/model/joins.h"
 #include "audit/model/note_cache.h"
+#include "audit/model/wording.h"
 #include "audit/query/records.h"
 #include "base/time_text.h"
 #include "journal/history.h"
@@ -76,6 +77,11 @@ void model_notes_done(struct model_notes *notes)
 
 /* --- single notes ----------------------------------------------------------------------------------- */
 
+static bool predates_operation(const struct journal_entry *entry, const cJSON *detail)
+{
+    return entry->operation != 0 && json_int64_or(detail, HISTORY_PREDATES, 0) == entry->operation;
+}
+
 static void add_trouble(struct model_notes *notes, const struct audit_journal *journal,
                         const struct journal_entry *entry)
 {
@@ -88,6 +94,8 @@ static void add_trouble(struct model_notes *notes, const struct audit_journal *j
         str_equal(entry->action, HISTORY_NOTE_STALLED)
             ? xasprintf("%s%s%s", reason, text && *text ? ": " : "", text ? text : "")
             : NULL;
+    CLEANUP_FREE char *release = phrase_release(json_get(detail, HISTORY_RELEASE));
+    bool predates = predates_operation(entry, detail);
     APPEND(notes->troubles, notes->trouble_count,
            (struct model_trouble){
                .at_us = entry->at_us,
@@ -98,10 +106,12 @@ static void add_trouble(struct model_notes *notes, const struct audit_journal *j
                .message = arena_copy_text(&notes->arena, message),
                .owner = arena_copy_text(&notes->arena, json_str(detail, HISTORY_OWNER)),
                .seq = entry->seq,
+               .release = arena_copy_text(&notes->arena, release),
                .container = arena_copy_text(&notes->arena, json_str(detail, HISTORY_CONTAINER)),
                .node = arena_copy_text(&notes->arena, json_str(detail, HISTORY_NODE)),
                .exit_code = (int)json_int64_or(detail, HISTORY_EXIT_CODE, MODEL_UNKNOWN),
-               .operation = {journal, entry->operation},
+               .operation = {journal, predates ? 0 : entry->operation},
+               .predates = predates,
            });
 }
 
@@ -135,10 +145,12 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
                .bound = bound,
                .is_open = is_down,
                .is_removed = json_bool_or(detail, HISTORY_REMOVED, false),
+               .tracks_primary = json_bool_or(detail, HISTORY_TRACKS_PRIMARY, false),
                .ready_down = is_down ? ready : MODEL_UNKNOWN,
                .ready_up = is_down ? MODEL_UNKNOWN : ready,
                .replicas = (int)json_int64_or(detail, HISTORY_REPLICAS, MODEL_UNKNOWN),
                .operation = {journal, entry->operation},
+               .predates = predates_operation(entry, detail),
                .journal = journal,
                .seq = entry->seq,
                .observer = {journal, entry->run},
@@ -249,8 +261,10 @@ static bool merge_within_journal(struct model_outage *outage, const struct model
         (!outage->is_open && outage->seq != next->seq))
         return false;
     take_end(outage, next);
-    if (outage->operation.id == 0)
+    if (outage->operation.id == 0) {
         outage->operation = next->operation;
+        outage->predates = next->predates;
+    }
     return true;
 }
 
@@ -285,8 +299,10 @@ static bool merge_across_journals(struct model_outage *outage, const struct mode
             outage->bound = start | BOUND_AT_MOST;
     }
     bool is_next_first = next->noted_us < outage->noted_us;
-    if (outage->operation.id == 0 || (is_next_first && next->operation.id != 0))
+    if (outage->operation.id == 0 || (is_next_first && next->operation.id != 0)) {
         outage->operation = next->operation;
+        outage->predates = next->predates;
+    }
     if (is_next_first) {
         outage->journal = next->journal;
         outage->seq = next->seq;
@@ -466,6 +482,8 @@ static int name_first_part(struct joins *joins, struct model_outage *outage, str
     int r = joins_find(joins, outage->operation.journal, &part, &join, err);
     if (join)
         outage->operation = join_cause_of(join, outage);
+    else if (outage->predates)
+        outage->operation.id = 0;
     return r;
 }
 

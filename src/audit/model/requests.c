@@ -15,8 +15,7 @@ struct search {
     bool is_by_neosetctl;
     const struct audit_journal *journal; /* being read */
     const struct journal_operation_record *candidate;
-    struct model_part found;
-    char *user;
+    struct request found;
     bool is_ambiguous;
     int result;
     struct error **err;
@@ -41,10 +40,11 @@ static bool take_begin(void *context, const struct journal_entry *entry)
     const char *user = json_str(detail, HISTORY_ACTOR);
     if (is_controllers || !made_edit(search, detail))
         return false;
-    search->is_ambiguous |= search->user && !str_equal(search->user, user);
-    if (!search->found.id || entry->at_us <= search->operation->begun_us) {
-        search->found = (struct model_part){search->journal, entry->seq};
-        str_replace(&search->user, user);
+    search->is_ambiguous |= search->found.user && !str_equal(search->found.user, user);
+    if (!search->found.part.id || entry->at_us <= search->operation->begun_us) {
+        search->found.part = (struct model_part){search->journal, entry->seq};
+        search->found.begun_us = entry->at_us;
+        str_replace(&search->found.user, user);
     }
     return false;
 }
@@ -63,10 +63,9 @@ static bool take_candidate(void *context, const struct journal_operation_record 
 }
 
 int request_find(const struct audit *audit, const struct journal_operation_record *operation,
-                 const cJSON *detail, struct model_part *ret, char **ret_user, struct error **err)
+                 const cJSON *detail, struct request *ret, struct error **err)
 {
-    *ret = (struct model_part){0};
-    *ret_user = NULL;
+    *ret = (struct request){0};
     if (audit->count == 1)
         return 0;
     const char *manager = json_str(detail, HISTORY_ACTOR);
@@ -89,10 +88,9 @@ int request_find(const struct audit *audit, const struct journal_operation_recor
         search.journal = &audit->journals[i];
         r = journal_read_operations(search.journal->reader, &nearby, take_candidate, &search, err);
     }
-    if (!search.is_ambiguous) {
+    if (search.is_ambiguous)
+        free(search.found.user);
+    else
         *ret = search.found;
-        *ret_user = STEAL(search.user);
-    }
-    free(search.user);
     return r < 0 ? r : search.result;
 }

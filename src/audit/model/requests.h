@@ -8,7 +8,13 @@
 
 #define REQUEST_FIELD_MANAGER "neosetctl"
 
+struct request {
+    struct model_part part; /* id 0: none */
+    int64_t begun_us;
+    char *user; /* NULL if unknown */
+};
+
 /* Finds neosetctl's operation that made the edit behind a controller's operation. detail is that of the
- * latter's begin entry. Without one, ret->id is 0. The caller frees *ret_user, which is NULL if unknown. */
+ * latter's begin entry. The caller frees ret->user. */
 int request_find(const struct audit *audit, const struct journal_operation_record *operation,
-                 const cJSON *detail, struct model_part *ret, char **ret_user, struct error **err);
+                 const cJSON *detail, struct request *ret, struct error **err);

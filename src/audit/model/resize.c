@@ -46,6 +46,8 @@ int resize_find_interruption(const struct audit *audit, struct model_operation *
             return r;
     }
     const struct moment *deleted = &search.deleted, *recreated = &search.recreated;
+    operation->only_expanded =
+        !deleted->at_us && !recreated->at_us && str_equal(operation->record.outcome, "completed");
     char absent[MODEL_OUTAGE_TEXT_SIZE];
     CLEANUP_FREE char *text = NULL;
     if (deleted->at_us && recreated->at_us) {

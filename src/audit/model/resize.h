@@ -6,7 +6,10 @@
 
 #include "audit/model/model.h"
 
+#define RESIZE_ONLY_EXPANDED "PVCs were expanded, and no recreation of the StatefulSet is recorded"
+
 bool resize_is_of_statefulset(const struct journal_operation_record *record);
-/* Adds an event and sets absent_us if the run that deleted the StatefulSet did not recreate it. */
+/* Adds an event and sets absent_us if the run that deleted the StatefulSet did not recreate it. Also sets
+ * only_expanded. */
 int resize_find_interruption(const struct audit *audit, struct model_operation *operation,
                              struct error **err);

@@ -153,9 +153,10 @@ void restarts_add_interruptions(const struct restarts *restarts, struct model_op
                 continue;
             struct event event = event_of_operation(operation, EVENT_INTERRUPTED, crash->last_us);
             event.severity = EVENT_WARNING;
+            CLEANUP_FREE char *subject = phrase_subject(operation);
             events_add(&operation->events, event,
-                       "The %s was interrupted: %s died, and this is its last sign of life",
-                       phrase_noun(operation), crash->identity);
+                       "The %s was interrupted: %s died, and this is its last sign of life", subject,
+                       crash->identity);
         }
     }
 }

@@ -39,6 +39,7 @@ void trouble_add_entry(struct model_operation *operation, const struct audit_jou
     event.journal = journal;
     if (entry->kind == JOURNAL_INTENT) {
         event.type = EVENT_POD_DELETED;
+        event.actor = MODEL_CONTROLLER;
         event_set_problem(&event, EVENT_WARNING, "pod recreated");
         CLEANUP_FREE char *reason = phrase_reason(entry);
         events_add(&operation->events, event, "Pod %s was deleted after a failure%s", event.name, reason);
@@ -48,12 +49,12 @@ void trouble_add_entry(struct model_operation *operation, const struct audit_jou
     event_set_problem(&event, EVENT_ERROR, "failed");
     if (entry->kind == JOURNAL_END) {
         event.type = EVENT_ENDED;
-        event.actor = operation->actor;
         event.label = has_failure(&operation->events, event.detail) ? NULL : event.label;
         event_set_duration(&event, entry->at_us - operation->record.begun_us, BOUND_EXACT);
     }
+    CLEANUP_FREE char *subject = phrase_subject(operation);
     if (!is_inherited(&operation->events, &event))
-        events_add(&operation->events, event, "The %s %s: %s", phrase_noun(operation),
+        events_add(&operation->events, event, "The %s %s: %s", subject,
                    entry->kind == JOURNAL_END ? "ended in failure" : "failed",
                    text_or(event.detail, "no reason recorded"));
 }
@@ -105,11 +106,11 @@ void trouble_add_note(struct events *events, const struct model_trouble *trouble
                           .label = trouble->reason,
                           .detail = buf_text(&detail),
                           .tone = is_normal ? TONE_WARN : TONE_BAD};
-    if (operation && operation->part_count > 1 && is_inherited(events, &event))
+    if (operation && (operation->part_count > 1 || trouble->predates) && is_inherited(events, &event))
         return;
     if (!trouble->message)
-        events_add(events, event, "%s %s: %s%s%s", event.kind, event.name, event.label,
-                   detail.length ? ", " : "", event.detail);
+        events_add(events, event, "%s %s%s%s: %s%s%s", event.kind, event.name, trouble->release ? " on " : "",
+                   text_or(trouble->release, ""), event.label, detail.length ? ", " : "", event.detail);
     else if (!operation || !operation->failure) /* which says the same */
         events_add(events, event, "%s %s stalled. %s", event.kind, event.name, event.detail);
 }

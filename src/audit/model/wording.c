@@ -54,7 +54,25 @@ static bool names_revisions(const struct journal_operation_record *record)
            !strpbrk(record->go_to, ":/") && str_starts_with(record->come_from, prefix);
 }
 
-char *phrase_goal(const struct model_operation *operation)
+char *phrase_release(const cJSON *release)
+{
+    int64_t number = 0;
+    if (!json_int64(release, HISTORY_REVISION, &number))
+        return NULL;
+    const char *chart = json_str(release, HISTORY_CHART);
+    return chart ? xasprintf("revision %" PRId64 " (%s)", number, chart)
+                 : xasprintf("revision %" PRId64, number);
+}
+
+char *phrase_subject(const struct model_operation *operation)
+{
+    if (!operation->release)
+        return xstrdup(phrase_noun(operation));
+    return xasprintf("%s %s %s", phrase_noun(operation), operation->is_undo ? "to" : "of",
+                     operation->release);
+}
+
+static char *stored_goal(const struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
     const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
@@ -71,6 +89,12 @@ char *phrase_goal(const struct model_operation *operation)
         return xstrdup("a change to the pod template");
     CLEANUP_FREE char *first = phrase_field(fields->child, NULL);
     return xasprintf("%s%s", first, fields->child->next ? " and more" : "");
+}
+
+char *phrase_goal(const struct model_operation *operation)
+{
+    return operation->release ? phrase_change(operation->from_release, operation->release)
+                              : stored_goal(operation);
 }
 
 char *phrase_event(const struct model_operation *event)
@@ -118,7 +142,7 @@ char *phrase_changes(const struct model_operation *operation)
 {
     const cJSON *fields = json_get(operation->detail, HISTORY_CHANGES);
     if (!fields || !fields->child)
-        return phrase_goal(operation);
+        return stored_goal(operation);
     CLEANUP_BUF struct buf all = BUF_INIT((size_t)1 << 20);
     for (const cJSON *field = fields->child; field; field = field->next) {
         CLEANUP_FREE char *text = phrase_field(field, NULL);

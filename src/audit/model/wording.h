@@ -18,6 +18,12 @@ char *phrase_change(const char *from, const char *to);
 /* One of an operation's changed fields, without its values if they equal `known`. The caller's. */
 char *phrase_field(const cJSON *field, const char *known);
 
+/* The one name of a release: "revision 3 (ledger-1.2.0)". release is a HISTORY_RELEASE. The caller frees the
+ * result, which is NULL without one. */
+char *phrase_release(const cJSON *release);
+/* phrase_noun() with its release: "rollout of revision 3", "rollback to revision 4". The caller frees it. */
+char *phrase_subject(const struct model_operation *operation);
+
 /* What an operation or unplanned event was: "rollout: db:1 → db:2", "create: 3 replicas". The caller frees
  * it. */
 char *phrase_event(const struct model_operation *event);

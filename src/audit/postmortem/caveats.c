@@ -29,6 +29,8 @@ static void say_journals(struct incident *incident)
     bool is_live = false;
     for (size_t i = 0; i < incident->audit->count; i++) {
         const struct journal_meta *meta = incident->audit->journals[i].meta;
+        if (incident->audit->journals[i].is_implicit)
+            continue;
         created_us = MIN(created_us, meta->created_us);
         is_live |= meta->lives;
         if (meta->notice)

@@ -12,6 +12,8 @@ enum {
     COLUMNS = 1000,
     LETTER_COLUMNS = 9, /* about the width of a letter on a wide screen */
     TICKS_MAX = 8,
+    ROWS_MAX = 6,
+    OUTER_LABELS_MAX = 12,
     LANE_HEIGHT = 26,
     READY_HEIGHT = 64,
     READY_MARGIN = 9,
@@ -60,42 +62,119 @@ static void add_shape(struct buf *out, enum mark_kind kind, size_t first, size_t
     buf_addf(out, " height=\"%d\" rx=\"2\"/>", shapes[kind].height);
 }
 
-/* Only if it fits before the column `end`. */
+static size_t label_columns(const char *text)
+{
+    return (text_width(text) + 1) * LETTER_COLUMNS;
+}
+
+/* Only if it fits before the column `end`. Its own SVG cuts it there if the letters are wider than assumed.
+ */
 static bool add_label(const struct chart *chart, size_t first, size_t end, const char *class,
                       const char *text)
 {
-    if (first + (text_width(text) + 1) * LETTER_COLUMNS > end)
+    if (first + label_columns(text) > end)
         return false;
     struct buf *out = chart->document->out;
-    buf_addf(out, "<text class=\"%s\" y=\"17\" dx=\"7\"", class);
+    buf_add_text(out, "<svg");
     add_percent(out, "x", first);
-    buf_add_char(out, '>');
+    add_percent(out, "width", end - first);
+    buf_addf(out, "><text class=\"%s\" y=\"17\" dx=\"7\">", class);
     document_text(chart->document, "%s", text);
-    buf_add_text(out, "</text>");
+    buf_add_text(out, "</text></svg>");
     return true;
 }
 
-static void add_operation(const struct chart *chart, const struct mark *mark, size_t first, size_t last)
+/* Where an operation is drawn in its lane, in columns. */
+struct bar {
+    size_t first, last;
+    size_t left, right; /* including a sign or a label that it has no room for */
+    char *label;        /* the id and the release, or NULL */
+    int row;
+};
+
+/* The name of a release that its bar has no room for stands beside it. */
+static struct bar measure_bar(const struct chart *chart, const struct mark *mark, bool has_room)
+{
+    struct bar bar = {.first = column_of(chart, mark->since_us), .last = column_of(chart, mark->until_us)};
+    size_t middle = (bar.first + bar.last) / 2;
+    bar.left = MIN(bar.first, middle - MIN(middle, (size_t)LETTER_COLUMNS));
+    bar.right = MAX(bar.last, middle + LETTER_COLUMNS);
+    if (!mark->operation->release)
+        return bar;
+    bar.label = xasprintf("%s: %s", phrase_id(chart->incident, mark->operation->parts[0]).text,
+                          mark->operation->release);
+    size_t width = label_columns(bar.label);
+    if (!has_room || bar.last - bar.first >= width + 2 * (size_t)LETTER_COLUMNS)
+        return bar;
+    if (bar.right + width <= COLUMNS)
+        bar.right += width;
+    else if (bar.left >= width)
+        bar.left -= width;
+    return bar;
+}
+
+static bool is_row_free(const struct bar *bars, size_t index, int row)
+{
+    for (size_t i = 0; i < index; i++)
+        if (bars[i].row == row && bars[i].left < bars[index].right && bars[index].left < bars[i].right)
+            return false;
+    return true;
+}
+
+/* Bars that would cover each other get rows of their own. Returns the number of rows. The last of ROWS_MAX
+ * takes all that are left, without labels. */
+static int place_bars(const struct chart *chart, const struct mark *marks, struct bar *bars, size_t count)
+{
+    int rows = 0;
+    for (size_t i = 0; i < count; i++) {
+        bars[i] = measure_bar(chart, &marks[i], count <= OUTER_LABELS_MAX);
+        while (bars[i].row < ROWS_MAX - 1 && !is_row_free(bars, i, bars[i].row))
+            bars[i].row++;
+        rows = MAX(rows, bars[i].row + 1);
+    }
+    return rows;
+}
+
+/* The longest text that fits. False if none has the operation's id. */
+static bool add_inner_label(const struct chart *chart, const struct bar *bar, const char *sign,
+                            const char *id, const char *goal)
+{
+    CLEANUP_FREE char *full = xasprintf("%s%s%s%s", sign, id, *goal ? ": " : "", goal);
+    CLEANUP_FREE char *named = xasprintf("%s%s", sign, text_or(bar->label, id));
+    CLEANUP_FREE char *brief = xasprintf("%s%s", sign, id);
+    return add_label(chart, bar->first, bar->last, "minor", full) ||
+           add_label(chart, bar->first, bar->last, "minor", named) ||
+           add_label(chart, bar->first, bar->last, "minor", brief);
+}
+
+static void add_operation(const struct chart *chart, const struct mark *mark, const struct bar *bar)
 {
     const struct model_operation *operation = mark->operation;
     struct buf *out = chart->document->out;
     const char *outcome = audit_outcome_text(&operation->record);
     enum sheet_tone tone = model_is_troubled(operation) ? TONE_BAD : audit_tone_of(outcome);
+    const char *sign = document_tone_sign(tone);
     struct phrase id = phrase_id(chart->incident, operation->parts[0]);
-    buf_addf(out, "<g class=\"%s\"><title>", document_tone_class(tone));
+    buf_addf(out, "<g class=\"%s\" transform=\"translate(0 %d)\"><title>", document_tone_class(tone),
+             bar->row * LANE_HEIGHT);
     CLEANUP_FREE char *goal = phrase_goal(operation);
     document_text(chart->document, "%s %s %s: %s", mark->text, id.text, goal,
                   phrase_outcome(chart->incident, operation));
     buf_add_text(out, "</title>");
-    add_shape(out, MARK_OPERATION, first, last);
-    CLEANUP_FREE char *brief = xasprintf("%s%s", document_tone_sign(tone), id.text);
-    CLEANUP_FREE char *full = xasprintf("%s%s%s", brief, *goal ? ": " : "", goal);
-    if (add_label(chart, first, last, "minor", full) || add_label(chart, first, last, "minor", brief))
-        add_label(chart, first, last, "narrow", document_tone_sign(tone));
+    add_shape(out, MARK_OPERATION, bar->first, bar->last);
+    bool may_label = bar->row < ROWS_MAX - 1;
+    size_t width = bar->label ? label_columns(bar->label) : COLUMNS;
+    bool is_after = bar->right >= bar->last + width, is_before = bar->left + width <= bar->first;
+    if (may_label && (is_after || is_before)) {
+        size_t first = is_after ? bar->right - width : bar->left;
+        add_label(chart, first, first + width, "minor", bar->label);
+    }
+    if (may_label && !is_after && !is_before && add_inner_label(chart, bar, sign, id.text, goal))
+        add_label(chart, bar->first, bar->last, "narrow", sign);
     else if (tone != TONE_GOOD)
-        add_shape(out, tone == TONE_BAD ? MARK_ERROR : MARK_WARNING, (first + last) / 2, last);
+        add_shape(out, tone == TONE_BAD ? MARK_ERROR : MARK_WARNING, (bar->first + bar->last) / 2, bar->last);
     else
-        add_label(chart, first, last, "minor", document_tone_sign(tone));
+        add_label(chart, bar->first, bar->last, "minor", sign);
     buf_add_text(out, "</g>");
 }
 
@@ -106,10 +185,6 @@ static size_t add_marks(const struct chart *chart, const struct mark *marks, siz
     enum mark_kind kind = marks->kind;
     size_t first = column_of(chart, marks->since_us);
     int64_t until_us = marks->until_us;
-    if (kind == MARK_OPERATION) {
-        add_operation(chart, marks, first, column_of(chart, until_us));
-        return 1;
-    }
     size_t used = 1, next = COLUMNS;
     for (; used < count && marks[used].kind == kind; used++) {
         size_t column = column_of(chart, marks[used].since_us);
@@ -149,10 +224,21 @@ static void begin_lane(const struct chart *chart, const char *name, int height)
 static void add_lane(const struct chart *chart, const struct lane *lane)
 {
     struct buf *out = chart->document->out;
-    begin_lane(chart, lane->name, LANE_HEIGHT);
-    for (size_t i = 0; i < lane->mark_count;)
+    size_t count = 0;
+    while (count < lane->mark_count && lane->marks[count].kind == MARK_OPERATION)
+        count++;
+    CLEANUP_FREE struct bar *bars = xcalloc(count + 1, sizeof *bars);
+    int rows = place_bars(chart, lane->marks, bars, count);
+    /* The other marks have a row below the bars. */
+    begin_lane(chart, lane->name, (rows + (count < lane->mark_count)) * LANE_HEIGHT);
+    for (size_t i = 0; i < count; i++) {
+        add_operation(chart, &lane->marks[i], &bars[i]);
+        free(bars[i].label);
+    }
+    buf_addf(out, "<g transform=\"translate(0 %d)\">", rows * LANE_HEIGHT);
+    for (size_t i = count; i < lane->mark_count;)
         i += add_marks(chart, &lane->marks[i], lane->mark_count - i);
-    buf_add_text(out, "</svg><span>");
+    buf_add_text(out, "</g></svg><span>");
     if (lane->outage_count > 0)
         buf_addf(out, "down %s", phrase_duration(lane->outage_us, lane->bound).text);
     buf_add_text(out, "</span></div>\n");

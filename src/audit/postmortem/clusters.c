@@ -48,10 +48,16 @@ static bool compare_step(void *context, const struct journal_step_record *step)
     return true;
 }
 
-/* The most relevant cluster, and among equals that of the newest operation. NULL: none is the controller's.
- */
-static int choose_cluster(const struct incident *incident, struct model_part asked, const cJSON **ret,
-                          struct error **err)
+static bool is_known_cluster(const struct model_operation *operation, const char *known)
+{
+    return known && (str_equal(known, POSTMORTEM_ANY_CLUSTER) || str_equal(operation->cluster, known) ||
+                     str_equal(operation->server, known));
+}
+
+/* The most relevant cluster, and among equals that of the newest operation. NULL: none is the controller's. A
+ * journal that the user did not name counts only with proof. */
+static int choose_cluster(const struct incident *incident, struct model_part asked, const char *known,
+                          const cJSON **ret, struct error **err)
 {
     enum relevance best = UNKNOWN;
     const struct model_operation *subject = incident_find_operation(incident, asked);
@@ -65,9 +71,10 @@ static int choose_cluster(const struct incident *incident, struct model_part ask
                                    compare_step, &comparison, err);
         if (r < 0)
             return r;
-        bool is_joined = operation->parts[operation->part_count - 1].journal != operation->journal;
-        enum relevance relevance = operation == subject ? ASKED : is_joined ? SHARED : comparison.relevance;
-        if (relevance >= best) {
+        bool is_shared = is_known_cluster(operation, known) ||
+                         operation->parts[operation->part_count - 1].journal != operation->journal;
+        enum relevance relevance = operation == subject ? ASKED : is_shared ? SHARED : comparison.relevance;
+        if (relevance >= best && (relevance >= SHARED || !operation->journal->is_implicit)) {
             best = relevance;
             *ret = cluster_of(operation);
         }
@@ -75,19 +82,27 @@ static int choose_cluster(const struct incident *incident, struct model_part ask
     return 0;
 }
 
-int incident_keep_one_cluster(struct incident *incident, struct model_part asked, struct error **err)
+int incident_keep_one_cluster(struct incident *incident, struct model_part asked, const char *known,
+                              struct error **err)
 {
     const cJSON *chosen = NULL;
-    int r = choose_cluster(incident, asked, &chosen, err);
+    int r = choose_cluster(incident, asked, known, &chosen, err);
     if (r < 0)
         return r;
     CLEANUP_FREE char *caveat = NULL;
-    size_t kept = 0;
+    size_t kept = 0, foreign = 0;
     for (size_t i = 0; i < incident->operation_count; i++) {
         struct model_operation *operation = &incident->operations[i];
         const char *address = json_str(cluster_of(operation), "server");
-        if (!address || is_same_cluster(cluster_of(operation), chosen)) {
+        /* Before 0.6, neosetctl recorded no cluster. */
+        bool is_unproven = operation->journal->is_implicit && operation->part_count == 1 &&
+                           !(operation->journal == asked.journal && operation->record.id == asked.id);
+        if (address ? is_same_cluster(cluster_of(operation), chosen) : !is_unproven) {
             incident->operations[kept++] = *operation;
+            continue;
+        }
+        if (operation->journal->is_implicit) {
+            model_operation_done(operation);
             continue;
         }
         struct id_text id;
@@ -95,7 +110,7 @@ int incident_keep_one_cluster(struct incident *incident, struct model_part asked
         free(caveat);
         caveat = xasprintf("Operations of neosetctl in another cluster are left out (%zu). For a report on "
                            "the newest, at %s, ask for operation %s",
-                           i + 1 - kept, address, id.text);
+                           ++foreign, address, id.text);
         model_operation_done(operation);
     }
     incident->operation_count = kept;

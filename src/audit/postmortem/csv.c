@@ -104,13 +104,15 @@ static bool error_row(const struct incident *incident, size_t i, struct audit_ro
 static bool downtime_row(const struct incident *incident, size_t i, struct audit_row *row)
 {
     const struct downtime *downtime = &incident->downtimes[i];
+    bool is_measured = downtime->tracks_primary;
     *row = (struct audit_row){
         .cells = {cell_text(downtime->owner), cell_text(downtime->namespace),
                   cell_number(downtime->none_ready_us), cell_number(downtime->below_desired_us),
                   cell_text(model_bound_name(downtime->bound)), cell_number((int64_t)downtime->outage_count),
-                  cell_text(downtime->reasons), cell_number(downtime->no_primary_us),
-                  cell_text(model_bound_name(downtime->primary_bound)),
-                  cell_number((int64_t)downtime->failover_count)}};
+                  cell_text(downtime->reasons),
+                  is_measured ? cell_number(downtime->no_primary_us) : cell_null(),
+                  cell_text(is_measured ? model_bound_name(downtime->primary_bound) : NULL),
+                  is_measured ? cell_number((int64_t)downtime->failover_count) : cell_null()}};
     return true;
 }
 

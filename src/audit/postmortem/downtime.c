@@ -66,6 +66,7 @@ static struct downtime sum_of(struct incident *incident, const struct edge *edge
         is_none_ready |= outage->ready_down == 0;
         sum.outage_count += outage->pod != NULL;
         sum.bound |= outage->bound;
+        sum.tracks_primary |= outage->tracks_primary;
         if (outage->reason && !json_has_str(seen, outage->reason)) {
             json_append_str(seen, outage->reason);
             buf_addf(&reasons, "%s%s", reasons.length ? ", " : "", outage->reason);
@@ -149,6 +150,7 @@ static void add_failover(struct incident *incident, const struct model_outage *f
     sum->no_primary_us += within_range(incident, failover->up_us) - within_range(incident, failover->down_us);
     sum->failover_count += str_equal(model_failover_kind(failover), MODEL_KIND_FAILOVER);
     sum->primary_bound |= failover->bound;
+    sum->tracks_primary = true;
 }
 
 void incident_sum_downtime(struct incident *incident)

@@ -50,7 +50,7 @@ static int read_asked(struct reading *reading, const char *text, struct error **
     if (r < 0)
         return r;
     reading->asked = operation.parts[0];
-    int64_t since_us = operation.record.begun_us;
+    int64_t since_us = model_edit_us(&operation);
     int64_t until_us = incident_end_us(incident, &operation);
     /* A scale-down gives up its first PVC between the edit and its own first step. */
     if (str_equal(operation.record.kind, "scale") && operation.changed_us)
@@ -169,12 +169,9 @@ size_t incident_rank(const struct incident *incident, const struct model_operati
 
 const struct model_operation *incident_find_operation(const struct incident *incident, struct model_part part)
 {
-    for (size_t i = 0; part.id != 0 && i < incident->operation_count; i++) {
-        const struct model_operation *operation = &incident->operations[i];
-        for (size_t j = 0; j < operation->part_count; j++)
-            if (operation->parts[j].journal == part.journal && operation->parts[j].id == part.id)
-                return operation;
-    }
+    for (size_t i = 0; part.id != 0 && i < incident->operation_count; i++)
+        if (model_has_part(&incident->operations[i], part))
+            return &incident->operations[i];
     return NULL;
 }
 
@@ -323,7 +320,8 @@ static int check_known(const struct incident *incident, struct error **err)
                     0;
     int r = 0;
     for (size_t i = 0; r == 0 && !is_known && i < incident->audit->count; i++)
-        r = journal_read_entries(incident->audit->journals[i].reader, &any, note_found, &is_known, err);
+        if (!incident->audit->journals[i].is_implicit)
+            r = journal_read_entries(incident->audit->journals[i].reader, &any, note_found, &is_known, err);
     if (r < 0 || is_known)
         return r;
     if (incident_is_wide(incident))
@@ -364,6 +362,8 @@ static int read_chronology(struct incident *incident, struct error **err)
         r = chronology_add_operation(chronology, &incident->operations[i], &activities, err);
         keep_activities(incident, &activities);
     }
+    if (r == 0)
+        r = chronology_add_late_edits(chronology, incident->scope.until_us, err);
     SORT(incident->activities, incident->activity_count, activities_compare);
     for (size_t i = 0; i < incident->gap_count; i++)
         chronology_add_gap(chronology, &incident->gaps[i]);
@@ -402,7 +402,7 @@ static void find_extent(struct incident *incident)
 {
     const struct model_notes *notes = &incident->notes;
     for (size_t i = 0; i < incident->operation_count; i++)
-        extend(incident, incident->operations[i].record.begun_us,
+        extend(incident, model_edit_us(&incident->operations[i]),
                incident_end_us(incident, &incident->operations[i]));
     for (size_t i = 0; i < notes->outage_count; i++)
         extend(incident, notes->outages[i].down_us, notes->outages[i].up_us);
@@ -420,13 +420,14 @@ int incident_read(struct audit *audit, const struct postmortem_request *request,
     *ret = (struct incident){
         .audit = audit, .scope = request->filter, .is_about_operation = request->operation != NULL};
     for (size_t i = 0; i < audit->count; i++)
-        ret->known_until_us = MAX(ret->known_until_us, model_known_until_us(audit, &audit->journals[i]));
+        if (!audit->journals[i].is_implicit)
+            ret->known_until_us = MAX(ret->known_until_us, model_known_until_us(audit, &audit->journals[i]));
     struct reading reading = {.incident = ret};
     int r = request->operation ? read_asked(&reading, request->operation, err) : 0;
     if (r == 0)
         r = read_operations(&reading, err);
     if (r == 0)
-        r = incident_keep_one_cluster(ret, reading.asked, err);
+        r = incident_keep_one_cluster(ret, reading.asked, request->cluster, err);
     if (r == 0)
         r = model_read_notes(audit, &ret->scope, &ret->notes, err);
     if (r == 0)

@@ -22,6 +22,7 @@ struct downtime {
     int64_t no_primary_us;
     size_t failover_count; /* times that another pod became the primary */
     enum model_bound primary_bound;
+    bool tracks_primary; /* else the last three were not measured */
 };
 
 /* The number of Ready pods during a time. Times that no level covers are unknown. */
@@ -66,8 +67,10 @@ void incident_done(struct incident *incident);
 void incident_count_ready(struct incident *incident);
 void incident_sum_downtime(struct incident *incident);
 void incident_find_caveats(struct incident *incident);
-/* Drops the operations that neosetctl ran in other clusters, with a caveat. asked.id may be 0. */
-int incident_keep_one_cluster(struct incident *incident, struct model_part asked, struct error **err);
+/* Drops the operations that neosetctl ran in other clusters, with a caveat. asked.id may be 0. known: see
+ * postmortem_request.cluster. */
+int incident_keep_one_cluster(struct incident *incident, struct model_part asked, const char *known,
+                              struct error **err);
 
 /* It covers several objects. */
 static inline bool incident_is_wide(const struct incident *incident)

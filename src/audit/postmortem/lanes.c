@@ -134,8 +134,12 @@ static void place_context(struct layout *layout, const struct incident *incident
         const struct journal_operation_record *record = &operation->record;
         if (incident_is_wide(incident) && incident_rank(incident, operation) == INCIDENT_RANK_MAX)
             continue;
-        struct mark mark = {operation->is_edit ? MARK_EDIT : MARK_OPERATION, record->begun_us,
-                            incident_end_us(incident, operation), phrase_kind(operation), operation};
+        struct mark mark = {MARK_OPERATION, record->begun_us, incident_end_us(incident, operation),
+                            phrase_kind(operation), operation};
+        if (operation->is_edit) {
+            mark.kind = MARK_EDIT;
+            mark.since_us = mark.until_us = model_edit_us(operation);
+        }
         place(layout, operation->is_edit ? edits : operation_key(incident, operation), mark, BOUND_EXACT);
     }
     for (size_t i = 0; i < incident->chronology.restarts.count; i++) {

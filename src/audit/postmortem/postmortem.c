@@ -24,7 +24,7 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
         r = postmortem_csv(&incident, request->csv_directory, err);
     if (r == 0 && request->is_csv) {
         postmortem_print_events(&incident);
-    } else if (r == 0) {
+    } else if (r == 0 && out) {
         struct document document = {.out = out, .is_markdown = request->is_markdown};
         postmortem_summary(&document, &incident);
         postmortem_charts(&document, &incident);
@@ -32,7 +32,7 @@ int audit_postmortem(struct audit *audit, const struct postmortem_request *reque
         document_end(&document);
     }
     incident_done(&incident);
-    if (r == 0 && out->overflowed)
+    if (r == 0 && out && out->overflowed)
         return error_set(err, ERROR_TOO_LARGE, "the report is too large: choose a shorter time range");
     return r;
 }

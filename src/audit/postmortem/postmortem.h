@@ -10,16 +10,21 @@
 #define POSTMORTEM_CONTENT_POLICY                                                                            \
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
 
+#define POSTMORTEM_ANY_CLUSTER "*"
+
 struct postmortem_request {
     const char *operation;      /* as for audit_find_operation; NULL to use the filter */
     struct audit_filter filter; /* the objects, namespace, since_us and until_us */
     bool is_for_all;            /* a filter without object or namespace is meant */
+    /* For the operations in a journal from audit_add_own_journal(): the UID or the address of the cluster to
+     * report on, or POSTMORTEM_ANY_CLUSTER. Otherwise the UID of an object must prove their cluster. */
+    const char *cluster;
     bool is_markdown;
     bool is_csv;               /* only the events, to audit->out */
     const char *csv_directory; /* optional; created if it is missing. audit->look must be CSV */
 };
 
-/* Appends the report to out. -ERROR_USAGE unless the request names exactly one
- * subject, -ERROR_NOT_FOUND if no journal knows it. */
+/* Appends the report to out; without one, writes only the CSV files. -ERROR_USAGE unless the request names
+ * exactly one subject, -ERROR_NOT_FOUND if no journal knows it. */
 int audit_postmortem(struct audit *audit, const struct postmortem_request *request, struct buf *out,
                      struct error **err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The first screen of a postmortem. */
+#include "audit/model/resize.h"
 #include "audit/postmortem/sections.h"
 #include "audit/report/rows.h"
 #include "base/time_text.h"
@@ -57,6 +58,25 @@ static void say_who_moved_label(struct answer *answer, const struct incident *in
         say(answer, "The %s began at %s", title, phrase_time(incident, hook->begun_us).text);
 }
 
+/* Another user, or the controller, can finish what neosetctl began. */
+static void say_who_continued(struct answer *answer, const struct incident *incident,
+                              const struct model_operation *operation)
+{
+    CLEANUP_FREE char *previous =
+        xstrdup_or_null(operation->journal->is_neosetctl ? operation->actor : MODEL_CONTROLLER);
+    for (size_t i = 0; !operation->is_edit && i < incident->activity_count; i++) {
+        const struct activity *step = &incident->activities[i];
+        if (!step->step ||
+            !model_has_part(operation, (struct model_part){step->journal, step->begin->operation}))
+            continue;
+        CLEANUP_FREE char *writer = activity_writer(step);
+        if (!writer || str_equal(writer, previous))
+            continue;
+        say(answer, "Continued at %s by %s", phrase_time(incident, step->begin->at_us).text, writer);
+        str_replace(&previous, writer);
+    }
+}
+
 static void answer_who(struct answer *answer, const struct incident *incident)
 {
     const struct model_operation *focus = incident->focus;
@@ -83,11 +103,12 @@ static void answer_who(struct answer *answer, const struct incident *incident)
         say(answer, "Changed at %s", phrase_time(incident, focus->changed_us).text);
     if (focus->cause)
         say(answer, "Change cause: %s", focus->cause);
+    say_who_continued(answer, incident, focus);
     const struct model_operation *undo = incident_find_undo(incident, focus);
     if (undo)
-        say(answer, "Undone at %s%s%s",
-            phrase_time(incident, undo->changed_us ? undo->changed_us : undo->record.begun_us).text,
-            undo->actor ? " by " : "", text_or(undo->actor, ""));
+        say(answer, "Undone at %s%s%s%s%s", phrase_time(incident, model_edit_us(undo)).text,
+            undo->actor ? " by " : "", text_or(undo->actor, ""), undo->release ? ", with " : "",
+            text_or(undo->release, ""));
 }
 
 static void say_event(struct answer *answer, const struct incident *incident, const struct event *event)
@@ -131,7 +152,7 @@ static void answer_what(struct answer *answer, const struct incident *incident)
         say(answer, "No operation recorded");
         return;
     }
-    CLEANUP_FREE char *change = phrase_change(focus->record.come_from, focus->record.go_to);
+    CLEANUP_FREE char *change = phrase_goal(focus);
     CLEANUP_FREE char *event = phrase_event(focus);
     CLEANUP_FREE char *object =
         phrase_object(incident, focus->record.object, focus->record.namespace, focus->record.name);
@@ -143,6 +164,11 @@ static void answer_what(struct answer *answer, const struct incident *incident)
         CLEANUP_FREE char *during = phrase_event(rollout);
         say(answer, "During %s", during);
     }
+    int64_t earlier = 0;
+    if (json_int64(focus->detail, HISTORY_RESTORES, &earlier))
+        say(answer, "That template was revision %lld", (long long)earlier);
+    if (!focus->release && json_str(focus->detail, HISTORY_CHART))
+        say(answer, "Chart %s", json_str(focus->detail, HISTORY_CHART));
     if (is_pod_repair(focus))
         say(answer, "The controller replaced a pod or PVC that was deleted or had terminated");
     int64_t more = json_int64_or(focus->detail, HISTORY_MORE_CHANGES, 0);
@@ -158,6 +184,8 @@ static void answer_what(struct answer *answer, const struct incident *incident)
     }
     if (more > 0)
         say(answer, "And %s", phrase_count((size_t)more, "more field").text);
+    if (focus->only_expanded)
+        say(answer, RESIZE_ONLY_EXPANDED);
     say_events(answer, incident, EVENT_HOOK_POSTPONED, true);
     say_events(answer, incident, EVENT_PVC_DELETED, false);
     say_events(answer, incident, EVENT_PVC_RECREATED, false);
@@ -171,32 +199,71 @@ static const struct event *first_error(const struct incident *incident)
     return NULL;
 }
 
-/* Among equally severe events, one of the summary's operation matters more, and a gap less. */
-static int weight_of(const struct incident *incident, const struct event *event)
+/* A change of leader that took less is a normal handover. */
+#define LONG_HANDOVER_US (5 * US_PER_S)
+
+static bool overlaps_focus(const struct incident *incident, int64_t since_us, int64_t until_us)
 {
-    return 3 * (int)event->severity + incident_is_of_focus(incident, event) - (event->type == EVENT_GAP);
+    const struct model_operation *focus = incident->focus;
+    return !focus || (since_us < incident_end_us(incident, focus) &&
+                      (until_us == 0 || until_us > model_edit_us(focus)));
 }
 
-/* For an operation without trouble. There was no failure only if nothing in the scope says otherwise. */
-static void say_worst_event(struct answer *answer, const struct incident *incident)
+/* What held the summary's operation up: its long waits, and the times without a leader. */
+static void say_delays(struct answer *answer, const struct incident *incident)
 {
     const struct events *events = &incident->chronology.events;
+    size_t count = 0;
+    for (size_t i = 0; incident->focus && !incident->focus->is_unplanned && i < events->count; i++) {
+        const struct event *event = &events->items[i];
+        bool has_waited = event->type == EVENT_LONG_WAIT && event->severity != EVENT_INFO &&
+                          incident_is_of_focus(incident, event);
+        bool lacked_leader = event->type == EVENT_LEADER_CHANGED && event->duration_us >= LONG_HANDOVER_US &&
+                             !incident->focus->journal->is_neosetctl &&
+                             overlaps_focus(incident, event->at_us - event->duration_us, event->at_us);
+        if ((has_waited || lacked_leader) && count++ < EVENTS_SHOWN)
+            say(answer, "%s, at %s", event->message, phrase_time(incident, event->at_us).text);
+    }
+    if (count > EVENTS_SHOWN)
+        say(answer, "And %s", phrase_count(count - EVENTS_SHOWN, "more delay").text);
+}
+
+/* "What" names the PVCs, and say_delays() the waits. */
+static bool may_explain(const struct incident *incident, const struct event *event)
+{
+    if (event->severity == EVENT_INFO || !incident->focus)
+        return event->severity != EVENT_INFO && event->type != EVENT_GAP;
+    return incident_is_of_focus(incident, event) && event->type != EVENT_LONG_WAIT &&
+           event->type != EVENT_PVC_DELETED && event->type != EVENT_PVC_RECREATED;
+}
+
+/* For an operation without trouble, or a report without an operation. */
+static void say_worst_event(struct answer *answer, const struct incident *incident)
+{
+    const struct model_operation *focus = incident->focus;
+    const struct events *events = &incident->chronology.events;
     const struct event *worst = NULL;
+    bool has_others = false;
     for (size_t i = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
-        if (event->severity != EVENT_INFO &&
-            (!worst || weight_of(incident, event) > weight_of(incident, worst)))
+        has_others |= event->severity != EVENT_INFO;
+        if (may_explain(incident, event) && (!worst || event->severity > worst->severity))
             worst = event;
     }
-    bool is_own = worst && incident_is_of_focus(incident, worst);
-    if (worst && worst->type == EVENT_GAP)
-        say(answer, "Not known. %s", worst->message);
-    else if (worst && !(is_own && worst->type == EVENT_LONG_WAIT))
+    if (focus && focus->cancellation)
+        say(answer, "Cancelled: %s", focus->cancellation);
+    if (worst)
         say_event(answer, incident, worst);
-    say_events(answer, incident, EVENT_LONG_WAIT, true);
-    if (incident->focus && !incident->focus->is_recorded)
+    say_delays(answer, incident);
+    for (size_t i = 0; !answer->has_headline && i < incident->gap_count; i++)
+        if (overlaps_focus(incident, incident->gaps[i].since_us, incident->gaps[i].until_us))
+            say(answer, "Not known. %s", incident->gaps[i].text);
+    if (focus && !focus->is_recorded)
         say(answer, "Pod trouble not recorded");
-    else if (!worst)
+    else if (!answer->has_headline && focus && has_others)
+        say(answer, "Nothing stopped or delayed this %s. The chronology has other warnings",
+            phrase_noun(focus));
+    else if (!answer->has_headline)
         say(answer, "No failure recorded");
 }
 
@@ -244,7 +311,6 @@ static void answer_why(struct answer *answer, const struct incident *incident)
     }
     const struct event *first = first_error(incident);
     say(answer, "%s", text_or(focus->reason, "No reason recorded"));
-    say_events(answer, incident, EVENT_LONG_WAIT, true);
     if (strstr(text_or(focus->reason, ""), HISTORY_REASON_NO_LEADER))
         say(answer, "A pod stayed out of service because the controller had no leader");
     const char *lost_node = find_lost_node(&focus->notes);
@@ -260,6 +326,9 @@ static void answer_why(struct answer *answer, const struct incident *incident)
         say(answer, "No container failure was seen. Check the probes and the pod's Events");
     if (focus->failure && !str_equal(focus->failure, focus->reason))
         say(answer, "Failure: %s", focus->failure);
+    if (focus->cancellation)
+        say(answer, "Cancelled: %s", focus->cancellation);
+    say_delays(answer, incident);
     if (focus->failures > 1 || focus->recreations > 0)
         say(answer, "%s, %s", phrase_count((size_t)focus->failures, "failure").text,
             phrase_count((size_t)focus->recreations, "pod recreation").text);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The tables of a postmortem. Each keeps its most important rows and counts the rest. */
+#include "audit/postmortem/fold.h"
 #include "audit/postmortem/sections.h"
 #include "audit/report/rows.h"
 #include "journal/history.h"
@@ -71,7 +72,10 @@ void postmortem_downtime(struct document *document, const struct incident *incid
         const struct downtime *downtime = &incident->downtimes[i];
         enum model_bound bound = downtime->bound | (incident->lacks_outages ? BOUND_AT_LEAST : BOUND_EXACT);
         object_cell(document, incident, NULL, downtime->namespace, downtime->owner);
-        if (has_failovers) {
+        if (has_failovers && !downtime->tracks_primary) {
+            document_cell(document, "not measured");
+            document_cell(document, "%s", "");
+        } else if (has_failovers) {
             if (downtime->no_primary_us == 0 && (downtime->primary_bound & BOUND_AT_LEAST))
                 document_cell(document, "unknown");
             else
@@ -136,13 +140,15 @@ static void add_operation(struct document *document, const struct incident *inci
     const struct journal_operation_record *record = &operation->record;
     CLEANUP_FREE char *change = phrase_changes(operation);
     const char *outcome = audit_outcome_text(record);
-    document_cell(document, "%s", phrase_time(incident, record->begun_us).text);
+    int64_t at_us = operation->is_edit ? model_edit_us(operation) : record->begun_us;
+    document_cell(document, "%s", phrase_time(incident, at_us).text);
     if (incident_is_wide(incident))
         object_cell(document, incident, record->object, record->namespace, record->name);
     document_cell(document, "%s %s%s", phrase_kind(operation), phrase_id(incident, operation->parts[0]).text,
                   operation->is_undo && !operation->is_edit ? " (undo)" : "");
     document_cell(document, "%s", text_or(operation->actor, "not recorded"));
-    document_cell(document, "%s", change);
+    document_cell(document, "%s%s%s", text_or(operation->release, ""), operation->release ? ": " : "",
+                  change);
     document_cell(document, "%s", text_or(operation->cause, ""));
     if (operation->is_edit) {
         while (document->column > 0)
@@ -194,10 +200,12 @@ static void add_chronology(struct document *document, const struct incident *inc
 {
     static const char *const titles[] = {"Time", "Severity", "What happened", "Who", NULL};
     static const char *const wide_titles[] = {"Time", "Object", "Severity", "What happened", "Who", NULL};
-    const struct events *events = &incident->chronology.events;
-    if (!begin_table(document, "Chronology", events->count,
+    if (!begin_table(document, "Chronology", incident->chronology.events.count,
                      incident_is_wide(incident) ? wide_titles : titles))
         return;
+    size_t folded = 0;
+    struct events shortened = fold_routine(incident, &folded);
+    const struct events *events = &shortened;
     size_t rows[PRIORITIES] = {0};
     for (size_t i = 0; i < events->count; i++)
         rows[priority_of(incident, &events->items[i])]++;
@@ -222,6 +230,10 @@ static void add_chronology(struct document *document, const struct incident *inc
     }
     end_table(document, CHRONOLOGY_SHOWN, events->count, "errors and warnings before the others",
               "events.csv");
+    if (folded > 0)
+        document_note(document, "The rows that begin with \"Routine\" stand for %s. -o csv lists each.",
+                      phrase_count(folded, "event").text);
+    events_done(&shortened);
 }
 
 static void add_errors(struct document *document, const struct incident *incident)
@@ -419,16 +431,15 @@ static void add_sources(struct document *document, const struct incident *incide
     document_heading(document, "Sources");
     for (size_t i = 0; i < incident->audit->count; i++) {
         const struct journal_meta *meta = incident->audit->journals[i].meta;
-        document_note(document, "Journal %s, entries %" PRId64 " to %" PRId64 ", read at %s.",
+        document_note(document, "%s %s, entries %" PRId64 " to %" PRId64 ", read at %s.",
+                      incident->audit->journals[i].is_implicit ? "Your own journal" : "Journal",
                       meta->journal_id, meta->pruned_seq + 1, meta->head_seq,
                       phrase_date(incident, incident->audit->now_us).text);
     }
-    document_note(
-        document,
-        "The name under Who is the user of neosetctl, or a field manager, which is a client's own claim. The "
-        "API server's "
-        "audit log has "
-        "the authenticated user. This report does not check the hash chain; neoset-audit verify does.");
+    document_note(document, "The name under Who is the controller, the user of neosetctl, or a field "
+                            "manager, which is a client's "
+                            "own claim. The API server's audit log has the authenticated user. This report "
+                            "does not check the hash chain; neoset-audit verify does.");
 }
 
 void postmortem_tables(struct document *document, const struct incident *incident)

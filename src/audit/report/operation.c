@@ -103,6 +103,13 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "cause", "%s", operation->cause);
     if (json_str(operation->detail, HISTORY_CHART))
         story_add_field(out, "chart", "%s", json_str(operation->detail, HISTORY_CHART));
+    if (operation->release)
+        story_add_field(out, "release", "%s%s%s", operation->release,
+                        operation->from_release ? ", after " : "",
+                        operation->from_release ? operation->from_release : "");
+    if (operation->cluster)
+        story_add_field(out, "cluster", "%s at %s", operation->cluster,
+                        operation->server ? operation->server : "an unknown address");
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
     if (operation->is_undo)

@@ -201,6 +201,10 @@ enum {
     OP_PARTS,
     OP_CHART,
     OP_WHOLE,
+    OP_RELEASE,
+    OP_FROM_RELEASE,
+    OP_CLUSTER,
+    OP_SERVER,
     OP_OUTAGE_TEXT,
     OP_WHAT,
     OP_TOOK,
@@ -238,6 +242,10 @@ static const struct sheet_column operation_columns[OP_COLUMNS] = {
     [OP_PARTS] = DATA("parts", SHEET_TEXT),
     [OP_CHART] = DATA("chart", SHEET_TEXT),
     [OP_WHOLE] = DATA("whole_operation", SHEET_ID),
+    [OP_RELEASE] = COLUMN("release", "RELEASE", SHEET_TEXT, IN_ALL, 22, NARROW_CUT | NARROW_DROP(14)),
+    [OP_FROM_RELEASE] = DATA("from_release", SHEET_TEXT),
+    [OP_CLUSTER] = COLUMN("cluster", "CLUSTER", SHEET_TEXT, IN_WIDE | IN_DATA, 23, NARROW_DROP(15)),
+    [OP_SERVER] = DATA("server", SHEET_TEXT),
     [OP_OUTAGE_TEXT] = COLUMN("outage", "OUTAGE", SHEET_TEXT, IN_TABLES, 17, NARROW_DROP(5)),
     [OP_WHAT] = COLUMN("what", "OBJECT", SHEET_TEXT, IN_TABLES, 5, NARROW_CUT_FRONT),
     /* An open operation is as old as it is. */
@@ -292,6 +300,10 @@ static void fill_summary(const struct audit *audit, const struct model_operation
     cells[OP_PARTS] = cell_text(row->parts);
     cells[OP_CHART] = cell_text(json_str(operation->detail, HISTORY_CHART));
     cells[OP_WHOLE] = operation->is_unplanned ? cell_null() : cells[OP_ID];
+    cells[OP_RELEASE] = cell_text(operation->release);
+    cells[OP_FROM_RELEASE] = cell_text(operation->from_release);
+    cells[OP_CLUSTER] = cell_text(operation->cluster);
+    cells[OP_SERVER] = cell_text(operation->server);
     const char *outage =
         has_outage ? model_outage_text(operation->outage_us, operation->outage_bound, row->outage) : NULL;
     bool is_none = has_outage && operation->notes.outage_count == 0 && operation->outage_us == 0 &&

@@ -21,7 +21,7 @@ struct sheet_cell audit_id_cell(const struct audit *audit, const struct audit_jo
 struct sheet_cell audit_whole_cell(const struct audit *audit, const struct audit_journal *journal,
                                    int64_t operation, struct id_text *memory);
 
-enum { AUDIT_COLUMNS_MAX = 32, AUDIT_ROW_IDS = 5 };
+enum { AUDIT_COLUMNS_MAX = 40, AUDIT_ROW_IDS = 5 };
 
 /* One row's cells and the memory that they point into. */
 struct audit_row {

@@ -11,8 +11,7 @@ enum { JOURNALS_MAX = 100 };
 
 char *ctl_journal_path(int number)
 {
-    CLEANUP_FREE char *file = number == 1 ? xstrdup("neosetctl.db") : xasprintf("neosetctl-%d.db", number);
-    return state_path_user(NULL, file);
+    return state_path_neosetctl(number);
 }
 
 /* An inaccessible journal counts as existing, so that opening it reports why it cannot be used. */

@@ -26,6 +26,10 @@
   parts: null
   chart: null
   whole_operation: 18
+  release: null
+  from_release: null
+  cluster: null
+  server: null
 - id: 14
   begun: "2026-11-30T07:01:24.120000Z"
   ended: "2026-11-30T07:01:24.150000Z"
@@ -54,6 +58,10 @@
   parts: null
   chart: null
   whole_operation: 14
+  release: null
+  from_release: null
+  cluster: null
+  server: null
 - id: 2
   begun: "2026-11-30T07:00:00.000000Z"
   ended: "2026-11-30T07:00:24.120000Z"
@@ -82,3 +90,7 @@
   parts: null
   chart: null
   whole_operation: 2
+  release: null
+  from_release: null
+  cluster: null
+  server: null

@@ -22,7 +22,7 @@ check() { # WHAT WANTED ACTUAL
     fi
 }
 
-for version in v1 0.2 0.3 0.4 0.5; do
+for version in v1 0.2 0.3 0.4 0.5 0.6; do
     use "$scratch/journal-$version"/*.db
     check "$version: a postmortem prints the events" "$(audit export events)" "$(audit postmortem -A -o csv --csv "$scratch/csv")"
     check "$version: events.csv has them too" "$(audit export events)" "$(cat "$scratch/csv/events.csv")"
@@ -35,6 +35,10 @@ for version in v1 0.2 0.3 0.4 0.5; do
         "$(audit export events -o jsonl --until "$middle" && audit export events -o jsonl --since "$middle")"
 done
 
+check "a time without a primary that was not measured is empty" 2 "$(grep -c '^"NeoSet/shop.*,,,' "$scratch/csv/downtime.csv")"
+
+use "$scratch/journal-0.5"/*.db
+audit postmortem -A --csv "$scratch/csv" >/dev/null
 check "an attempt over a failover is one row" "1 failed 3 exact;2 failed 3 at_most;1 succeeded 0 exact" \
     "$(rows hooks 'select(.hook == "beforeScaleDown") | [.attempt, .result, .exit_code, .bound]')"
 check "run-hook has attempts" "beforeUpdate admin succeeded 0;afterUpdate admin failed 3" \
@@ -50,6 +54,9 @@ check "a report has the time without a leader that ends after it" 1 \
 check "a failed run-hook keeps its row in errors.csv" 1 "$(grep -c '"NeoSet","db","error","failed"' "$scratch/csv/errors.csv")"
 check "a change of leader alone is no result" 1 "$(audit export events -n nosuch >/dev/null && grep -c 'no events' "$scratch/errors")"
 check "events have no outcome" "exit 2" "$(audit export events --outcome failed)"
+
+check "a hook's result is nobody's act" "hook-failed;hook-started admin;hook-started neoset-controller;hook-succeeded" \
+    "$(rows events 'select(.event | test("^hook-[fs]")) | [.event, .actor | values]' | tr ';' '\n' | sort -u | paste -sd ';')"
 
 use "$scratch/journal-0.5/controller-0.db"
 check "without neosetctl's journal, the user is not known" "Not known" "$(who 189)"

@@ -51,6 +51,14 @@ check "failures are derived, and the outage stays unknown" \
 check "a backup to stdout verifies" streams
 check "a backup to a closed pipe fails" fails_on_closed_pipe
 check "a backup to a full disk fails" fails_on_full_disk
+exits_when_cut() { # BYTES
+    head -c "$1" "$sample/journal.db" >"$scratch/cut.db"
+    "$audit" verify --journal "$scratch/cut.db" &>/dev/null
+    [ $? = 4 ]
+}
+for bytes in 0 10 99 4096 200000 -4096 -1; do
+    check "verify exits with 4 for a copy of $bytes bytes" exits_when_cut "$bytes"
+done
 check "reading leaves the file unchanged" cmp "$sample/journal.db" "$NEOSET_JOURNAL"
 
 # The wording of a reason may change, and the age of an open step does.
@@ -67,18 +75,19 @@ keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
         [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
 }
 
-for version in 0.2 0.3 0.4 0.5; do
+for version in 0.2 0.3 0.4 0.5 0.6; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     both=()
     for file in "$scratch/$version"/*.db; do
         check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"
         [[ $file = */neosetctl.db ]] || both+=(--journal "$file")
     done
-    for table in operations outages failovers overlaps; do
+    for table in operations outages failovers overlaps hooks; do
         [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]}"
     done
     for table in steps waits; do
+        [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]:0:2}"
     done
 done

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # neoset-audit sql, the manual's queries, and the hints and completions, on the released journals.
 set -u
+exec </dev/null
 cd "$(dirname "$0")/../../.." || exit 1
 # shellcheck source=../../lib/checks.sh
 . tests/lib/checks.sh
@@ -56,6 +57,11 @@ for table in entries operations steps; do
         "$(audit sql -o jsonl | jq -rs --arg table "$table" 'map(select(.table == $table).column) | @csv')"
 done
 is "types" "integer real text null 2026" "$(rows "SELECT typeof(steps), typeof(duration_s), typeof(id), typeof(cause), strftime('%Y', begun) FROM operations LIMIT 1")"
+commented=$'-- all of them\nSELECT count(*) FROM overlaps WHERE 1 = 1'
+is "a query on stdin, and one that begins with a comment" "3 3" "$(rows <<<"$commented") $(rows "$commented")"
+is "empty input lists the tables" "$(audit sql)" "$(echo | audit sql)"
+fails 2 'exceeds 1 MiB' < <(yes)
+fails 2 'NUL byte' <journal-0.5/neosetctl.db
 is "count(*) fills its table" 3 "$(rows 'select count(*) from OVERLAPS')"
 is "so does a natural join" 3 "$(rows 'SELECT count(*) FROM overlaps a NATURAL JOIN overlaps b')"
 is "json_each" 0.5.0 "$(rows "SELECT DISTINCT value FROM entries, json_each(detail) WHERE kind = 'start' AND key = 'version'")"
@@ -103,6 +109,19 @@ is "edits by kubectl" 0 "$(hints list --kind scale)"
 use journal-0.5/*.db
 is "it is read already" 0 "$(hints list --kind resize)"
 is "it names the user" admin "$(audit list --actor neosetctl -o jsonl | jq -r .actor)"
+
+mkdir -p state/neoset && cp journal-0.6/neosetctl.db state/neoset
+use journal-0.6/controller-0.db
+cluster=$(neoset-audit sql -o name 'SELECT DISTINCT cluster FROM events WHERE cluster NOTNULL' --journal state/neoset/neosetctl.db)
+summary() { audit postmortem -o markdown "$@" | sed -n 's/^# Postmortem: //p; s/^- ..Who:.. //p' | xargs; }
+is "a report adds it, and keeps the ids" "rollout 75 of NeoSet/db in demo admin" "$(summary 75 --cluster "$cluster")"
+is "with its resize" "StatefulSet/logs in demo admin" "$(summary --for sts/logs --cluster "$cluster")"
+is "but not in another cluster" "" "$(summary --for sts/logs --cluster other)"
+is "a sandbox does so too" "StatefulSet/logs in demo admin" \
+    "$(use && NEOSET_SANDBOX=$XDG_STATE_HOME NEOSET_JOURNAL=journal-0.6/controller-0.db summary --for sts/logs)"
+audit postmortem -A --csv tables --cluster "$cluster" >out
+is "CSV does not" "$(audit export events) $(audit export events)" "$(cat tables/events.csv) $(audit postmortem -A -o csv --cluster "$cluster")"
+rm -r state
 
 # --- completion ---
 

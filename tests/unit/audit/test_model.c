@@ -683,6 +683,29 @@ static void an_undo_without_a_leader_ends_the_rollout(void **state)
     EXPECT(audit_export_operations, "duration_s outage_s", "30 25;");
 }
 
+static void a_crash_belongs_to_the_release_that_the_pod_ran(void **state)
+{
+    (void)state;
+    roll(A, ROLLOUT("2"));
+    at(30);
+    lead(B);
+    int64_t undo = roll(B, ROLLOUT("3"));
+    at(32);
+    CLEANUP_FREE char *crash = xasprintf(",\"reason\":\"Error\",\"predates\":%lld", (long long)undo);
+    CLEANUP_FREE char *trouble = xasprintf("{\"owner\":\"NeoSet/db\"%s}", crash);
+    down(B, undo, 32, crash);
+    note(B, undo, "trouble", trouble);
+    at(35);
+    up(B, undo, 32, 35, "");
+    end(B, undo, "completed");
+    read_journals("AB");
+    EXPECT(audit_export_operations, "outage_s reason", "3 Error;0 -;");
+    world.filter.is_troubled = true;
+    EXPECT(audit_list, "kind outcome", "rollout superseded;");
+    read_journals("B");
+    EXPECT(audit_list, "kind reason", "outage Error;");
+}
+
 static void a_much_later_rollout_replaces_nothing(void **state)
 {
     (void)state;
@@ -733,6 +756,37 @@ static void a_resize_that_is_continued_after_its_end_is_one_operation(void **sta
            "completed 40 Interrupted: the StatefulSet was absent or terminating for 40.0s;");
 }
 
+/* The first user's kubeconfig is that of the operation. The second one shares the journal. */
+static void a_step_belongs_to_the_process_that_wrote_it(void **state)
+{
+    (void)state;
+    world.controllers[B].options.identity = "dba@laptop";
+    restart(B, 1);
+    int64_t resize = begin(B, "resize", "{\"identity\":\"u\",\"actor\":\"ann\",\"cluster\":{\"uid\":\"c\"}}");
+    apply(B, resize, "grow-claim", "PersistentVolumeClaim", "data-db-0", "");
+    apply(B, resize, "orphan-delete", "StatefulSet", "db", "\",\"actor\":\"bob");
+    at(40);
+    apply(A, begin(A, "resize", "{\"identity\":\"u\"}"), "create-statefulset", "StatefulSet", "db", "");
+    read_journals("AB");
+    EXPECT(audit_export_events, "event actor cluster",
+           "started ann c;pvc-expanding ann c;orphan-deleted bob c;created neoset-controller c;");
+}
+
+static void an_edit_stands_where_it_was_made(void **state)
+{
+    (void)state;
+    at(300);
+    lead(B);
+    CLEANUP_FREE char *detail = xasprintf("{\"actor\":\"helm\",\"changed_us\":%lld}", time_us(100));
+    end(B, begin(B, "pause", detail), "completed");
+    begin(B, "rollout", detail);
+    read_journals("AB");
+    world.filter = (struct audit_filter){.since_us = time_us(100), .until_us = time_us(101)};
+    EXPECT(audit_export_events, "event actor", "pause helm;edit helm;");
+    world.filter = (struct audit_filter){.since_us = time_us(101)};
+    EXPECT(audit_export_events, "event", "leader-changed;started;");
+}
+
 static void a_repair_tells_of_a_missing_pvc(void **state)
 {
     (void)state;
@@ -748,7 +802,8 @@ static void a_slow_scale_down_explains_its_later_pvcs(void **state)
     at(1);
     apply(A, begin(A, "scale", "{\"actor\":\"helm\"}"), "delete", "Pod", "db-2", "scale");
     read_journals("A");
-    EXPECT(audit_export_events, "event actor", "pvc-deleted helm;started helm;pod-removed helm;");
+    EXPECT(audit_export_events, "event actor whole_operation",
+           "pvc-deleted neoset-controller 6;started helm 6;pod-removed neoset-controller 6;");
 }
 
 static void two_edits_by_one_user_are_two_events(void **state)
@@ -813,9 +868,12 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_long_export_joins_the_parts_too, setup, teardown),
         cmocka_unit_test_setup_teardown(an_undo_without_a_leader_ends_the_rollout, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_crash_belongs_to_the_release_that_the_pod_ran, setup, teardown),
         cmocka_unit_test_setup_teardown(a_much_later_rollout_replaces_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(a_resize_that_is_continued_after_its_end_is_one_operation, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(a_step_belongs_to_the_process_that_wrote_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_edit_stands_where_it_was_made, setup, teardown),
         cmocka_unit_test_setup_teardown(a_repair_tells_of_a_missing_pvc, setup, teardown),
         cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
         cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),

@@ -581,6 +581,18 @@ static void a_killed_resize_is_one_troubled_operation(void **state)
            "1 operation, 1 with", "Outcome: completed", "absent or terminating for 25.");
 }
 
+static void a_resize_says_that_it_was_withdrawn_or_recreated_nothing(void **state)
+{
+    history_end(*state, resize_part(*state, "{\"to\":\"data=9Gi\",\"identity\":\"u\"}", "grow-claim"),
+                "cancelled", "data=9Gi is no longer declared");
+    pass(*state, 5);
+    history_end(*state, resize_part(*state, "{\"to\":\"data=2Gi\",\"identity\":\"u\"}", "grow-claim"),
+                "completed", NULL);
+    EXPECT(markdown(*state, (struct audit_filter){.object = "StatefulSet", .name = "db"}),
+           "cancelled after 0ms: data=9Gi is no longer declared",
+           "  - PVCs were expanded, and no recreation");
+}
+
 static void ready_replicas_are_known_after_a_scale(void **state)
 {
     edit(*state, "scale", "{\"from\":\"3\",\"to\":\"5\",\"replicas\":5}");
@@ -712,7 +724,7 @@ static void a_long_export_equals_the_chronology_of_its_postmortem(void **state)
     CLEANUP_FREE char *reported = history_take(history);
     assert_true(str_equal(exported, reported));
     EXPECT(exported, "\"'=helm\"");
-    EXPECT(markdown(history, whole_set), "Showing 100 of 4054", "!| info |");
+    EXPECT(markdown(history, whole_set), "Showing 100 of 752", "!| info |");
 }
 
 static void a_summary_says_none_only_without_warnings(void **state)
@@ -840,6 +852,42 @@ static void a_replacement_names_its_pod_without_uids(void **state)
     EXPECT(markdown(*state, whole_set), "The replacement began: db-1");
 }
 
+static void a_release_has_one_name_and_its_routine_is_folded(void **state)
+{
+    int64_t rollout = history_begin(*state, "rollout", "db",
+                                    "{\"replicas\":3,\"from_release\":{\"revision\":1},"
+                                    "\"release\":{\"revision\":2,\"chart\":\"db-1.2\"}}");
+    update(*state, rollout, "db-2", 4);
+    update(*state, rollout, "db-1", 4);
+    update(*state, rollout, "db-0", 4);
+    crash_pod(*state, rollout, "db-0");
+    history_begin(*state, "repair", "db", "{\"replicas\":3}");
+    pass(*state, 9);
+    history_end(*state, rollout, "completed", NULL);
+    EXPECT(markdown(*state, whole_set), "**What:** rollout: revision 1 → revision 2 (db-1.2)",
+           "The rollout of revision 2 (db-1.2) began", "2 pods updated (db-2, db-1)", "!Pod db-1 was updated",
+           "Pod db-0 was updated");
+    /* The repair overlaps the rollout in the lane of their NeoSet. */
+    EXPECT(report(*state, (struct postmortem_request){.is_for_all = true}), "revision 2 (db-1.2)</text>",
+           "translate(0 26)\"><title>repair");
+}
+
+static void why_holds_neither_an_eviction_nor_a_wait_for_another_set(void **state)
+{
+    struct history *history = *state;
+    outage(history, 0, "db-0", 2, "EvictionByEvictionAPI", 2);
+    int64_t rollout = begin(history, "rollout", "helm", "db:2");
+    int64_t wait = journal_wait_begin(history->fixture.journal, rollout, "turn", "NeoSet", "prod", "db", 0,
+                                      "for NeoSet replicas");
+    pass(history, 90);
+    journal_wait_end(history->fixture.journal, wait, "done");
+    update(history, rollout, "db-0", 9);
+    history_end(history, rollout, "completed", NULL);
+    EXPECT(markdown(history, whole_set),
+           "**Why:** Nothing stopped or delayed this rollout. The chronology has other warnings\n- **How",
+           "| info | db waited 1m30s", "## Errors\n\nNone recorded");
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -871,6 +919,7 @@ int main(void)
         TEST(a_stall_is_the_reason_of_its_operation),
         TEST(an_open_outage_lasts_while_its_leader_lives),
         TEST(a_killed_resize_is_one_troubled_operation),
+        TEST(a_resize_says_that_it_was_withdrawn_or_recreated_nothing),
         TEST(ready_replicas_are_known_after_a_scale),
         TEST(several_objects_are_listed_once_each),
         TEST(a_failover_of_unknown_length_is_not_called_harmless),
@@ -884,6 +933,8 @@ int main(void)
         TEST(an_undo_has_the_time_of_its_edit),
         TEST(a_summary_names_only_the_pvcs_that_were_lost),
         TEST(a_replacement_names_its_pod_without_uids),
+        TEST(a_release_has_one_name_and_its_routine_is_folded),
+        TEST(why_holds_neither_an_eviction_nor_a_wait_for_another_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -767,7 +767,7 @@ static void a_healthy_rollout_takes_a_dozen_rows(void **state)
                 audit_export_events, since, "event");
     EXPECT(events(), "!warning", "!error");
     EXPECT(postmortem(), "**Why:** No failure recorded", "## Chronology",
-           "| info | Pod mysql-2 was updated in place");
+           "3 pods updated (mysql-2, mysql-1, mysql-0)", "!was edited");
 }
 
 static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
@@ -783,8 +783,8 @@ static void a_scale_down_names_the_pvc_that_it_destroys(void **state)
     EXPECT(postmortem(), "**What:** scale: 3 → 2", "  - PVC data-mysql-2 was left to the garbage collector",
            "!No failure recorded");
     CLEANUP_FREE char *scale = rows(audit_list, (struct audit_filter){.kind = "scale", .limit = 1},
-                                    (const char *const[]){"id", "actor", NULL});
-    CLEANUP_FREE char *row = xasprintf("pvc-deleted %s;", scale);
+                                    (const char *const[]){"id", NULL});
+    CLEANUP_FREE char *row = xasprintf("pvc-deleted %s neoset-controller;", scale);
     EXPECT(rows(audit_export_events, whole_set,
                 (const char *const[]){"event", "whole_operation", "actor", NULL}),
            row);
