@@ -55,7 +55,7 @@ static int64_t count_lines(const char *name)
  * "no-annotations": a policy rejects annotations on PVCs.
  * "no-namespace": there is none; "blind": whether there is one may not be asked.
  * "collector-off": what is deleted stays for a million looks. "not-orphan": a delete that would kill the
- * pods. */
+ * pods. "healed": another client recreates the deleted set with its old sizes. */
 static bool is_faulty(const char *word)
 {
     const char *faults = getenv("FAKE_FAULTS");
@@ -104,9 +104,13 @@ static int get_set(const char *name)
     cJSON *set = find_set(name);
     if (set && kube_object_is_deleting(set)) {
         int64_t looks = json_int64_or(state, "looks", 0);
-        if (looks <= 0) {
+        if (looks <= 0 && !is_faulty("healed")) {
             json_remove(json_get(state, "sets"), name);
             return 0;
+        }
+        if (looks <= 0) {
+            json_remove(json_get(set, "metadata"), "deletionTimestamp");
+            json_set_str(json_get(set, "metadata"), "uid", "healed");
         }
         json_set_item(state, "looks", json_new_int64(looks - 1));
     }

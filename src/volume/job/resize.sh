@@ -245,8 +245,11 @@ wait_gone() { # name uid
     waited=0
     while :; do
         read_set "$1" "$work/set"
-        if [ ! -s "$work/set" ] || [ "$(jq -r .metadata.uid "$work/set" || :)" != "$2" ]; then
+        if [ ! -s "$work/set" ]; then
             say "StatefulSet $1: gone; the next apply recreates it, and it then adopts its pods"
+            return 0
+        elif [ "$(jq -r .metadata.uid "$work/set" || :)" != "$2" ]; then
+            say "StatefulSet $1: another client has recreated it"
             return 0
         fi
         [ "$waited" -lt "$timeout_seconds" ] ||
@@ -352,3 +355,11 @@ done <"$work/sets"
 while IFS=$tab read -r name uid; do
     wait_gone "$name" "$uid"
 done <"$work/gone"
+
+# Self-heal or an operator may have recreated a StatefulSet from the old manifest, and a completed Job never runs again.
+[ -s "$work/gone" ] || exit 0
+read_all
+if has set || has refused || has unbound || has fault; then
+    for keyword in account refused unbound fault; do complain_of "$keyword"; done
+    fail "another client has recreated a StatefulSet without the declared sizes: stop the tool that applies the old manifest, then rerun"
+fi

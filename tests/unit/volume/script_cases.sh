@@ -275,6 +275,8 @@ run_scenes() {
     expect "a rejected annotation keeps the set" 1 "Argo CD does not delete them: data-db-0 data-db-1 (Error from server" "$BOTH"
     run_script "$shell"
     expect "and a rerun annotates the expanded PVCs" 0 "PVC data-db-1: annotated" "$BOTH delete db"
+    scene healed "$all"; FAKE_FAULTS=healed run_script "$shell"
+    expect "a set that is back with its old size is no success" 1 "without the declared sizes" "$BOTH delete db"
     scene born "$all"; FAKE_FAULTS=born run_script "$shell"
     expect "a claim that was born meanwhile grows too" 0 "PVC data-db-9: 1Gi -> 2Gi" "$BOTH grow data-db-9 delete db"
     # Report 37.
