@@ -138,6 +138,8 @@ static int parse_match(struct fault *fault, const char *key, const char *value, 
         str_replace(&fault->user, value);
     else if (strcmp(key, "dry") == 0)
         fault->hits_dry_runs = strcmp(value, "1") == 0 ? DRY_ALL : DRY_NONE;
+    else if (strcmp(key, "denial") == 0)
+        fault->effect.is_denial = strcmp(value, "1") == 0;
     else if (strcmp(key, "nth") == 0)
         return parse_number(value, INT64_MAX, &fault->nth, err);
     else if (strcmp(key, "times") == 0)
@@ -233,6 +235,7 @@ const char *kubesim_fault_help(void)
            "name, namespace and user (globs), nth (the first one hit, from 1), times (how many from there; "
            "1; 0: all).\n"
            "The dry run of a pod patch is hit only with dry=1. With dry=0, no dry run is hit.\n"
+           "With denial=1, a status is worded as an admission policy's denial.\n"
            "  409,verb=patch,resource=pods,nth=2         the second patch of a pod conflicts\n"
            "  lost,verb=create,resource=pods,name=db-3   pod db-3 is created, nobody is told\n"
            "  late=3s,verb=patch,resource=pods           the next pod patch lands after three seconds\n"
@@ -348,6 +351,9 @@ int fault_answer(struct call *call, const struct fault_effect *effect)
         if (reasons[i].status == effect->status)
             reason = reasons[i].reason;
     call->response->retry_after_s = effect->retry_after_s ? effect->retry_after_s : effect->status == 429;
+    if (effect->is_denial)
+        return refuse(call, effect->status, reason,
+                      "ValidatingAdmissionPolicy 'kubesim' denied request: a fault");
     if (call->kind && call->name)
         return refuse_object(call, call->kind, call->name, effect->status, reason,
                              "kubesim: a fault that was asked for");

@@ -24,6 +24,7 @@ struct fault_effect {
     int64_t amount_us; /* LATE, SLOW; CUT and FREEZE by time, else -1 */
     int64_t count;     /* CUT and FREEZE by lines, STALE */
     int retry_after_s;
+    bool is_denial; /* STATUS: worded as by an admission policy */
 };
 
 struct fault_list;

@@ -61,6 +61,7 @@ struct response {
     char *problem;            /* NULL: it succeeded */
     bool is_immutable;        /* a dry run was refused for changing an immutable field */
     bool is_manifest_invalid; /* a dry run was refused, whatever other objects exist */
+    bool is_denied;           /* a dry run was refused by an admission policy or webhook */
     cJSON *causes;            /* of a dry run that found the object invalid; see plan/refusal.h */
     struct kube_call *call;
     struct kube_list *list;
@@ -105,8 +106,8 @@ struct pass {
     int pending;
     struct env_timer *timer;
     char *why;
-    bool is_invalid;          /* the last write was refused with 422 */
-    bool is_manifest_invalid; /* of the last dry run */
+    bool is_invalid;                     /* the last write was refused with 422 */
+    bool is_manifest_invalid, is_denied; /* of the last dry run */
 
     struct response *objects;
     struct response *whole_objects;

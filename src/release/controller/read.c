@@ -256,6 +256,9 @@ static void tried(void *context, const struct kube_answer *answer)
     response->causes = refusal_causes(answer);
     response->is_manifest_invalid = kube_answer_is_unreadable(answer) ||
                                     (response->causes && !refusal_is_about_addresses(response->causes));
+    /* The message about an invalid field can quote any text. A webhook may name fields too. */
+    response->is_denied = answer->outcome == KUBE_REFUSED && kube_is_admission_denial(answer->message) &&
+                          (!response->causes || str_starts_with(answer->message, "admission webhook"));
     arrived(response, answer, answer->outcome == KUBE_OK, "apply");
 }
 
@@ -282,6 +285,7 @@ static const struct response *dry_run(struct pass *pass, const struct release_ob
         unjournaled_write(pass->services->unjournaled, &request, tried, response);
     }
     pass->is_manifest_invalid = response->is_manifest_invalid;
+    pass->is_denied = response->is_denied;
     return response;
 }
 

@@ -433,7 +433,8 @@ bool task_preflight(struct pass *pass)
 }
 
 /* A dry run sees each object without the rest of its chart, which may bring the namespace, ServiceAccount,
- * quota or webhook that it needs. So only an invalid manifest counts, or a refused update of a workload. */
+ * quota or webhook that it needs, or an object that an admission policy demands. So a denial only warns. What
+ * counts is an invalid manifest, or an update of a workload that is refused for another reason. */
 static enum progress try_selected_object(struct pass *pass, const struct release_object *object)
 {
     if (object->role == ROLE_HOOK || (object->role == ROLE_WAIT && target_skips_batched_check(pass->core)))
@@ -444,8 +445,16 @@ static enum progress try_selected_object(struct pass *pass, const struct release
         AWAIT(pass_get(pass, &object->ref, &live));
     if (kube_object_is_deleting(live))
         return DONE;
-    pass->is_manifest_invalid = false;
+    pass->is_manifest_invalid = pass->is_denied = false;
     enum progress progress = try_object(pass, object);
+    if (progress == FAILED && pass->is_denied) {
+        release_event(
+            pass->release, true, "DryRunDenied",
+            "The upgrade to %s goes ahead, and stops at this object unless the chart's other objects "
+            "satisfy admission. %s",
+            pass->target.next.text, pass->why);
+        return DONE;
+    }
     return progress == PENDING || live || pass->is_manifest_invalid ? progress : DONE;
 }
 

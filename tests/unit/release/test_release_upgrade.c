@@ -358,6 +358,18 @@ SCENARIO(a_static_upgrade_may_raise_the_quota_that_it_needs)
     await_status("version", "9.9.1");
 }
 
+SCENARIO(a_denied_dry_run_only_warns_of_a_static_upgrade)
+{
+    hold_hook("9.9.1");
+    install("9.8.4");
+    set_version("9.9.1");
+    run_for(30);
+    fault(lab.scene, "422,denial=1,verb=patch,resource=deployments,name=gitlab-webservice");
+    finish_job(HOOK, true);
+    await_status("version", "9.9.1");
+    assert_contains(events(), "DryRunDenied");
+}
+
 static void lose_end_of_hop(void *context, const struct env_sim_call *call, struct env_sim_route *route)
 {
     static const char part[] = "\"upgrade\":null";
@@ -489,6 +501,7 @@ int main(int argc, char **argv)
         release_test(a_rejected_static_upgrade_starts_once_the_object_is_deleted),
         release_test(a_hook_may_delete_what_a_static_upgrade_cannot_update),
         release_test(a_static_upgrade_may_raise_the_quota_that_it_needs),
+        release_test(a_denied_dry_run_only_warns_of_a_static_upgrade),
         release_test(a_lost_response_between_hops_does_not_roll_rails_back),
         release_test(dependencies_are_not_restarted_under_a_running_migration),
         release_test(a_newer_patch_replaces_a_hop_that_cannot_finish),
