@@ -77,6 +77,19 @@ static bool is_large_enough(const cJSON *claim, const cJSON *template)
                                      request_of(template)) >= 0;
 }
 
+static bool would_shrink(const struct set_view *set, const cJSON *claim, const cJSON *template)
+{
+    return !set->spec.new_volumes_may_be_smaller &&
+           replacement_compare_sizes(request_of(claim), request_of(template)) > 0;
+}
+
+bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template)
+{
+    bool is_only_expanded = !class_differs(claim, template) && would_shrink(set, claim, template);
+    return replacement_claim_differs(claim, template) && !is_large_enough(claim, template) &&
+           !is_only_expanded;
+}
+
 /* The end of a PVC's name, if it is that of a desired pod and the start is the template's. */
 static const char *pod_of_claim(const struct set_view *set, const cJSON *claim, const cJSON *template)
 {
@@ -365,6 +378,18 @@ static char *refuse_claim(const struct replacement *replacement, const cJSON *cl
     return NULL;
 }
 
+/* A person or an autoresizer has expanded the PVC. Once it is terminating, a refusal would save nothing. */
+static char *refuse_smaller(const struct replacement *replacement, const cJSON *claim, const cJSON *template)
+{
+    if (kube_object_is_deleting(claim) || !would_shrink(replacement->set, claim, template))
+        return NULL;
+    CLEANUP_FREE char *has = replacement_describe_claim(claim), *gets = replacement_describe_claim(template);
+    return xasprintf(
+        "the new PVC (%s) would be smaller than %s (%s), so the data may not fit. Raise the request "
+        "in claim template %s, or set spec.newVolumesMayBeSmaller: true",
+        gets, kube_object_name(claim), has, kube_object_name(template));
+}
+
 static char *refuse_claims(const struct replacement *replacement)
 {
     const cJSON *template = NULL;
@@ -375,6 +400,8 @@ static char *refuse_claims(const struct replacement *replacement)
                              kube_object_name(template), volume);
         const cJSON *claim = find_claim(replacement->claims, template, replacement->name);
         char *refusal = claim ? refuse_claim(replacement, claim) : NULL;
+        if (claim && !refusal)
+            refusal = refuse_smaller(replacement, claim, template);
         if (refusal)
             return refusal;
     }

@@ -102,6 +102,8 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
     "'set.spec.replicas':5,'pods':[" PODS                                                                    \
     "," POD("3", "replica") "," POD("4", "replica") "]," FAILING("2") "," FAILING("3")
 #define CONFIRMED "'confirmed':true"
+#define EXPANDED "'claims.2.spec.resources.requests.storage':'50Gi'"
+#define MAY_BE_SMALLER "'set.spec.newVolumesMayBeSmaller':true"
 
 static void each_refusal_names_its_cause(void **state)
 {
@@ -121,6 +123,9 @@ static void each_refusal_names_its_cause(void **state)
         {CONDITION("Stalled", "InvalidSpec"), "stalled"},
         {CONDITION("Stalled", "JournalFull"), "stalled"},
         {CONDITION("VolumesConverged", "ShrinkRefused"), "newVolumesMayBeSmaller"},
+        {EXPANDED, "would be smaller than data-db-2 (class slow, 50Gi)"},
+        {EXPANDED "," MAY_BE_SMALLER, NULL},
+        {EXPANDED ",'claims.2." DELETED, NULL},
 
         {ROLLING, "rollout is in progress"},
         {ROLLING "," PAUSED, "rollout is in progress"},
@@ -259,10 +264,33 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
         "[{'name':'data-db-0','pod':'db-0','has':'class slow, 5Gi','template':'class slow, 4Gi'}]");
 }
 
+static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *edits;
+        bool is_due;
+    } cases[] = {
+        {"", false},
+        {"'claims.2.spec.storageClassName':'old'", true},
+        {EXPANDED, false},
+        {EXPANDED "," MAY_BE_SMALLER, true},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_JSON cJSON *world = world_with(cases[i].edits);
+        struct set_view set;
+        set_view_make(json_get(world, "set"), &set);
+        const cJSON *template = json_path(world, "set", "spec", "volumeClaimTemplates", NULL)->child;
+        assert_int_equal(replacement_is_due(&set, cJSON_GetArrayItem(json_get(world, "claims"), 2), template),
+                         cases[i].is_due);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_refusal_names_its_cause),
+        cmocka_unit_test(a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind),
         cmocka_unit_test(only_a_pod_that_counts_as_down_is_deleted_past_its_budget),
         cmocka_unit_test(only_a_class_or_size_of_a_desired_pod_differs),
     };

@@ -122,11 +122,10 @@ static bool take_operation(void *context, const struct journal_operation_record 
     return true;
 }
 
-/* Another run has deleted the new PVC, or it never got a volume and the template was corrected. */
-static bool needs_replacing_again(const cJSON *claim, const cJSON *template)
+/* Another run has deleted the new PVC, or the template has changed since that PVC was created. */
+static bool needs_replacing_again(const struct replace *replace, const cJSON *claim, const cJSON *template)
 {
-    return kube_object_is_deleting(claim) ||
-           (!json_path_str(claim, "spec", "volumeName", NULL) && replacement_claim_differs(claim, template));
+    return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template);
 }
 
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
@@ -141,7 +140,7 @@ int replace_find_old_uids(struct replace *replace, bool may_resume, struct error
         if (kube_object_uid(claim))
             buf_addf(&uids, " %s", kube_object_uid(claim));
         is_stale = is_stale || (replace->old_uids && claim && !lists_uid(replace->old_uids, claim) &&
-                                needs_replacing_again(claim, template));
+                                needs_replacing_again(replace, claim, template));
     }
     CLEANUP_FREE char *current = buf_take(&uids);
     replace->is_resumed = replace->old_uids && !is_stale;
