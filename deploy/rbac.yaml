@@ -74,6 +74,10 @@ rules:
     # With --resize-abandoned=0, remove this rule.
     verbs: [get, list, create, patch]
   - apiGroups: [""]
+    resources: [services]
+    # Such a StatefulSet is not recreated if its Service has gone too, as after `helm uninstall`. Without it, it is.
+    verbs: [get]
+  - apiGroups: [""]
     resources: [events]
     # patch: to increase the count of a repeated Event.
     verbs: [create, patch]

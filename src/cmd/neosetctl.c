@@ -11,16 +11,14 @@
 #include "cmd/neosetctl/apply/apply.h"
 #include "cmd/neosetctl/bridge.h"
 #include "cmd/neosetctl/complete.h"
-#include "cmd/neosetctl/continue.h"
+#include "cmd/neosetctl/continue/continue.h"
 #include "cmd/neosetctl/convert/convert.h"
 #include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/edit.h"
-#include "cmd/neosetctl/elsewhere.h"
 #include "cmd/neosetctl/options.h"
 #include "cmd/neosetctl/plan/plan.h"
 #include "cmd/neosetctl/release.h"
 #include "cmd/neosetctl/replace/replace.h"
-#include "cmd/neosetctl/resize/continue.h"
 #include "cmd/neosetctl/resize/resize.h"
 #include "cmd/neosetctl/run_hook.h"
 #include "cmd/neosetctl/server.h"
@@ -397,62 +395,6 @@ static int run_adopt(struct program *program, struct error **err)
     return r < 0 ? r : ctl_adopt(&adopt, err);
 }
 
-/* Finishes interrupted resizes without asking, because a resize cannot be undone. */
-static int end_resizes(struct program *program, bool *ret_ended, struct error **err)
-{
-    struct half_resizes resizes = {0};
-    int64_t limit_us = 0;
-    int r = read_limit(program, &limit_us, err);
-    if (r < 0)
-        return r;
-    r = half_resizes_find(&program->server, &resizes, err);
-    *ret_ended = resizes.count > 0;
-    if (r == 0)
-        r = half_resizes_end(
-            &resizes,
-            &(struct half_resizes_end){.server = &program->server,
-                                       .out = &program->out,
-                                       .look = &program->look,
-                                       .recreates = option_text(program->options, "recreate"),
-                                       .limit_us = limit_us,
-                                       .say = notice,
-                                       .context = program},
-            err);
-    half_resizes_done(&resizes);
-    return r;
-}
-
-static int run_continue(struct program *program, struct error **err)
-{
-    int64_t count = 0;
-    bool ended = false;
-    /* With --dry-run or machine-readable output, resizes are listed instead of finished. */
-    bool only_shows = option_flag(program->options, "dry-run") || !ctl_is_text(&program->look);
-    const char *forgets = option_text(program->options, "forget");
-    if ((forgets || option_text(program->options, "recreate")) &&
-        (only_shows || program->server.all_namespaces))
-        return error_set(err, ERROR_USAGE,
-                         "--recreate and --forget cannot be combined with -A, --dry-run or -o");
-    if (forgets && option_text(program->options, "recreate"))
-        return error_set(err, ERROR_USAGE, "--recreate cannot be combined with --forget");
-    int elsewhere = ctl_elsewhere(&program->server, forgets, notice, program, err);
-    if (elsewhere < 0 || forgets)
-        return MIN(elsewhere, 0);
-    int r = only_shows ? 0 : end_resizes(program, &ended, err);
-    if (r == 0)
-        r = ctl_continue(&program->server, &program->out, &program->look, only_shows, &count, err);
-    if (r == 0 && count == 0 && !ended && elsewhere == 0)
-        say(program, program->server.all_namespaces
-                         ? "no unfinished operations found in the cluster or your journal"
-                         : "no unfinished operations found for this namespace in the cluster or your "
-                           "journal: use -A for all namespaces");
-    if (r == 0 && count > 0 && !only_shows)
-        return error_set(err, ERROR_FAILED,
-                         "%" PRId64 " adoption%s unfinished: resume or undo with the commands above", count,
-                         count == 1 ? " is" : "s are");
-    return r;
-}
-
 static int run_apply_or_plan(struct program *program, struct error **err)
 {
     struct ctl_apply apply = {.server = &program->server,
@@ -552,7 +494,13 @@ static int run_command(struct program *program, struct error **err)
                                                    .context = program},
                             err);
     if (str_equal(command, "continue"))
-        return run_continue(program, err);
+        return ctl_continue(&(struct ctl_continue){.server = &program->server,
+                                                   .options = program->options,
+                                                   .out = &program->out,
+                                                   .look = &program->look,
+                                                   .say = notice,
+                                                   .context = program},
+                            err);
     if (str_equal(command, "adopt"))
         return run_adopt(program, err);
     if (str_equal(command, "convert"))
@@ -594,6 +542,9 @@ static int run(const struct option_program *table, const struct options *options
     int r = needs_server ? ctl_server_open(options, &program.server, &err) : 0;
     if (r == 0)
         r = run_command(&program, &err);
+    /* A pipeline that was cancelled must not go on to its next command. */
+    if (r == 0 && program.server.has_delayed_stop)
+        r = error_set(&err, ERROR_TIMED_OUT, "interrupted, but nothing is left to resume");
     /* Flush after an error too, so that the user sees what was done before it. */
     int flushed = out_flush(&program.out, r == 0 ? &err : NULL);
     if (r == 0)

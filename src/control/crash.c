@@ -48,8 +48,11 @@ _Noreturn void crash_now(void)
 
 void crash_point(struct env *env, const char *edge, const char *step_kind, const char *name)
 {
-    if (crash_is_due(env, edge, step_kind, name))
+    if (!crash_is_due(env, edge, step_kind, name))
+        return;
+    if (!str_equal(env_variable(env, "NEOSET_CRASH_SIGNAL"), "TERM"))
         crash_now();
+    raise(SIGTERM);
 }
 
 #endif

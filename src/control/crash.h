@@ -2,7 +2,8 @@
  *
  * Crash points for the crash matrix. Without -DNEOSET_CRASH_POINTS every macro is empty, so the product has
  * none. In the test build, NEOSET_CRASH=<edge>:<step kind>[:n] kills the process with SIGKILL the n-th time
- * (default 1) that a step of that kind ("*": any) passes that edge.
+ * (default 1) that a step of that kind ("*": any) passes that edge. With NEOSET_CRASH_SIGNAL=TERM, the edges
+ * `send` and `outcome` raise SIGTERM instead.
  *
  * The edges, in the order in which a step passes them:
  *   intent-commit  the intent is appended; the commit has not begun

@@ -23,6 +23,12 @@
 #define HISTORY_CLUSTER "cluster"
 /* In neosetctl's journal: the identity of the generation that its edit creates. */
 #define HISTORY_CREATES "creates"
+/* Of neosetctl: equal in the operations that one command began together, before its first write. */
+#define HISTORY_REQUEST "request"
+#define HISTORY_COMMAND "command" /* of neosetctl's `apply`: the command line that finishes it */
+/* Of a StatefulSet's resize: its metadata.generation and status.updateRevision when that was requested. */
+#define HISTORY_SET_GENERATION "set_generation"
+#define HISTORY_SET_REVISION "set_revision"
 #define HISTORY_CHART "chart" /* the object's label helm.sh/chart after the edit */
 /* Of a NeoSet's rollout or undo, and of a container's trouble: {revision, chart?}. The number is that of the
  * time, because a rollback renumbers a revision. */

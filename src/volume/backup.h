@@ -18,6 +18,8 @@
 /* An annotation with the pods before the delete, for comparison afterwards. Omitted if it would be too
  * large. */
 #define BACKUP_PODS "apps.neo.io/pods"
+/* An annotation with the name of the StatefulSet's Service, if that was seen to exist before the delete. */
+#define BACKUP_SERVICE "apps.neo.io/service"
 /* An annotation on the backup of a resize that the controller began for declared sizes (deploy/sizes.h). */
 #define BACKUP_FOR_SIZES "apps.neo.io/for-volume-sizes"
 

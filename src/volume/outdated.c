@@ -82,9 +82,26 @@ static const cJSON *find_newer_revision(const cJSON *recreation, const cJSON *ow
     return json_equal(template, json_path(recreation, "spec", "template", NULL)) ? NULL : newest;
 }
 
-char *backup_why_outdated(const cJSON *backup, const cJSON *pods, const cJSON *revisions)
+/* The garbage collector deletes an object once all its owners are gone. */
+static char *why_uninstalled(const cJSON *backup, const struct backup_remains *remains)
 {
-    const cJSON *manifest = backup_manifest(backup);
+    const cJSON *owners = json_path(backup_manifest(backup), "metadata", "ownerReferences", NULL);
+    const char *service = kube_object_annotation(backup, BACKUP_SERVICE);
+    int gone = cJSON_GetArraySize(remains->gone_owners);
+    if (gone > 0 && gone == cJSON_GetArraySize(owners))
+        return xasprintf("its owner %s %s is gone too, so it may have been uninstalled",
+                         json_str(owners->child, "kind") ?: "?", json_str(owners->child, "name") ?: "?");
+    if (service && remains->lacks_service)
+        return xasprintf("its Service %s is gone too, so it may have been uninstalled", service);
+    return NULL;
+}
+
+char *backup_why_outdated(const cJSON *backup, const struct backup_remains *remains)
+{
+    char *uninstalled = why_uninstalled(backup, remains);
+    if (uninstalled)
+        return uninstalled;
+    const cJSON *manifest = backup_manifest(backup), *pods = remains->pods, *revisions = remains->revisions;
     CLEANUP_JSON cJSON *recreation = backup_recreation(backup);
     const char *update = json_path_str(manifest, "status", "updateRevision", NULL);
     const cJSON *own = update ? kube_object_find(revisions, update) : NULL;

@@ -131,13 +131,6 @@ static int write_postmortem(void *context, const struct bridge_subject *subject,
     return r;
 }
 
-static void on_signal(void *context)
-{
-    struct ctl_server *server = context;
-    server->is_interrupted = true;
-    env_stop(server->env);
-}
-
 int ctl_bridge(struct ctl_server *server, const struct options *options, struct out *out, struct error **err)
 {
     int64_t port = 0;
@@ -160,20 +153,17 @@ int ctl_bridge(struct ctl_server *server, const struct options *options, struct 
     r = bridge_start(&wanted, &bridge, err);
     if (r < 0)
         return error_wrap(err, r, "choose another --port");
-    env_on_stop_signal(server->env, on_signal, server);
+    ctl_server_catch_signals(server);
     CLEANUP_FREE char *url = bridge_url(bridge);
     buf_addf(&out->text,
              "Bridge is at %s\nKeep this URL private: it acts with your credentials. Press Ctrl-C to stop.\n",
              url);
     r = out_flush(out, err);
     while (r == 0 && !server->is_interrupted) {
-        if (bridge_pending_upgrade(bridge)) {
+        if (bridge_pending_upgrade(bridge))
             write_upgrade(server, bridge, out);
-            /* A write installs its own handler. */
-            env_on_stop_signal(server->env, on_signal, server);
-        } else {
+        else
             env_run(server->env);
-        }
     }
     bridge_free(bridge);
     return r;

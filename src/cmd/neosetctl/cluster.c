@@ -79,6 +79,8 @@ static bool take_begin(void *context, const struct journal_entry *begin)
 {
     struct ctl_evidence *evidence = context;
     evidence->cluster = ctl_cluster_of_detail(begin->detail);
+    if (begin->detail)
+        (void)json_parse(begin->detail, strlen(begin->detail), &evidence->detail, NULL);
     /* These name their object's UID, which none of their steps may have written yet. */
     if (str_equal(begin->action, "resize") || str_equal(begin->action, "replace"))
         add_uid(evidence, begin, begin->detail);
@@ -106,6 +108,7 @@ int ctl_evidence_read(struct journal_reader *reader, const struct journal_operat
 
 void ctl_evidence_done(struct ctl_evidence *evidence)
 {
+    json_delete(evidence->detail);
     json_delete(evidence->cluster);
     json_delete(evidence->uids);
 }

@@ -15,6 +15,7 @@ cJSON *ctl_cluster_of_detail(const char *detail);
 
 /* What a journal knows of an operation's cluster. */
 struct ctl_evidence {
+    cJSON *detail;  /* of its `begin` entry, or NULL */
     cJSON *cluster; /* NULL before release 0.6 */
     cJSON *uids;    /* API path -> a text with the UIDs that the object had */
     bool has_open_step;

@@ -97,6 +97,8 @@ static bool takes(const struct options *options, enum kube_resource resource)
         return true;
     if (str_equal(command, "replace"))
         return resource == KUBE_POD;
+    if (str_equal(command, "continue"))
+        return resource == KUBE_STATEFULSET || resource == KUBE_NEOSET;
     if (resource == KUBE_GITLABCORE)
         return str_equal(command, "status") || str_equal(command, "why");
     if (resource == KUBE_STATEFULSET && (str_equal(command, "status") || str_equal(command, "why")))
@@ -126,6 +128,8 @@ static void add_arguments(const struct options *options, const char *word, struc
         add_names(options, KUBE_STATEFULSET, "statefulset/", completions);
     } else if (str_equal(command, "replace")) {
         add_names(options, KUBE_POD, "", completions);
+    } else if (str_equal(command, "continue")) {
+        add_names(options, KUBE_STATEFULSET, "", completions);
     } else if (!str_equal(command, "settle")) {
         add_names(options, KUBE_NEOSET, "", completions);
     }

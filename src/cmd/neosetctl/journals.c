@@ -3,6 +3,7 @@
 
 #include "audit/query/records.h"
 #include "cmd/state_path.h"
+#include "journal/history.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -76,6 +77,12 @@ static int read_journal(struct ctl_journals *journals, int number, struct error 
     return ctl_journal_unusable(own, err);
 }
 
+bool ctl_unfinished_is_beside(const struct ctl_unfinished *a, const struct ctl_unfinished *b)
+{
+    const char *request = json_str(a->evidence.detail, HISTORY_REQUEST);
+    return request && str_equal(request, json_str(b->evidence.detail, HISTORY_REQUEST));
+}
+
 int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struct error **err)
 {
     *ret = (struct ctl_journals){0};
@@ -83,8 +90,12 @@ int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struc
     for (int number = 1; r == 0 && number <= JOURNALS_MAX; number++)
         r = exists(number) ? read_journal(ret, number, err) : 0;
     for (size_t i = 0; r >= 0 && i < ret->count; i++) {
-        r = ctl_cluster_matches(server, &ret->items[i].evidence, err);
-        ret->items[i].is_here = r > 0;
+        struct ctl_unfinished *one = &ret->items[i];
+        /* A request may have thousands of objects, and all are in one cluster. */
+        bool is_known = i > 0 && ctl_unfinished_is_beside(one, one - 1) &&
+                        (one[-1].is_here || json_get(one->evidence.cluster, "uid"));
+        r = is_known ? one[-1].is_here : ctl_cluster_matches(server, &one->evidence, err);
+        one->is_here = r > 0;
     }
     return MIN(r, 0);
 }
@@ -99,6 +110,24 @@ void ctl_journals_done(struct ctl_journals *journals)
     *journals = (struct ctl_journals){0};
 }
 
+static bool is_in_scope(const struct ctl_unfinished *one, const struct ctl_server *server)
+{
+    const char *namespace = one->record->namespace;
+    return one->is_here && (server->all_namespaces || !*namespace || str_equal(namespace, server->namespace));
+}
+
+bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_unfinished *one,
+                         const struct ctl_server *server, const char *name)
+{
+    for (size_t i = 0; name && i < journals->count; i++) {
+        const struct ctl_unfinished *named = &journals->items[i];
+        if (str_equal(named->record->name, name) && is_in_scope(named, server) &&
+            (named == one || (one->is_here && ctl_unfinished_is_beside(named, one))))
+            return true;
+    }
+    return !name && is_in_scope(one, server);
+}
+
 int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
                       void *context, struct error **err)
 {
@@ -106,8 +135,7 @@ int ctl_journals_each(struct ctl_server *server, const char *kind, journal_opera
     int r = ctl_journals_read(server, &journals, err);
     for (size_t i = 0; r == 0 && i < journals.count; i++) {
         const struct journal_operation_record *record = journals.items[i].record;
-        if (journals.items[i].is_here && str_equal(record->kind, kind) &&
-            (server->all_namespaces || str_equal(record->namespace, server->namespace)) &&
+        if (is_in_scope(&journals.items[i], server) && str_equal(record->kind, kind) &&
             !each(context, record))
             break;
     }
@@ -122,10 +150,11 @@ static enum fitness fitness_of(const struct ctl_journals *journals, int number, 
     enum fitness fitness = FREE;
     for (size_t i = 0; i < journals->count; i++) {
         const struct ctl_unfinished *one = &journals->items[i];
+        if (one->journal != number)
+            continue;
         bool is_same = str_equal(one->record->name, object->name) &&
                        str_equal(one->record->namespace, object->namespace ? object->namespace : "");
-        if (one->journal != number ||
-            !(is_same || one->evidence.has_open_step || str_equal(one->record->kind, "apply")))
+        if (!(is_same || one->evidence.has_open_step || str_equal(one->record->kind, "apply")))
             continue;
         if (one->is_here && is_same)
             return RESUMES;
@@ -138,8 +167,11 @@ static enum fitness fitness_of(const struct ctl_journals *journals, int number, 
 int ctl_journals_choose(const struct ctl_journals *journals, const struct kube_ref *object)
 {
     int best = 1;
-    for (int number = 2; number <= JOURNALS_MAX; number++)
-        if (fitness_of(journals, number, object) > fitness_of(journals, best, object))
-            best = number;
+    enum fitness best_fitness = fitness_of(journals, best, object);
+    for (int number = 2; best_fitness != RESUMES && number <= JOURNALS_MAX; number++) {
+        enum fitness fitness = fitness_of(journals, number, object);
+        best = fitness > best_fitness ? number : best;
+        best_fitness = MAX(fitness, best_fitness);
+    }
     return best;
 }

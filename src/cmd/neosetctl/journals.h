@@ -33,6 +33,12 @@ int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struc
 void ctl_journals_done(struct ctl_journals *journals);
 #define CLEANUP_CTL_JOURNALS __attribute__((cleanup(ctl_journals_done)))
 
+/* Whether one command began both. */
+bool ctl_unfinished_is_beside(const struct ctl_unfinished *a, const struct ctl_unfinished *b);
+/* Whether the operation is this cluster's, and in server->namespace unless -A. With a name: whether it is on
+ * an object of that name there, or a part of the same request as such an operation. */
+bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_unfinished *one,
+                         const struct ctl_server *server, const char *name);
 /* Passes this cluster's unfinished operations of one kind to `each`, those of server->namespace unless -A. */
 int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
                       void *context, struct error **err);

@@ -181,10 +181,16 @@ static const struct option_command commands[] = {
              "running, run `neosetctl adopt` first. Otherwise those tools delete it, and all its pods, "
              "when it leaves the manifest.",
          .arguments_max = OPTION_ARGUMENTS_MAX - 1},
-    [INDEX_CONTINUE] = {.name = "continue",
-                        .help = "finish interrupted resizes and list interrupted adoptions",
-                        .more = "An interrupted resize is completed. An interrupted adoption must be resumed "
-                                "or undone: the commands for both are printed, and the exit code is 1."},
+    [INDEX_CONTINUE] =
+        {.name = "continue",
+         .arguments = "[NAME]",
+         .help = "finish or cancel interrupted commands",
+         .more = "An interrupted resize is completed. If its StatefulSet was deployed again since, "
+                 "it is only listed, unless you give its NAME. NAME and --cancel cover all that "
+                 "the same command was asked to do. An interrupted apply, replace or run-hook is "
+                 "listed with the command that finishes it. An interrupted adoption must be resumed "
+                 "or undone: the commands for both are printed, and the exit code is 1.",
+         .arguments_max = 1},
     [INDEX_SETTLE] =
         {.name = "settle",
          .arguments = "KIND/NAME",
@@ -322,6 +328,10 @@ static const struct option_spec specs[] = {
      .true_word = "server",
      .false_word = "none",
      .commands = OF(UNDO) | OF(ADOPT) | OF(APPLY) | OF(CONTINUE) | OF(RESTART) | OF(SET_IMAGE) | OF(REPLACE)},
+    {.name = "cancel",
+     .value = "NAME",
+     .help = "give up the interrupted command that includes this object; what it has written stays",
+     .commands = OF(CONTINUE)},
     {.name = "forget",
      .value = "NAME",
      .help = "give up the unfinished operations on this object in other clusters",
@@ -486,6 +496,7 @@ static const struct option_example examples[] = {
     {"continue", "List interrupted operations and the commands that resume them",
      "neosetctl continue -A --dry-run"},
     {"continue", "Finish the interrupted resizes in a namespace", "neosetctl continue -n prod"},
+    {"continue", "Give up a resize to a mistyped size", "neosetctl continue -n prod --cancel db"},
     {"settle", "Record that a write never took effect",
      "neosetctl settle pod/mysql-2 --step 0123456789abcdef-46 --as absent --reason \"the node was gone\""},
     {"plan", "Preview a Helm upgrade", "helm template db ./chart | neosetctl plan -n prod -f -"},

@@ -158,6 +158,7 @@ static int start(struct run *run, struct error **err)
 static void remove_pod(struct run *run)
 {
     CLEANUP_ERROR struct error *err = NULL;
+    ctl_server_forget_interrupt(run->wanted->server);
     ctl_session_extend(&run->session, run->wanted->server->timeout_us);
     for (bool again = true; again && !err;) {
         again = false;
@@ -226,7 +227,7 @@ static int follow(struct run *run, struct error **err)
     }
     run->keeps_pod = false;
     return error_set(err, ERROR_FAILED, "%s %s; check what it has changed in the database", run->title,
-                     run->session.is_interrupted ? "was interrupted" : "exceeded its timeoutSeconds");
+                     run->wanted->server->is_interrupted ? "was interrupted" : "exceeded its timeoutSeconds");
 }
 
 static int carry_out(struct run *run, struct error **err)
@@ -237,11 +238,11 @@ static int carry_out(struct run *run, struct error **err)
                              (struct ctl_limit){server->timeout_us, "--request-timeout"}, err);
     if (r == 0)
         r = start(run, err);
-    if (r == 0 && !run->session.is_interrupted)
+    if (r == 0 && !server->is_interrupted)
         ctl_session_extend(&run->session, run->hook.timeout_seconds * US_PER_S);
     if (r == 0)
         r = follow(run, err);
-    const char *outcome = r == 0 ? "completed" : run->session.is_interrupted ? "cancelled" : "failed";
+    const char *outcome = r == 0 ? "completed" : server->is_interrupted ? "cancelled" : "failed";
     if (run->uid && !run->keeps_pod)
         remove_pod(run);
     ctl_session_close(&run->session, OPERATION, outcome, r < 0 && run->uid ? error_text(*err) : NULL);

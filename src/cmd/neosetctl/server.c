@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cmd/neosetctl/server.h"
 #include "base/time_text.h"
+#include "control/gateway/gateway.h"
 #include "kube/discovery.h"
 #include "kube/list.h"
 #include "kube/object.h"
@@ -9,6 +10,8 @@
 #include <unistd.h>
 
 enum { NAMES_SHOWN_MAX = 20 };
+/* timeout(1) and closing terminals signal both the process and its group. That is one request to stop. */
+#define SAME_SIGNAL_US (100 * US_PER_MS)
 
 /* An exec plugin gets standard input if that is a terminal and does not hold the manifests. */
 static enum child_terminal plugin_terminal(const struct options *options)
@@ -54,10 +57,49 @@ void ctl_server_close(struct ctl_server *server)
 {
     if (server->client)
         kube_client_free(server->client);
+    if (server->env)
+        env_timer_cancel(server->env, &server->exit_timer);
     env_free(server->env);
     warnings_done(&server->warnings);
     free(server->namespace);
     *server = (struct ctl_server){0};
+}
+
+/* --- stop signals --------------------------------------------------------------------------------------- */
+
+static void on_delay_over(void *context)
+{
+    struct ctl_server *server = context;
+    server->exit_timer = NULL;
+    server->must_exit = true;
+    env_stop(server->env);
+}
+
+static void on_signal(void *context)
+{
+    struct ctl_server *server = context;
+    int64_t now_us = env_boot_us(server->env);
+    if (!server->interrupted_us) {
+        server->interrupted_us = now_us;
+        server->is_interrupted = true;
+        server->exit_timer = env_timer_start(server->env, STOP_DELAY_US, on_delay_over, server);
+        if (server->on_interrupt)
+            server->on_interrupt(server->interrupt_context);
+    } else if (now_us - server->interrupted_us >= SAME_SIGNAL_US) {
+        server->is_interrupted = server->must_exit = true;
+    }
+    env_stop(server->env);
+}
+
+void ctl_server_catch_signals(struct ctl_server *server)
+{
+    env_on_stop_signal(server->env, on_signal, server);
+}
+
+void ctl_server_forget_interrupt(struct ctl_server *server)
+{
+    env_timer_cancel(server->env, &server->exit_timer);
+    server->is_interrupted = server->must_exit = false;
 }
 
 /* --- one request ---------------------------------------------------------------------------------------- */
@@ -96,17 +138,23 @@ static void answered(void *context, const struct kube_answer *answer)
     env_stop(question->env);
 }
 
-static void wait_for_answer(const struct question *question)
+/* Returns false if the command must exit first. The caller then cancels its request. */
+static bool wait_for_answer(const struct ctl_server *server, struct question *question)
 {
-    while (!question->is_answered)
+    while (!question->is_answered && !server->must_exit)
         env_run(question->env);
+    if (!question->is_answered)
+        question->result =
+            error_set(&question->err, ERROR_TIMED_OUT, "interrupted while reading %s", question->what);
+    return question->is_answered;
 }
 
 int ctl_get(struct ctl_server *server, const char *path, const char *what, cJSON **ret, struct error **err)
 {
     struct question question = {.env = server->env, .what = what};
-    kube_get(server->client, path, server->timeout_us, answered, &question);
-    wait_for_answer(&question);
+    struct kube_call *call = kube_get(server->client, path, server->timeout_us, answered, &question);
+    if (!wait_for_answer(server, &question))
+        kube_call_cancel(server->client, &call);
     if (question.result < 0) {
         if (err)
             *err = STEAL(question.err);
@@ -137,7 +185,8 @@ static int explain_unknown(struct ctl_server *server, struct error *own, struct 
     struct kube_discovery *discovery =
         kube_discover(server->client, KUBE_NEOSET, server->timeout_us, discovered, &question);
     ENSURE(discovery);
-    wait_for_answer(&question);
+    while (!question.is_answered)
+        env_run(question.env);
     struct error *said = question.result < 0 ? question.err : own;
     if (said != own)
         error_free(own);
@@ -170,8 +219,10 @@ int ctl_list(struct ctl_server *server, enum kube_resource resource, const char 
              const char *selector, const char *what, cJSON **ret, struct error **err)
 {
     struct question question = {.env = server->env, .what = what};
-    kube_list_start(server->client, resource, namespace, selector, server->timeout_us, listed, &question);
-    wait_for_answer(&question);
+    struct kube_list *list =
+        kube_list_start(server->client, resource, namespace, selector, server->timeout_us, listed, &question);
+    if (!wait_for_answer(server, &question))
+        kube_list_cancel(&list);
     if (question.result == 0) {
         *ret = question.answer;
         return 0;

@@ -14,14 +14,26 @@ struct ctl_server {
     struct warnings warnings;
     char *namespace;
     bool all_namespaces;
-    bool is_interrupted; /* a stop signal came, for a command that continues after ctl_write */
     int64_t timeout_us;
+
+    /* Stop signals. They belong to the command, which may have several sessions. */
+    bool is_interrupted;   /* no further work starts */
+    bool must_exit;        /* a second signal came, or STOP_DELAY_US has passed: reads fail at once */
+    bool has_delayed_stop; /* the first signal came while a workload was being recreated */
+    int64_t interrupted_us;
+    struct env_timer *exit_timer;
+    env_callback *on_interrupt; /* at the first signal; may be NULL */
+    void *interrupt_context;
 };
 
 /* Connects according to --kubeconfig, --context, --as, -n, -A and --request-timeout. Call ctl_server_close()
  * even if this fails. */
 int ctl_server_open(const struct options *options, struct ctl_server *ret, struct error **err);
 void ctl_server_close(struct ctl_server *server);
+/* From now on, SIGTERM, SIGINT and SIGHUP set the flags above instead of ending the process. */
+void ctl_server_catch_signals(struct ctl_server *server);
+/* Lets an interrupted command clean up. A further signal still sets must_exit. */
+void ctl_server_forget_interrupt(struct ctl_server *server);
 
 /* Gets the object at path; the caller frees *ret. `what` names it in messages ("NeoSet mysql in namespace
  * default"). Errors include the API server's message: -ERROR_NOT_FOUND if the object does not exist,

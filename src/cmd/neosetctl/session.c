@@ -2,6 +2,7 @@
 #include "cmd/neosetctl/session.h"
 #include "base/time_text.h"
 #include "cmd/own_journal.h"
+#include "journal/history.h"
 #include "kube/manifest.h"
 #include "kube/response.h"
 #include "version.h"
@@ -43,8 +44,15 @@ static void out_of_time(void *context)
 static void interrupted(void *context)
 {
     struct ctl_session *session = context;
-    session->is_interrupted = true;
-    env_stop(session->server->env);
+    if (!session->gateway)
+        return;
+    gateway_expect_stop(session->gateway);
+    session->server->has_delayed_stop = gateway_stop_is_delayed(session->gateway);
+    if (session->server->has_delayed_stop)
+        warnings_print(
+            &session->server->warnings,
+            "interrupted while the pods have no owner: finishing that part first, for up to 10 s. A "
+            "second Ctrl-C exits at once");
 }
 
 static void wake(void *context, enum kube_resource resource, const char *namespace, const char *name)
@@ -84,14 +92,16 @@ static void step_ended(void *context, const struct step_outcome *outcome)
 
 bool ctl_session_is_over(const struct ctl_session *session)
 {
-    return session->is_out_of_time || session->is_interrupted;
+    const struct ctl_server *server = session->server;
+    bool is_delayed = session->gateway && gateway_stop_is_delayed(session->gateway);
+    return session->is_out_of_time || server->must_exit || (server->is_interrupted && !is_delayed);
 }
 
 void ctl_session_extend(struct ctl_session *session, int64_t limit_us)
 {
     env_timer_cancel(session->server->env, &session->timer);
     session->timer = env_timer_start(session->server->env, limit_us, out_of_time, session);
-    session->is_out_of_time = session->is_interrupted = false;
+    session->is_out_of_time = false;
 }
 
 void ctl_session_pause(struct ctl_session *session, int64_t delay_us)
@@ -247,7 +257,9 @@ int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const s
 {
     *ret = (struct ctl_session){.server = server, .object = *object, .limit_option = limit.option};
     ret->timer = env_timer_start(server->env, limit.us, out_of_time, ret);
-    env_on_stop_signal(server->env, interrupted, ret);
+    server->on_interrupt = interrupted;
+    server->interrupt_context = ret;
+    ctl_server_catch_signals(server);
     int r = open_journal(ret, err);
     if (r < 0)
         return r;
@@ -258,49 +270,124 @@ int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const s
     return ctl_session_is_over(ret) ? ctl_session_over(ret, err) : 0;
 }
 
-/* An operation ends only after its last step, and a create of a killed run stays open until its horizon. */
-static void end_operation(struct ctl_session *session, const char *kind, const char *outcome,
-                          const char *reason)
+int ctl_session_use(struct ctl_session *session, struct ctl_server *server, const struct kube_ref *object,
+                    struct ctl_limit limit, struct error **err)
 {
+    if (session->gateway && ctl_journals_choose(&session->journals, object) == session->journal_number) {
+        session->object = *object;
+        session->is_closed = session->was_in_doubt = false;
+        return 0;
+    }
+    cJSON *request = STEAL(session->request);
+    ctl_session_close(session, NULL, NULL, NULL);
+    int r = ctl_session_open(session, server, object, limit, err);
+    session->request = request;
+    return r;
+}
+
+void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)
+{
+    struct ctl_server *server = session->server;
+    if (!server)
+        return;
+    if (session->unjournaled)
+        unjournaled_free(session->unjournaled);
+    ctl_session_end(session, kind, outcome, reason);
+    env_timer_cancel(server->env, &session->timer);
+    if (server->interrupt_context == session)
+        server->on_interrupt = NULL;
+    if (session->gateway) {
+        gateway_stop(session->gateway, server->must_exit ? 0 : STOP_WAIT_US, stopped, session);
+        while (!session->is_stopped)
+            env_run(server->env);
+        journal_on_health(session->journal, NULL, NULL);
+        gateway_free(session->gateway);
+    }
+    if (session->journal)
+        journal_close(session->journal, server->is_interrupted    ? "interrupted"
+                                        : session->is_out_of_time ? "out of time"
+                                                                  : "done");
+    ctl_journals_done(&session->journals);
+    json_delete(session->cluster);
+    json_delete(session->request);
+    free(session->user);
+    free(session->summary);
+    json_delete(session->answer);
+    *session = (struct ctl_session){0};
+}
+
+/* --- operations ----------------------------------------------------------------------------------------- */
+
+void ctl_session_begin(struct ctl_session *session, struct step_request *request)
+{
+    if (!session->request) {
+        session->request = json_new_object();
+        json_add_str(session->request, HISTORY_REQUEST, journal_nonce(session->journal));
+    }
+    if (!request->operation_detail)
+        request->operation_detail = json_new_object();
+    json_set_str(request->operation_detail, HISTORY_REQUEST, json_str(session->request, HISTORY_REQUEST));
+    gateway_begin_operation(session->gateway, request);
+    step_request_free(request);
+}
+
+const struct journal_open_operation *ctl_session_operation(struct ctl_session *session, const char *kind)
+{
+    const struct kube_ref *object = &session->object;
+    const struct journal_open_operation *open =
+        session->gateway
+            ? journal_open_operation_find(session->journal, kind, kube_resource_id(object->resource),
+                                          object->namespace, object->name)
+            : NULL;
+    return open && !ctl_session_is_elsewhere(session, open) ? open : NULL;
+}
+
+/* An operation ends only after its last step, and a create of a killed run stays open until its horizon. */
+void ctl_session_end(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)
+{
+    if (!session->gateway || !outcome)
+        return;
     const struct kube_ref *object = &session->object;
     int64_t until_us = env_boot_us(session->server->env) + 2 * HORIZON_US;
     gateway_end_operation(session->gateway, kind, object->resource, object->namespace, object->name, outcome,
                           reason);
     while (!ctl_session_is_over(session) && env_boot_us(session->server->env) < until_us &&
-           journal_health(session->journal) == JOURNAL_WELL) {
-        const struct journal_open_operation *open = journal_open_operation_find(
-            session->journal, kind, kube_resource_id(object->resource), object->namespace, object->name);
-        if (!open || ctl_session_is_elsewhere(session, open))
-            return;
+           journal_health(session->journal) == JOURNAL_WELL && ctl_session_operation(session, kind)) {
         gateway_settle_unwanted(session->gateway, object->resource, object->namespace, object->name);
         journal_commit(session->journal);
         ctl_session_pause(session, REFUSED_POLL_US);
     }
 }
 
-void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome, const char *reason)
+struct step_search {
+    int64_t operation;
+    bool is_found;
+};
+
+static void match_step(void *context, const struct journal_open_step *step)
 {
-    if (session->unjournaled)
-        unjournaled_free(session->unjournaled);
-    if (session->gateway && outcome)
-        end_operation(session, kind, outcome, reason);
-    env_timer_cancel(session->server->env, &session->timer);
-    if (session->gateway) {
-        gateway_stop(session->gateway, STOP_WAIT_US, stopped, session);
-        while (!session->is_stopped)
-            env_run(session->server->env);
-        journal_on_health(session->journal, NULL, NULL);
-        gateway_free(session->gateway);
-    }
-    if (session->journal)
-        journal_close(session->journal, session->is_interrupted   ? "interrupted"
-                                        : session->is_out_of_time ? "out of time"
-                                                                  : "done");
-    ctl_journals_done(&session->journals);
-    json_delete(session->cluster);
-    free(session->user);
-    free(session->summary);
-    json_delete(session->answer);
+    struct step_search *search = context;
+    search->is_found |= step->operation == search->operation;
+}
+
+/* Not through the gateway, which knows only the kinds of object that this run has met. */
+bool ctl_session_drop(struct ctl_session *session, const struct journal_operation_record *record,
+                      const char *outcome, const char *reason)
+{
+    const struct journal_open_operation *open =
+        journal_open_operation_find(session->journal, record->kind, record->object,
+                                    *record->namespace ? record->namespace : NULL, record->name);
+    if (!open || ctl_session_is_elsewhere(session, open))
+        return true;
+    struct step_search search = {.operation = open->seq};
+    journal_open_steps_each(session->journal, match_step, &search);
+    if (search.is_found)
+        return false;
+    journal_append(session->journal,
+                   &(struct journal_entry){
+                       .kind = JOURNAL_END, .operation = open->seq, .action = outcome, .reason = reason});
+    journal_commit_soon(session->journal);
+    return true;
 }
 
 /* --- a step --------------------------------------------------------------------------------------------- */
@@ -308,7 +395,7 @@ void ctl_session_close(struct ctl_session *session, const char *kind, const char
 int ctl_session_over(const struct ctl_session *session, struct error **err)
 {
     const struct kube_ref *object = &session->object;
-    const char *why = session->is_interrupted ? "interrupted" : "timed out";
+    const char *why = session->server->is_interrupted ? "interrupted" : "timed out";
     const char *problem = session->journal ? journal_problem(session->journal) : NULL;
     if (problem && journal_health(session->journal) != JOURNAL_WELL)
         return error_set(err, ERROR_FAILED, "nothing was written: %s", problem);
@@ -392,6 +479,11 @@ int ctl_session_step(struct ctl_session *session, struct step_request *request, 
     struct kube_ref object = {request->resource, namespace, name};
     session->is_woken = false;
     session->is_closed = false;
+    if (ctl_session_is_over(session)) {
+        step_request_free(request);
+        *ret_again = true;
+        return ctl_session_over(session, err);
+    }
     int r = gateway_submit(session->gateway, request, step_ended, session);
     if (r == -ERROR_REFUSED) {
         ctl_session_pause(session, REFUSED_POLL_US);

@@ -24,7 +24,7 @@ struct ctl_session {
     bool is_stopped;
     bool is_out_of_time;
     const char *limit_option;
-    bool is_interrupted;
+    cJSON *request; /* members for the detail of each operation of the command; NULL before the first */
     bool is_woken;  /* the state of an open step of the operation has changed */
     bool is_closed; /* our step has an outcome */
     bool was_in_doubt;
@@ -41,11 +41,15 @@ struct ctl_limit {
     const char *option;
 };
 
-/* All steps belong to one operation on `object`, whose strings must outlive the session. Errors:
+/* The steps belong to an operation on `object`, whose strings must outlive the session. Errors:
  * -ERROR_TIMED_OUT, or -ERROR_LOCKED and others if the journal cannot be used; nothing was written. Call
  * ctl_session_close() even if this fails. */
 int ctl_session_open(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                      struct ctl_limit limit, struct error **err);
+/* Turns to another object. Keeps the session if that object's operations belong in its journal, and otherwise
+ * closes it and opens a new one with this limit. The session may also be zeroed, closed or dry. */
+int ctl_session_use(struct ctl_session *session, struct ctl_server *server, const struct kube_ref *object,
+                    struct ctl_limit limit, struct error **err);
 /* Opens only the journal with this number, in a session that has nothing but its server. */
 int ctl_session_open_journal(struct ctl_session *session, int number, struct error **err);
 /* Whether an operation in the journal of the session `context` may be another cluster's. */
@@ -53,17 +57,30 @@ bool ctl_session_is_elsewhere(void *context, const struct journal_open_operation
 /* Opens a session without a journal or gateway, which can send only dry runs and reviews. */
 void ctl_session_open_dry(struct ctl_session *ret, struct ctl_server *server, const struct kube_ref *object,
                           struct ctl_limit limit);
-/* Ends the operation of this kind with `outcome`. NULL leaves the operation open, so that it can be
- * resumed. */
+/* Calls ctl_session_end(), and leaves the session zeroed. Accepts a zeroed one. */
 void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome,
                        const char *reason);
 
-/* Whether the session has timed out or was interrupted. */
+/* Journals the operation that `request` names as a part of the command's request, without a step. A command
+ * with several objects calls this for each before its first write. Takes ownership of request. */
+void ctl_session_begin(struct ctl_session *session, struct step_request *request);
+/* Ends the object's operation of this kind, once its open steps are resolved. A NULL outcome leaves it open,
+ * so that it can be resumed. */
+void ctl_session_end(struct ctl_session *session, const char *kind, const char *outcome, const char *reason);
+/* Ends an operation of the session's journal, whatever its object. Returns false, and leaves it open, if it
+ * has an open step. */
+bool ctl_session_drop(struct ctl_session *session, const struct journal_operation_record *record,
+                      const char *outcome, const char *reason);
+/* The object's open operation of this kind in this cluster, or NULL. */
+const struct journal_open_operation *ctl_session_operation(struct ctl_session *session, const char *kind);
+
+/* Whether the session has timed out, or was interrupted and nothing delays its stop (gateway_delay_stop()).
+ */
 bool ctl_session_is_over(const struct ctl_session *session);
 /* Sets the error for a session that is over, saying whether a write may have happened. Returns
  * -ERROR_TIMED_OUT, or -ERROR_FAILED if the journal cannot be written. */
 int ctl_session_over(const struct ctl_session *session, struct error **err);
-/* Starts the timeout anew, and forgets an interruption, so that a command can clean up. */
+/* Starts the timeout anew. */
 void ctl_session_extend(struct ctl_session *session, int64_t limit_us);
 /* Runs the event loop for delay_us, or until the session is over. */
 void ctl_session_pause(struct ctl_session *session, int64_t delay_us);

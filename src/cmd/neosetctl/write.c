@@ -169,7 +169,6 @@ int ctl_write(struct ctl_server *server, const char *name, const struct ctl_chan
     bool is_open =
         session.gateway && gateway_is_open(session.gateway, target.ref.resource, target.ref.namespace, name);
     ctl_session_close(&session, change->kind, is_open ? NULL : outcome, r == 0 ? NULL : error_text(own));
-    server->is_interrupted |= session.is_interrupted;
     if (r < 0 && err)
         *err = STEAL(own);
     return r;

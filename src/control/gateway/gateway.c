@@ -671,6 +671,27 @@ void gateway_check_stopped(struct gateway *gateway)
     gateway->stop_timer = env_timer_start(gateway->options.env, 0, stop_now, gateway);
 }
 
+void gateway_delay_stop(struct gateway *gateway, bool *is_delaying, bool delays)
+{
+    gateway->stop_delays += delays - *is_delaying;
+    *is_delaying = delays;
+}
+
+bool gateway_stop_is_delayed(const struct gateway *gateway)
+{
+    return gateway->stop_delays > 0;
+}
+
+void gateway_expect_stop(struct gateway *gateway)
+{
+    gateway->expects_stop = true;
+}
+
+bool gateway_expects_stop(const struct gateway *gateway)
+{
+    return gateway->expects_stop;
+}
+
 void gateway_stop(struct gateway *gateway, int64_t timeout_us, env_callback *done, void *context)
 {
     PRE(!gateway->stopping);

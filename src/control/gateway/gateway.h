@@ -121,6 +121,15 @@ void gateway_hand_over_operations(struct gateway *gateway);
 bool gateway_has_seen_other_leader(const struct gateway *gateway);
 /* Call from journal_on_health(), so that refused steps are submitted again. */
 void gateway_health_changed(struct gateway *gateway);
+/* A stop signal must not leave a workload without its StatefulSet or NeoSet. So whoever has deleted one, and
+ * is about to replace it, delays the stop of the process, for at most STOP_DELAY_US. *is_delaying is the
+ * caller's own record, and starts as false. */
+#define STOP_DELAY_US (9 * US_PER_S)
+void gateway_delay_stop(struct gateway *gateway, bool *is_delaying, bool delays);
+bool gateway_stop_is_delayed(const struct gateway *gateway);
+/* The process has got a stop signal. Steps are still accepted, but no such delete should begin. */
+void gateway_expect_stop(struct gateway *gateway);
+bool gateway_expects_stop(const struct gateway *gateway);
 /* Refuses new steps. Calls done when no request is in flight, or after timeout_us. */
 void gateway_stop(struct gateway *gateway, int64_t timeout_us, env_callback *done, void *context);
 

@@ -156,7 +156,9 @@ struct gateway {
     struct pending_end *pending_ends;
     struct done_edge *done_edges; /* in a build with crash points */
     int in_flight;                /* flights between intent and response */
-    int64_t made_boot_us;         /* earlier runs sent nothing after this time */
+    int stop_delays;              /* callers of gateway_delay_stop() */
+    bool expects_stop;
+    int64_t made_boot_us; /* earlier runs sent nothing after this time */
     int64_t hold_until_boot_us;
     unsigned not_sent_in_a_row;
     struct env_timer *hold_timer;

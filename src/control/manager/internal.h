@@ -34,7 +34,7 @@ struct manager {
     struct env_timer *once_timer;
     struct env_timer *once_patience;
     struct env_timer *wind_down_timer;
-    int64_t wind_down_until_us;
+    int64_t wind_down_since_us;
     env_callback *stopped;
     void *stopped_context;
     char *reported;      /* the last lasting problem, so that it is logged once */

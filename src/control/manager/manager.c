@@ -4,6 +4,7 @@
 #include "control/manager/metrics.h"
 #include "control/trouble.h"
 
+#define WIND_DOWN_US (2 * US_PER_S)
 #define STOP_TIMEOUT_US (10 * US_PER_S)
 
 void manager_report(const struct manager *manager, enum report_level level, const char *object,
@@ -220,7 +221,9 @@ static void wind_down(void *context)
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)
         if (each->ops->wind_down && manager_may_reconcile(manager) && !each->ops->wind_down(each->context))
             is_done = false;
-    if (!is_done && env_boot_us(env) < manager->wind_down_until_us) {
+    int64_t spent_us = env_boot_us(env) - manager->wind_down_since_us;
+    bool is_delayed = manager_may_reconcile(manager) && gateway_stop_is_delayed(manager->services.gateway);
+    if ((!is_done && spent_us < WIND_DOWN_US) || (is_delayed && spent_us < STOP_DELAY_US)) {
         manager->wind_down_timer = env_timer_start(env, 20 * US_PER_MS, wind_down, manager);
         return;
     }
@@ -234,7 +237,8 @@ void manager_stop(struct manager *manager, env_callback *done, void *context)
     PRE(!manager->stopping && !manager->stopped && done);
     manager->stopped = done;
     manager->stopped_context = context;
-    manager->wind_down_until_us = env_boot_us(manager->services.env) + 2 * US_PER_S;
+    manager->wind_down_since_us = env_boot_us(manager->services.env);
+    gateway_expect_stop(manager->services.gateway);
     wind_down(manager);
 }
 

@@ -36,8 +36,8 @@ struct manager_options {
 /* Make the manager, add the reconcilers, then start it. */
 struct manager *manager_make(const struct manager_options *options);
 void manager_start(struct manager *manager);
-/* Lets the reconcilers wind down for up to 2 s, refuses new steps, waits up to 10 s for responses, releases
- * the Lease, then calls done. */
+/* Lets the reconcilers wind down for up to 2 s, or longer after gateway_delay_stop(). Then refuses new steps,
+ * waits up to 10 s for responses, releases the Lease, and calls done. */
 void manager_stop(struct manager *manager, env_callback *done, void *context);
 /* Frees the reconcilers, last added first, and cancels all requests. Accepts NULL. */
 void manager_free(struct manager *manager);

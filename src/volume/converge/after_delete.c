@@ -145,34 +145,47 @@ static void discard_backup(struct converge *converge, enum error_code code, char
     converge_go(converge, CONVERGE_DELETE_BACKUP);
 }
 
+/* A rerun with a manifest succeeds, so that a pipeline goes on to apply it. The backup stays until then. If
+ * the StatefulSet was deleted again during this very run, the pipeline had better stop. */
+static void end_outdated(struct converge *converge)
+{
+    const char *name = converge->name, *namespace = converge->namespace;
+    bool awaits_apply = converge->has_manifest && !converge->options.plans_only && !converge->went;
+    converge_end(converge, awaits_apply ? ERROR_NONE : ERROR_FAILED,
+                 xasprintf("StatefulSet %s is absent, and is not recreated from the manifest backup of an "
+                           "interrupted resize: %s. To get it back, %s your current manifest, or restore the "
+                           "backup with `neosetctl continue -n %s --recreate %s`. To leave it deleted, run "
+                           "`kubectl delete controllerrevision %s -n %s`",
+                           name, converge->why_outdated, awaits_apply ? "you must now apply" : "apply",
+                           namespace, name, kube_object_name(converge->backup), namespace));
+}
+
 /* Returns true if the StatefulSet must not be recreated. A caller that applies a whole manifest next needs no
  * backup. */
 static bool choose_outdated(struct converge *converge)
 {
     const struct converge_options *options = &converge->options;
+    const struct converge_snapshot *snapshot = converge->snapshot;
     if (options->trusts_backup || converge->owns_absence)
         return false;
-    CLEANUP_FREE char *why =
-        backup_why_outdated(converge->backup, converge->snapshot->pods, converge->snapshot->revisions);
-    const char *name = converge->name, *namespace = converge->namespace;
-    if (!why)
+    CLEANUP_FREE char *before = STEAL(converge->why_outdated);
+    converge->why_outdated = backup_why_outdated(
+        converge->backup, &(struct backup_remains){.pods = snapshot->pods,
+                                                   .revisions = snapshot->revisions,
+                                                   .gone_owners = snapshot->gone_owners,
+                                                   .lacks_service = snapshot->service == SERVICE_ABSENT});
+    if (!converge->why_outdated)
         return false;
     /* Another run may have recreated the StatefulSet between our reads of it and of the pods. */
-    if (!converge->seemed_outdated)
+    if (!before)
         converge_wait(converge, 0, NULL);
     else if (options->other_changes != OTHER_CHANGES_LEFT && !options->plans_only)
         discard_backup(
             converge, ERROR_NONE,
-            xasprintf("StatefulSet %s: the manifest backup of an interrupted resize was discarded: %s", name,
-                      why));
+            xasprintf("StatefulSet %s: the manifest backup of an interrupted resize was discarded: %s",
+                      converge->name, converge->why_outdated));
     else
-        converge_end(converge, ERROR_FAILED,
-                     xasprintf("StatefulSet %s is absent, and is not recreated from the manifest backup of "
-                               "an interrupted resize: %s. To get it back, apply your current manifest, or "
-                               "restore the backup with `neosetctl continue -n %s --recreate %s`. To leave "
-                               "it deleted, run `kubectl delete controllerrevision %s -n %s`",
-                               name, why, namespace, name, kube_object_name(converge->backup), namespace));
-    converge->seemed_outdated = true;
+        end_outdated(converge);
     return true;
 }
 

@@ -281,6 +281,10 @@ static struct step_request *keep_step(struct converge *converge)
         xasprintf("manifest of StatefulSet %s backed up in ControllerRevision %s", converge->name, name));
     request->body = backup_object(converge->manifest);
     backup_put_pods(request->body, converge->pod_snapshot);
+    const char *service = json_path_str(converge->manifest, "spec", "serviceName", NULL);
+    if (service && converge->snapshot->service == SERVICE_EXISTS)
+        json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_SERVICE,
+                     service);
     if (converge->options.follows_annotation)
         json_set_str(json_ensure_object(json_get(request->body, "metadata"), "annotations"), BACKUP_FOR_SIZES,
                      converge->sizes);

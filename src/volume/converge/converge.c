@@ -80,13 +80,13 @@ void converge_free(struct converge *converge)
 {
     if (!converge)
         return;
-    char *const texts[] = {converge->namespace,     converge->name,         converge->field_manager,
-                           converge->checked_uid,   converge->check_uid,    converge->check_version,
-                           converge->check_message, converge->first_claim,  converge->first_class,
-                           converge->made_of,       converge->sizes,        converge->account,
-                           converge->why,           converge->phrase,       converge->ask_name,
-                           converge->told,          converge->wanted_sizes, converge->blocked_uid,
-                           converge->asks_about,    converge->warning,      converge->followed};
+    char *const texts[] = {
+        converge->namespace,    converge->name,          converge->field_manager, converge->checked_uid,
+        converge->check_uid,    converge->check_version, converge->check_message, converge->first_claim,
+        converge->first_class,  converge->made_of,       converge->sizes,         converge->account,
+        converge->why,          converge->phrase,        converge->ask_name,      converge->told,
+        converge->wanted_sizes, converge->blocked_uid,   converge->asks_about,    converge->warning,
+        converge->followed,     converge->why_outdated};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         free(texts[i]);
     cJSON *const trees[] = {converge->desired,   converge->manifest,       converge->checked,
@@ -114,6 +114,16 @@ bool converge_has_written(const struct converge *converge)
 bool converge_lacks_set(const struct converge *converge)
 {
     return converge->lacks_set || converge->stage == CONVERGE_DELETE;
+}
+
+bool converge_is_recreating(const struct converge *converge)
+{
+    return converge->stage != CONVERGE_END && (converge_lacks_set(converge) || converge->is_finishing);
+}
+
+const char *converge_why_outdated(const struct converge *converge)
+{
+    return converge->why_outdated;
 }
 
 const char *converge_warning(const struct converge *converge)
@@ -256,6 +266,7 @@ void converge_choose(struct converge *converge)
     }
     converge->backup = backup;
     converge->lacks_set = backup && (!snapshot->set || kube_object_is_deleting(snapshot->set));
+    converge->is_finishing = backup && !backup_is_of(backup, snapshot->set);
     if (converge->options.follows_annotation && leaves_to_others(converge))
         return;
     if (snapshot->set && kube_object_is_deleting(snapshot->set)) {
@@ -284,7 +295,8 @@ void converge_take_snapshot(struct converge *converge, const struct converge_sna
     free(STEAL(converge->asks_about)); /* the new snapshot may show progress */
     sizes_progress_free(STEAL(converge->progress));
     converge->lacks_pods = false;
-    converge->seemed_outdated &= !snapshot->set;
+    if (snapshot->set)
+        free(STEAL(converge->why_outdated));
     if (snapshot->set && !str_equal(kube_object_uid(snapshot->set), converge->check_uid))
         converge->owns_absence = false;
     converge_choose(converge);
@@ -329,6 +341,8 @@ static cJSON *operation_detail(const struct converge *converge)
                                        : kube_object_uid(converge->snapshot->set);
     if (uid)
         json_add_str(detail, HISTORY_IDENTITY, uid);
+    if (!converge->options.is_unattended && !converge->is_finishing)
+        converge_goal_note_set(detail, converge->snapshot->set);
     return detail;
 }
 
@@ -348,17 +362,11 @@ const char *converge_rerun_text(const struct converge *converge)
     return converge->options.is_unattended ? "" : " and rerun the command";
 }
 
-struct step_request *converge_step(const struct converge *converge, enum step_kind kind,
-                                   enum kube_resource resource, const char *name, const cJSON *object,
-                                   char *reason)
+static struct step_request *operation_request(const struct converge *converge, enum step_kind kind,
+                                              enum kube_resource resource, const char *name)
 {
-    PRE(fingerprints[converge->stage]);
     const struct converge_options *options = &converge->options;
     struct step_request *request = step_request_make(kind, resource, converge->namespace, name);
-    request->uid = xstrdup_or_null(object ? kube_object_uid(object) : NULL);
-    request->version = xstrdup_or_null(object ? kube_object_version(object) : NULL);
-    request->fingerprint = xstrdup(fingerprints[converge->stage]);
-    request->reason = reason;
     request->operation_kind = xstrdup(CONVERGE_OPERATION);
     request->operation_resource = KUBE_STATEFULSET;
     request->operation_namespace = xstrdup(converge->namespace);
@@ -370,6 +378,26 @@ struct step_request *converge_step(const struct converge *converge, enum step_ki
                                                    .waits_for_file_system = options->waits_for_file_system,
                                                    .allows_unready = options->allows_unready,
                                                    .recovers = options->recovers});
+    return request;
+}
+
+struct step_request *converge_operation(const struct converge *converge)
+{
+    bool grows =
+        converge->code == ERROR_NONE && converge->made_of && converge->decision.outcome == VOLUME_GROW;
+    return grows ? operation_request(converge, STEP_PATCH, KUBE_STATEFULSET, converge->name) : NULL;
+}
+
+struct step_request *converge_step(const struct converge *converge, enum step_kind kind,
+                                   enum kube_resource resource, const char *name, const cJSON *object,
+                                   char *reason)
+{
+    PRE(fingerprints[converge->stage]);
+    struct step_request *request = operation_request(converge, kind, resource, name);
+    request->uid = xstrdup_or_null(object ? kube_object_uid(object) : NULL);
+    request->version = xstrdup_or_null(object ? kube_object_version(object) : NULL);
+    request->fingerprint = xstrdup(fingerprints[converge->stage]);
+    request->reason = reason;
     return request;
 }
 
@@ -453,11 +481,13 @@ static void take_applied(struct converge *converge, int64_t boot_us)
         converge->was_made = true;
         converge->owns_absence = false;
         converge->lacks_set = false;
+        converge->is_finishing = true;
         break;
     case CONVERGE_CATCH_UP:
         caught_up(converge);
         break;
     case CONVERGE_DELETE_BACKUP:
+        converge->is_finishing = false;
         if (converge->is_complete) {
             choose_done(converge);
             return;

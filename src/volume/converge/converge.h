@@ -94,6 +94,8 @@ struct converge_options {
 struct converge *converge_make(const struct converge_options *options);
 void converge_free(struct converge *converge);
 
+enum converge_service { SERVICE_UNKNOWN, SERVICE_EXISTS, SERVICE_ABSENT };
+
 /* The cluster state, read after CONVERGE_NEXT_READ and borrowed until the next read. Arrays are the items of
  * the namespace's lists. */
 struct converge_snapshot {
@@ -102,10 +104,11 @@ struct converge_snapshot {
     const cJSON *pods;      /* the lists from here on may be NULL while the set is terminating */
     const cJSON *claims;
     const cJSON *sets;
-    const cJSON *classes;     /* NULL: unknown */
-    const cJSON *quotas;      /* NULL: unknown */
-    const cJSON *events;      /* of the PVC from converge_asks_about(); NULL: unknown */
-    const cJSON *gone_owners; /* uids of the backed-up set's owners that no longer exist, or NULL */
+    const cJSON *classes;          /* NULL: unknown */
+    const cJSON *quotas;           /* NULL: unknown */
+    const cJSON *events;           /* of the PVC from converge_asks_about(); NULL: unknown */
+    const cJSON *gone_owners;      /* uids of the backed-up set's owners that no longer exist, or NULL */
+    enum converge_service service; /* that the set or its backup names */
     int64_t wall_us;
     int64_t boot_us;
     int64_t pods_boot_us; /* when the pod list was requested */
@@ -151,6 +154,13 @@ bool converge_has_ended(const struct converge *converge);
 bool converge_has_written(const struct converge *converge);
 /* Whether the StatefulSet is deleted, or may be, and is not recreated yet. */
 bool converge_lacks_set(const struct converge *converge);
+/* Whether a stop now would leave the StatefulSet absent, or its recreation unfinished. */
+bool converge_is_recreating(const struct converge *converge);
+/* Why the absent StatefulSet was not recreated from its backup (volume/outdated.h), or NULL. Borrowed. */
+const char *converge_why_outdated(const struct converge *converge);
+/* A request that only names the resize's operation. NULL if the last snapshot showed nothing to resize. Call
+ * it before the next read. The caller frees it. */
+struct step_request *converge_operation(const struct converge *converge);
 /* What the user should know before the first write, or NULL. Borrowed. */
 const char *converge_warning(const struct converge *converge);
 /* For a run that has ended: the outcome of the operation with this goal (goal.h), which may be an earlier

@@ -2,6 +2,7 @@
 #include "volume/converge/drive_internal.h"
 
 #include "base/time_text.h"
+#include "volume/converge/goal.h"
 #include "volume/deploy/sizes.h"
 
 /* How long to wait before reading again when the gateway refuses a step, or is blocking an earlier one. */
@@ -55,9 +56,8 @@ static void settle(struct drive *drive)
  * is in another cluster, has a different uid. */
 static const char *sizes_of(const struct drive *drive)
 {
-    const char *uid = kube_object_uid(drive->snapshot.set);
     const char *come_from = drive->options.come_from;
-    bool is_of_this = !come_from || (uid && strstr(come_from, uid));
+    bool is_of_this = !come_from || converge_goal_is_of(come_from, drive->snapshot.set);
     return is_of_this ? drive->options.converge.sizes : NULL;
 }
 
@@ -235,10 +235,30 @@ void drive_take_gateway(struct drive *drive, struct gateway *gateway, struct jou
     look_after(drive, 0);
 }
 
+/* Once the process expects to stop, only a recreation that has begun goes on. Returns false for another step.
+ */
+static bool delay_stop(struct drive *drive, const struct converge_action *action)
+{
+    struct gateway *gateway = drive->options.gateway;
+    if (!gateway)
+        return true;
+    bool is_stopping = gateway_expects_stop(gateway);
+    bool delays =
+        converge_is_recreating(drive->converge) && !(is_stopping && action->stage == CONVERGE_DELETE);
+    gateway_delay_stop(gateway, &drive->delays_stop, delays);
+    return delays || !is_stopping || action->next != CONVERGE_NEXT_STEP;
+}
+
 static void take_turn(struct drive *drive)
 {
     struct converge_action turn;
     converge_next(drive->converge, &turn);
+    if (!delay_stop(drive, &turn)) {
+        step_request_free(turn.step);
+        converge_read_again(drive->converge);
+        take_read_action(drive, AGAIN_US, NULL);
+        return;
+    }
     switch (turn.next) {
     case CONVERGE_NEXT_READ:
         take_read_action(drive, turn.wait_us, turn.phrase);
@@ -298,8 +318,10 @@ void drive_free(struct drive *drive)
     kube_list_cancel(&drive->list);
     kube_owners_cancel(&drive->owners);
     unjournaled_free(drive->unjournaled);
-    if (drive->options.gateway)
+    if (drive->options.gateway) {
         gateway_forget(drive->options.gateway, drive);
+        gateway_delay_stop(drive->options.gateway, &drive->delays_stop, false);
+    }
     forget_step(drive);
     converge_free(drive->converge);
     drive_forget_snapshot(drive);

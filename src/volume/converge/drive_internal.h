@@ -20,6 +20,7 @@ enum snapshot_part {
     SNAPSHOT_CLASSES,
     SNAPSHOT_QUOTAS,
     SNAPSHOT_OWNERS,
+    SNAPSHOT_SERVICE, /* once, and whenever the StatefulSet is absent */
     SNAPSHOT_EVENTS,
     SNAPSHOT_PARTS,
 };
@@ -39,6 +40,7 @@ struct drive {
     struct kube_owners *owners;
     cJSON *trees[SNAPSHOT_PARTS]; /* NULL: not read, or not readable */
     bool is_surveyed;
+    enum converge_service service;
     struct converge_snapshot snapshot;
 
     /* See drive_scope.c. */
@@ -52,6 +54,7 @@ struct drive {
     enum kube_resource step_resource;
     char *step_name, *step_reason;
     bool needs_gateway;
+    bool delays_stop; /* for gateway_delay_stop() */
 };
 
 /* drive_read.c. Ends by calling drive_saw() or drive_failed_to_read(). */

@@ -22,6 +22,7 @@ static const struct {
     [SNAPSHOT_CLASSES] = {.resource = KUBE_CLASS, .is_optional = true, .is_survey = true},
     [SNAPSHOT_QUOTAS] = {.resource = KUBE_QUOTA, .is_optional = true, .is_survey = true},
     [SNAPSHOT_OWNERS] = {.resource = KUBE_STATEFULSET},
+    [SNAPSHOT_SERVICE] = {.resource = KUBE_STATEFULSET, .is_optional = true},
     [SNAPSHOT_EVENTS] = {.resource = KUBE_EVENT, .is_optional = true},
 };
 
@@ -48,6 +49,25 @@ static bool is_leaving(const cJSON *set)
     return kube_object_is_deleting(set) && kube_object_has_finalizer(set, "orphan");
 }
 
+static const cJSON *find_backup(const struct drive *drive)
+{
+    return backup_find_for_resize(drive->trees[SNAPSHOT_REVISIONS], NULL, drive->options.converge.name, NULL);
+}
+
+/* The Service to look for, or NULL: for a backup that this run may make, or for the one that it has found. */
+static const char *service_to_get(const struct drive *drive)
+{
+    const struct converge_options *options = &drive->options.converge;
+    const cJSON *set = drive->trees[SNAPSHOT_SET];
+    bool may_delete = !options->plans_only && !options->only_claims &&
+                      (!options->follows_annotation || options->quiet_version);
+    const char *name = !set ? kube_object_annotation(find_backup(drive), BACKUP_SERVICE)
+                       : may_delete && !drive->is_surveyed && !is_leaving(set)
+                           ? json_path_str(set, "spec", "serviceName", NULL)
+                           : NULL;
+    return name && *name ? name : NULL;
+}
+
 /* While the StatefulSet terminates with the `orphan` finalizer, only it and its backup matter. */
 static bool is_wanted(const struct drive *drive, enum snapshot_part part)
 {
@@ -65,6 +85,8 @@ static bool is_wanted(const struct drive *drive, enum snapshot_part part)
         return !is_leaving(set);
     case SNAPSHOT_OWNERS:
         return !set;
+    case SNAPSHOT_SERVICE:
+        return service_to_get(drive) != NULL;
     case SNAPSHOT_EVENTS:
         return drive->converge && converge_asks_about(drive->converge);
     default:
@@ -94,6 +116,7 @@ static void finish(struct drive *drive)
                                                  .quotas = trees[SNAPSHOT_QUOTAS],
                                                  .events = trees[SNAPSHOT_EVENTS],
                                                  .gone_owners = trees[SNAPSHOT_OWNERS],
+                                                 .service = drive->service,
                                                  .wall_us = env_wall_us(env),
                                                  .boot_us = env_boot_us(env),
                                                  .pods_boot_us = drive->pods_boot_us};
@@ -138,6 +161,8 @@ static char *name_part(const struct drive *drive)
 {
     const struct converge_options *wanted = &drive->options.converge;
     const struct kube_resource_info *info = kube_resource_info(parts[drive->part].resource);
+    if (drive->part == SNAPSHOT_SERVICE)
+        return xasprintf("Service %s in namespace %s", service_to_get(drive), wanted->namespace);
     if (drive->part == SNAPSHOT_SET)
         return xasprintf("StatefulSet %s in namespace %s", wanted->name, wanted->namespace);
     return info->namespaced ? xasprintf("%ss in namespace %s", info->kind, wanted->namespace)
@@ -161,15 +186,43 @@ static void failed(struct drive *drive, const struct kube_answer *answer)
     drive_failed_to_read(drive, answer->code != ERROR_NONE ? answer->code : ERROR_FAILED, sentence);
 }
 
+/* Whether the 404 comes from the API server and is about the object, not about its resource. */
+static bool says_gone(const struct kube_answer *answer)
+{
+    const char *named = json_path_str(answer->body, "details", "name", NULL);
+    return !answer->stranger && answer->http == 404 && named && *named;
+}
+
+static void service_read(void *context, const struct kube_answer *answer)
+{
+    struct drive *drive = context;
+    drive->call = NULL;
+    bool is_read = answer->outcome == KUBE_OK;
+    drive->service = is_read && !kube_object_is_deleting(answer->body) ? SERVICE_EXISTS
+                     : is_read || says_gone(answer)                    ? SERVICE_ABSENT
+                                                                       : SERVICE_UNKNOWN;
+    if (is_read)
+        read_next(drive);
+    else
+        failed(drive, answer);
+}
+
+static void ask_service(struct drive *drive)
+{
+    const struct drive_options *options = &drive->options;
+    CLEANUP_FREE char *namespace = kube_percent_encode(options->converge.namespace);
+    CLEANUP_FREE char *name = kube_percent_encode(service_to_get(drive));
+    CLEANUP_FREE char *path = xasprintf("/api/v1/namespaces/%s/services/%s", namespace, name);
+    drive->call = kube_get(options->client, path, options->timeout_us, service_read, drive);
+}
+
 static void set_read(void *context, const struct kube_answer *answer)
 {
     struct drive *drive = context;
     drive->call = NULL;
-    const char *named = json_path_str(answer->body, "details", "name", NULL);
-    bool is_gone = !answer->stranger && answer->http == 404 && named && *named;
     if (answer->outcome == KUBE_OK && answer->body)
         drive->trees[SNAPSHOT_SET] = json_copy(answer->body);
-    else if (!is_gone) {
+    else if (!says_gone(answer)) {
         failed(drive, answer);
         return;
     }
@@ -244,7 +297,6 @@ static void read_part(struct drive *drive)
     const struct drive_options *options = &drive->options;
     const char *namespace = options->converge.namespace;
     enum kube_resource resource = parts[drive->part].resource;
-    const cJSON *backup = NULL;
     if (drive->part == SNAPSHOT_PODS)
         drive->pods_boot_us = env_boot_us(options->env);
     switch (drive->part) {
@@ -254,11 +306,13 @@ static void read_part(struct drive *drive)
         return;
     }
     case SNAPSHOT_OWNERS:
-        backup = backup_manifest(
-            backup_find_for_resize(drive->trees[SNAPSHOT_REVISIONS], NULL, options->converge.name, NULL));
-        drive->owners = kube_owners_ask(options->client, backup, options->timeout_us, owners_asked, drive);
+        drive->owners = kube_owners_ask(options->client, backup_manifest(find_backup(drive)),
+                                        options->timeout_us, owners_asked, drive);
         if (!drive->owners)
             read_next(drive);
+        return;
+    case SNAPSHOT_SERVICE:
+        ask_service(drive);
         return;
     case SNAPSHOT_EVENTS:
         ask_events(drive);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/goal.h"
 
+#include "journal/history.h"
+#include "kube/object.h"
 #include "volume/converge/recreate.h"
 
 #include <stddef.h>
@@ -68,4 +70,35 @@ bool converge_goal_is_met(const char *text, const cJSON *set)
     CLEANUP_FREE char *sizes = xstrndup(text, strcspn(text, " "));
     CLEANUP_JSON cJSON *wanted = json_copy(set);
     return recreate_take_sizes(wanted, sizes) && recreate_has_sizes(set, wanted);
+}
+
+bool converge_goal_is_of(const char *come_from, const cJSON *set)
+{
+    const char *uid = kube_object_uid(set);
+    return come_from && uid && strstr(come_from, uid);
+}
+
+/* NULL while the status describes an earlier spec. */
+static const char *revision_of(const cJSON *set)
+{
+    const cJSON *status = json_get(set, "status");
+    return json_int64_or(status, "observedGeneration", 0) >= kube_object_generation(set)
+               ? json_str(status, "updateRevision")
+               : NULL;
+}
+
+void converge_goal_note_set(cJSON *detail, const cJSON *set)
+{
+    if (set)
+        json_add_int64(detail, HISTORY_SET_GENERATION, kube_object_generation(set));
+    if (revision_of(set))
+        json_add_str(detail, HISTORY_SET_REVISION, revision_of(set));
+}
+
+/* The generation also rises with a change of replicas, which an autoscaler makes at any time. */
+bool converge_goal_is_overtaken(const cJSON *detail, const cJSON *set)
+{
+    int64_t generation = kube_object_generation(set);
+    return json_int64_or(detail, HISTORY_SET_GENERATION, generation) != generation &&
+           !(revision_of(set) && str_equal(revision_of(set), json_str(detail, HISTORY_SET_REVISION)));
 }

@@ -93,11 +93,12 @@ struct converge {
     bool lacks_set;    /* see converge_lacks_set() */
     bool has_given_up; /* another client restores the old sizes, so nothing is left to resume */
     char *warning;
-    bool seemed_outdated; /* the backup, in the last snapshot */
-    bool is_discarding;   /* `why` holds only once no backup remains */
-    char *account;        /* the plan in one line */
-    char *told;           /* notes for the final message */
-    char *why;            /* the final message, with `code`, once the backup is deleted */
+    bool is_finishing;  /* the backup is that of an earlier StatefulSet than the live one */
+    char *why_outdated; /* the backup, in the last snapshot */
+    bool is_discarding; /* `why` holds only once no backup remains */
+    char *account;      /* the plan in one line */
+    char *told;         /* notes for the final message */
+    char *why;          /* the final message, with `code`, once the backup is deleted */
     enum error_code code;
     char *phrase;
     cJSON *body; /* of the in-flight dry run */

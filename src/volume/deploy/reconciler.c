@@ -317,15 +317,6 @@ static void wake(void *context, const struct kube_ref *object)
         enqueue(set);
 }
 
-static bool wind_down(void *context)
-{
-    const struct sizes_reconciler *reconciler = context;
-    for (const struct sized_set *set = reconciler->sets; set; set = set->hh.next)
-        if (set->drive && drive_converge(set->drive) && converge_lacks_set(drive_converge(set->drive)))
-            return false;
-    return true;
-}
-
 static bool is_quiet(void *context)
 {
     const struct sizes_reconciler *reconciler = context;
@@ -371,7 +362,6 @@ void sizes_reconciler_add(struct manager *manager, struct abandoned *abandoned,
     /* No is_ready: a missing permission must not make the controller of NeoSets unready. */
     static const struct reconciler_ops ops = {.resume = resume,
                                               .wake = wake,
-                                              .wind_down = wind_down,
                                               .is_quiet = is_quiet,
                                               .failure = failure,
                                               .trouble = trouble,

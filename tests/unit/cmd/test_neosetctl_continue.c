@@ -222,7 +222,7 @@ static void a_set_made_again_is_told_by_its_sizes(void **state)
         {"1024Mi", "unfinished volume expansion: the StatefulSet was recreated with the new sizes; its ",
          "  verifies that the StatefulSet has adopted its pods, then deletes the manifest backup\n"},
         {"2Gi",
-         "unfinished volume expansion: another client recreated the StatefulSet without the new sizes; its ",
+         "unfinished volume expansion: another client recreated the StatefulSet without the new sizes; the ",
          "  deletes the manifest backup and starts over: expands the PVCs that are too small, "},
     };
     struct stage *stage = *state;

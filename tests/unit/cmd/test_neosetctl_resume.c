@@ -8,6 +8,7 @@
 #include "volume/converge/recreate.h"
 #include "volume/verify.h"
 
+#define SERVICES "/api/v1/namespaces/default/services"
 #define NEW_IMAGE "{'spec':{'template':{'spec':{'containers':[{'name':'db','image':'mysql:9.0'}]}}}}"
 
 static int setup(void **state)
@@ -20,6 +21,13 @@ static int setup_slow_delete(void **state)
     return setup_with(
         state, 1,
         (const char *const[]){"--faults", "slow=3s,verb=delete,resource=statefulsets,times=0", NULL});
+}
+
+static int setup_service_readable_once(void **state)
+{
+    static const char faults[] =
+        "slow=3s,verb=delete,resource=statefulsets,times=0;403,verb=get,resource=services,nth=2,times=0";
+    return setup_with(state, 1, (const char *const[]){"--faults", faults, NULL});
 }
 
 /* A user who may get no Namespace. */
@@ -105,7 +113,7 @@ static void an_uninstalled_set_returns_only_on_request(void **state)
     uninstall(stage);
     expect_run(stage, "continue --dry-run", 0, "writes nothing", NULL);
     expect_run(stage, "continue", 1, NULL, "neosetctl continue -n default --recreate db");
-    expect_resize(stage, "converge", IN_TIME, 1, NULL, "deleted on purpose");
+    expect_resize(stage, "converge", IN_TIME, 0, "you must now apply your current manifest", NULL);
     start_controller(stage);
     wait_until(stage, "the controller warns", has_warning);
     stage_end(&stage->controller);
@@ -114,6 +122,46 @@ static void an_uninstalled_set_returns_only_on_request(void **state)
     assert_true(set_is_gone(stage));
     expect_run(stage, "continue -n default --recreate db", 0, "recreated", NULL);
     assert_int_equal(count_kept(stage), 0);
+}
+
+static void signal_when_deleted(pid_t program, void *stage, const void *number)
+{
+    wait_until(stage, "it is deleted", set_is_gone);
+    assert_int_equal(kill(program, *(const int *)number), 0);
+}
+
+/* Signals a resize whose delete is applied and has no response yet. */
+static void interrupt_delete(struct stage *stage, int number, int exit_code, const char *errors)
+{
+    stage->run.cue = (struct program_cue){"backed up", signal_when_deleted, stage, &number};
+    expect_resize(stage, "converge", IN_TIME, exit_code, NULL, errors);
+    stage->run.cue = (struct program_cue){0};
+}
+
+static void lose_service_while_absent(struct stage *stage)
+{
+    stage_write(stage, "POST", SERVICES, "{'metadata':{'name':'db'},'spec':{'clusterIP':'None'}}");
+    interrupt_delete(stage, SIGKILL, -1, "");
+    stage_write(stage, "DELETE", SERVICES "/db", "{}");
+}
+
+static void orphans_without_their_service_are_no_proof(void **state)
+{
+    struct stage *stage = *state;
+    lose_service_while_absent(stage);
+    expect_run(stage, "continue --dry-run", 0, "its Service db is gone too", NULL);
+    expect_run(stage, "continue db", 1, NULL, "--recreate db");
+    expect_run(stage, "continue --cancel db", 0, "discarded", NULL);
+    assert_true(set_is_gone(stage));
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
+}
+
+static void a_service_that_may_not_be_read_blocks_nothing(void **state)
+{
+    struct stage *stage = *state;
+    lose_service_while_absent(stage);
+    expect_run(stage, "continue --cancel db", 1, NULL, "is not cancelled");
+    expect_run(stage, "continue", 0, "converged", NULL);
 }
 
 static void expect_outdated_by(struct stage *stage, const char *patch, const char *reason)
@@ -186,6 +234,47 @@ static void a_resize_without_a_backup_says_that_it_is_cancelled(void **state)
     assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
 }
 
+/* --- a request that nobody wants any more --- */
+
+static void stop_and_deploy(struct stage *stage)
+{
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "neosetctl continue -n default --cancel db");
+    stage_write(stage, "PATCH", SETS "/db", NEW_IMAGE);
+    wait_until(stage, "the change is observed", is_observed);
+    expect_run(stage, "continue", 0, "its pod template has changed", NULL);
+    assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
+}
+
+static void an_overtaken_resize_is_resumed_by_name(void **state)
+{
+    struct stage *stage = *state;
+    stop_and_deploy(stage);
+    expect_run(stage, "continue -n other db", 1, "", "namespace default has an unfinished resize");
+    expect_run(stage, "continue sts/db" IN_TIME, 0, "converged to data=2Gi", NULL);
+    expect_run(stage, "continue db", 0, "", "no unfinished operations");
+}
+
+static void a_resize_that_is_requested_again_is_not_overtaken(void **state)
+{
+    struct stage *stage = *state;
+    stop_and_deploy(stage);
+    hold_pod(stage);
+    stage->run.cue = (struct program_cue){"waiting", signal_and_release, stage, &(int){SIGINT}};
+    expect_resize(stage, "converge", IN_TIME, 1, NULL, "interrupted");
+    stage->run.cue = (struct program_cue){0};
+    expect_run(stage, "continue" IN_TIME, 0, "converged to data=2Gi", NULL);
+}
+
+static void an_apply_of_the_old_size_ends_the_resize(void **state)
+{
+    struct stage *stage = *state;
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "to resume");
+    write_manifest(stage, 1, "1Gi", THREE);
+    CLEANUP_FREE char *words = xasprintf("apply --field-manager me -f %s/db.yaml", stage->folder);
+    expect_run(stage, words, 0, "unchanged", NULL);
+    expect_run(stage, "continue", 0, "", "no unfinished operations");
+}
+
 /* --- other clusters --- */
 
 /* A second cluster with the same objects, and the same user. */
@@ -253,20 +342,6 @@ static void a_report_follows_the_cluster_of_the_controller(void **state)
     stop_other(other);
 }
 
-static void signal_when_deleted(pid_t program, void *stage, const void *number)
-{
-    wait_until(stage, "it is deleted", set_is_gone);
-    assert_int_equal(kill(program, *(const int *)number), 0);
-}
-
-/* Signals a resize whose delete is applied and has no response yet. */
-static void interrupt_delete(struct stage *stage, int number, int exit_code, const char *errors)
-{
-    stage->run.cue = (struct program_cue){"backed up", signal_when_deleted, stage, &number};
-    expect_resize(stage, "converge", IN_TIME, exit_code, NULL, errors);
-    stage->run.cue = (struct program_cue){0};
-}
-
 static void a_delete_in_doubt_waits_for_its_cluster_and_blames_nobody(void **state)
 {
     struct stage *stage = *state, *other = start_other(stage);
@@ -294,9 +369,18 @@ static void an_operation_of_a_lost_cluster_can_be_given_up(void **state)
 
 /* --- what is reported --- */
 
-static void an_interrupt_says_that_the_set_is_absent(void **state)
+static void signal_twice(pid_t program, void *stage, const void *number)
 {
-    interrupt_delete(*state, SIGTERM, 1, "StatefulSet db is absent");
+    signal_when_deleted(program, stage, number);
+    let_pass(1000);
+    assert_int_equal(kill(program, *(const int *)number), 0);
+}
+
+static void a_second_signal_exits_and_says_that_the_set_is_absent(void **state)
+{
+    struct stage *stage = *state;
+    stage->run.cue = (struct program_cue){"backed up", signal_twice, stage, &(int){SIGTERM}};
+    expect_resize(stage, "converge", IN_TIME, 1, NULL, "StatefulSet db is absent");
 }
 
 static void small_claims_are_not_done(void **state)
@@ -368,7 +452,12 @@ int main(int argc, char **argv)
         SCENE(a_report_follows_the_cluster_of_the_controller, setup),
         SCENE(another_cluster_leaves_a_resize_open, setup),
         SCENE(another_cluster_leaves_a_resize_open, setup_restricted),
-        SCENE(an_interrupt_says_that_the_set_is_absent, setup_slow_delete),
+        SCENE(an_overtaken_resize_is_resumed_by_name, setup),
+        SCENE(a_resize_that_is_requested_again_is_not_overtaken, setup),
+        SCENE(an_apply_of_the_old_size_ends_the_resize, setup),
+        SCENE(orphans_without_their_service_are_no_proof, setup_slow_delete),
+        SCENE(a_service_that_may_not_be_read_blocks_nothing, setup_service_readable_once),
+        SCENE(a_second_signal_exits_and_says_that_the_set_is_absent, setup_slow_delete),
         SCENE(an_operation_of_a_lost_cluster_can_be_given_up, setup_slow_delete),
         SCENE(a_delete_in_doubt_waits_for_its_cluster_and_blames_nobody, setup_slow_delete),
     };

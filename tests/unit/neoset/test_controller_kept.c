@@ -403,12 +403,10 @@ static void a_drive_that_is_woken_takes_its_turn_from_the_loop(void **state)
     drive_free(drive);
 }
 
-/* An owner that is gone would have the set collected as soon as it is made, and its pods with it. */
-static void an_owner_that_is_gone_is_left_out(void **state)
+static void a_set_whose_owner_is_gone_stays_absent(void **state)
 {
     struct scene *scene = *state;
     leave_it(scene, NULL);
-    CLEANUP_FREE char *pods = pods_text(scene);
     CLEANUP_JSON cJSON *revision = kept(scene);
     CLEANUP_FREE char *path = xasprintf(REVISIONS_PATH "/%s", kube_object_name(revision));
     person(scene, "DELETE", path, NULL);
@@ -424,9 +422,8 @@ static void an_owner_that_is_gone_is_left_out(void **state)
     person(scene, "POST", REVISIONS_PATH, text);
     start(scene);
     pass(scene, 200 * US_PER_S);
-    assert_made_again(scene, pods);
-    CLEANUP_JSON cJSON *set = statefulset(scene);
-    assert_null(json_path(set, "metadata", "ownerReferences", NULL));
+    assert_non_null(strstr(scene->program.said, "its owner ConfigMap gone is gone too"));
+    assert_string_equal(sql(scene, "SELECT count(*) FROM entry WHERE kind = 'intent'"), "0");
 }
 
 static void a_failed_get_does_not_count_as_an_absent_statefulset(void **state)
@@ -472,7 +469,7 @@ int main(void)
         scene_test(a_manifest_that_is_kept_for_a_moment_costs_no_request),
         scene_test(a_lost_lease_is_no_failure),
         scene_test(a_drive_that_is_woken_takes_its_turn_from_the_loop),
-        scene_test(an_owner_that_is_gone_is_left_out),
+        scene_test(a_set_whose_owner_is_gone_stays_absent),
         scene_test(a_failed_get_does_not_count_as_an_absent_statefulset),
         scene_test(a_failed_list_after_the_create_does_not_end_the_resize),
     };

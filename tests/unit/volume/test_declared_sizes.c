@@ -104,7 +104,7 @@ static void run_until_deleted(void)
 {
     for (int i = 0; i < 100000 && !*field(SET, "metadata.deletionTimestamp") && exists(SET); i++) {
         sim_server_poke(cluster.scene->server);
-        pass(cluster.scene, has_backup() ? US_PER_MS : 10 * US_PER_MS);
+        pass(cluster.scene, (has_backup() ? 1 : 3) * US_PER_MS);
     }
     assert_true(has_backup());
 }

@@ -176,6 +176,7 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, c
                       xasprintf("StatefulSet %s deleted, its pods orphaned", name));
     bool again = false;
     adoption_remember(adoption, sight->pods);
+    adoption_delay_stop(adoption, true);
     int r = adoption_send(adoption, request, &again, err);
     if (r < 0 || !again)
         return r;
@@ -412,6 +413,7 @@ int adoption_turn_there(struct adoption *adoption, enum turn_end *ret, struct er
         sight_done(&sight);
         return r;
     }
+    adoption_delay_stop(adoption, !sight.set || kube_object_is_deleting(sight.set));
     if (sight.set && !kube_object_is_deleting(sight.set)) {
         r = before(adoption, &sight, ret, err);
     } else if (sight.set) {
@@ -591,7 +593,7 @@ int adoption_plan_there(struct adoption *adoption, struct error **err)
 static int out_of_time(const struct adoption *adoption, struct error **err)
 {
     const struct ctl_adopt *wanted = adoption->wanted;
-    const char *why = adoption->session.is_interrupted ? "interrupted" : "timed out";
+    const char *why = wanted->server->is_interrupted ? "interrupted" : "timed out";
     const char *what = adoption->waits_for ? adoption->waits_for : "no blocking cause is known";
     if (!adoption->has_written)
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
@@ -627,6 +629,14 @@ static int run_turns(struct adoption *adoption, struct error **err)
     }
 }
 
+/* An interrupted adoption must not end as completed because its undo succeeds, nor the other way round. */
+static void end_opposite(struct adoption *adoption)
+{
+    const struct journal_open_operation *open = ctl_session_operation(&adoption->session, "adopt");
+    if (open && str_starts_with(open->go_to, "NeoSet ") == adoption->wanted->goes_back)
+        ctl_session_end(&adoption->session, "adopt", "superseded", "replaced");
+}
+
 /* The plan needs no journal, because it writes nothing. */
 static int plan(struct adoption *adoption, struct error **err)
 {
@@ -660,6 +670,8 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
     adoption.began_boot_us = env_boot_us(wanted->server->env);
     r = ctl_session_open(&adoption.session, wanted->server, &object,
                          (struct ctl_limit){wanted->limit_us, "--timeout"}, err);
+    if (r == 0)
+        end_opposite(&adoption);
     if (r == 0)
         r = run_turns(&adoption, err);
     /* An unfinished operation stays open in the journal, so that it can be resumed. */

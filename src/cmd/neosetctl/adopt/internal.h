@@ -25,6 +25,7 @@ struct adoption {
     int conflicts;           /* orphan deletes that failed with a conflict */
     int outdated;            /* pod lists that were stale by the time of the delete */
     bool has_written;
+    bool delays_stop;      /* for gateway_delay_stop() */
     int protections;       /* times that a PVC lacked its annotations */
     bool skips_protection; /* the user may not annotate the PVCs */
     bool is_over;          /* the plan found nothing left to do */
@@ -61,6 +62,8 @@ char *adoption_not_quiet(const struct adoption *adoption, const cJSON *owner, co
                          const char *revision);
 /* Whether the pod list is too old to justify deleting the pods' owner. */
 bool adoption_is_outdated(struct adoption *adoption, const struct sight *sight);
+/* Call with true from the orphan delete on, so that a stop signal lets the command finish. */
+void adoption_delay_stop(struct adoption *adoption, bool delays);
 /* Saves the pods' uids and restart counts, to compare them at the end. */
 void adoption_remember(struct adoption *adoption, const cJSON *pods);
 

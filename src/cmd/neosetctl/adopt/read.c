@@ -128,6 +128,13 @@ bool adoption_is_outdated(struct adoption *adoption, const struct sight *sight)
     return pods_list_is_stale(sight->pods_boot_us, now_us, &adoption->outdated);
 }
 
+void adoption_delay_stop(struct adoption *adoption, bool delays)
+{
+    /* No delete begins after the signal. */
+    if (!delays || !adoption->wanted->server->is_interrupted)
+        gateway_delay_stop(adoption->session.gateway, &adoption->delays_stop, delays);
+}
+
 void adoption_remember(struct adoption *adoption, const cJSON *pods)
 {
     json_delete(adoption->seen);

@@ -204,6 +204,7 @@ static int orphan_delete(struct adoption *adoption, const struct sight *sight, s
                       xasprintf("NeoSet %s deleted, its pods orphaned", name));
     bool again = false;
     adoption_remember(adoption, sight->pods);
+    adoption_delay_stop(adoption, true);
     return adoption_send(adoption, request, &again, err);
 }
 
@@ -294,6 +295,7 @@ int adoption_turn_back(struct adoption *adoption, enum turn_end *ret, struct err
         sight_done(&sight);
         return r;
     }
+    adoption_delay_stop(adoption, !sight.neo || kube_object_is_deleting(sight.neo));
     if (sight.set && kube_object_is_deleting(sight.set))
         r = leaving(adoption, sight.set, &sight, ret, err);
     else if (sight.neo && kube_object_is_deleting(sight.neo))

@@ -4,7 +4,6 @@
 #include "cmd/neosetctl/apply/internal.h"
 #include "cmd/neosetctl/write.h"
 #include "control/apply_step.h"
-#include "journal/reader.h"
 #include "kube/object.h"
 #include "volume/converge/recreate.h"
 
@@ -179,40 +178,6 @@ static struct step_request *make_step(const struct apply *apply, const struct ap
     return apply_step_make(apply->wanted->server->env, &step);
 }
 
-/* Closes an earlier run's apply operation, which this run supersedes, unless a step of it is still open. */
-static void end_old_operation(void *context, const struct journal_open_operation *operation)
-{
-    struct gateway *gateway = context;
-    enum kube_resource resource;
-    const char *namespace = operation->namespace && *operation->namespace ? operation->namespace : NULL;
-    if (str_equal(operation->action, "apply") && kube_resource_by_name(operation->object, &resource) == 0 &&
-        !gateway_is_open(gateway, resource, namespace, operation->name))
-        gateway_end_operation(gateway, "apply", resource, namespace, operation->name, "superseded",
-                              "superseded by a later apply");
-}
-
-static int open_session(struct apply *apply, const struct apply_item *item, struct error **err)
-{
-    struct kube_ref object = {item->resource, item->namespace, item->name};
-    if (apply->has_session) {
-        apply->session.object = object;
-        return 0;
-    }
-    apply->has_session = true;
-    int r = ctl_session_open(&apply->session, apply->wanted->server, &object,
-                             (struct ctl_limit){apply->limit_us, "--timeout"}, err);
-    if (r == 0)
-        journal_open_operations_each(apply->session.journal, end_old_operation, apply->session.gateway);
-    return r;
-}
-
-static void close_session(struct apply *apply)
-{
-    if (apply->has_session)
-        ctl_session_close(&apply->session, "apply", NULL, NULL);
-    apply->has_session = false;
-}
-
 static void end_operation(struct apply *apply, const struct apply_item *item, const char *outcome,
                           const char *reason)
 {
@@ -221,21 +186,18 @@ static void end_operation(struct apply *apply, const struct apply_item *item, co
                               outcome, reason);
 }
 
-/* Ends the operation, after Helm or kubectl has its fields back. */
-static int finish_item(struct apply *apply, const struct apply_item *item, struct error **err)
+/* Gives Helm or kubectl its fields back. */
+static int return_fields(struct apply *apply, const struct apply_item *item, struct error **err)
 {
     struct kube_ref ref = {item->resource, item->namespace, item->name};
-    int r = item->tool ? ctl_write_managers(&apply->session, &ref, "apply", item->tool, err) : 0;
-    if (r == 0)
-        end_operation(apply, item, "completed", NULL);
-    return r;
+    return item->tool ? ctl_write_managers(&apply->session, &ref, "apply", item->tool, err) : 0;
 }
 
 /* Applies the item. If the object changed between the dry run and the write, repeats both. */
 static int write_item(struct apply *apply, struct apply_item *item, struct error **err)
 {
     enum apply_result first = item->result;
-    int r = open_session(apply, item, err);
+    int r = apply_use_session(apply, item, err);
     for (int tries = 0; r == 0 && tries < TRIES_MAX; tries++) {
         bool again = false;
         r = ctl_session_step(&apply->session, make_step(apply, item), &again, err);
@@ -244,7 +206,7 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
         if (r == 0 && (!again || item->result == APPLY_UNCHANGED)) {
             item->result = first;
             item->is_written = true;
-            return finish_item(apply, item, err);
+            return return_fields(apply, item, err);
         }
         if (r == 0 && item->result == APPLY_REFUSED)
             r = error_set(err, ERROR_FAILED, "%s", item->problem);
@@ -254,7 +216,7 @@ static int write_item(struct apply *apply, struct apply_item *item, struct error
     }
     if (r == 0)
         r = error_set(err, ERROR_FAILED, "the object keeps changing; check for another writer");
-    if (apply->session.is_closed)
+    if (apply->session.is_closed && r != -ERROR_TIMED_OUT)
         end_operation(apply, item, "failed", error_text(err ? *err : NULL));
     return r;
 }
@@ -266,7 +228,7 @@ static int write_rest(struct apply *apply, struct apply_item *item, struct error
     static const char *const outdated[] = {"uid", "resourceVersion", "generation", "creationTimestamp"};
     for (size_t i = 0; i < ARRAY_SIZE(outdated); i++)
         json_remove(json_get(item->manifest->object, "metadata"), outdated[i]);
-    int r = open_session(apply, item, err);
+    int r = apply_use_session(apply, item, err);
     if (r == 0)
         r = apply_try_one(apply, item, err);
     /* It is still absent if its manifest backup was outdated. */
@@ -275,8 +237,8 @@ static int write_rest(struct apply *apply, struct apply_item *item, struct error
     else if (r == 0 && item->result != APPLY_UNCHANGED)
         r = error_set(err, ERROR_FAILED, "%s",
                       item->problem ? item->problem : "another writer changed the object during the apply");
-    else if (r == 0 && item->tool)
-        r = finish_item(apply, item, err);
+    else if (r == 0)
+        r = return_fields(apply, item, err);
     return r;
 }
 
@@ -294,14 +256,12 @@ static int write_other_changes(struct apply *apply, struct apply_item *item, str
     /* The table lists only what is finished. */
     item->result = APPLY_GROWS;
     item->is_written = false;
-    close_session(apply);
     return r;
 }
 
 /* Resizes the StatefulSet, and applies the rest of its manifest. */
 static int grow_item(struct apply *apply, struct apply_item *item, struct error **err)
 {
-    close_session(apply);
     int r = apply_converge(apply, item, OTHER_CHANGES_PENDING, err);
     if (r == CTL_CONVERGE_NEEDS_APPLY) {
         r = write_other_changes(apply, item, err);
@@ -317,19 +277,38 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
     return r;
 }
 
+static bool has_untried(const struct apply *apply)
+{
+    for (size_t i = 0; i < apply->count; i++)
+        if (apply->items[i].is_untried)
+            return true;
+    return false;
+}
+
 static int write_one(struct apply *apply, struct apply_item *item, struct error **err)
 {
-    if (item->result == APPLY_UNCHANGED)
+    if (item->result == APPLY_UNCHANGED && !item->is_journaled)
         return 0;
     CLEANUP_ERROR struct error *own = NULL;
-    int r = item->result == APPLY_GROWS ? grow_item(apply, item, &own) : write_item(apply, item, &own);
+    bool grows = item->result == APPLY_GROWS;
+    int r = grows                             ? grow_item(apply, item, &own)
+            : item->result == APPLY_UNCHANGED ? apply_use_session(apply, item, &own)
+                                              : write_item(apply, item, &own);
+    /* The objects of a new kind are not journaled yet, so until then their CRD stands for them. */
+    if (r == 0 && !(item->resource == KUBE_DEFINITION && has_untried(apply)))
+        end_operation(apply, item, "completed", NULL);
     if (r == 0)
         return 0;
     CLEANUP_FREE char *what = manifest_text(item->manifest);
+    CLEANUP_FREE char *cancel =
+        r == -ERROR_TIMED_OUT && !grows
+            ? xasprintf(", or give up with `neosetctl continue -n %s --cancel %s`",
+                        item->namespace ? item->namespace : apply->wanted->server->namespace, item->name)
+            : xstrdup("");
     /* Never "refused", which promises that nothing was written. */
     return error_set(err, r == -ERROR_TIMED_OUT ? ERROR_TIMED_OUT : ERROR_FAILED,
-                     "%s: %s; any objects listed above were applied; rerun to continue", what,
-                     error_text(own));
+                     "%s: %s; any objects listed above were applied; rerun to continue%s", what,
+                     error_text(own), cancel);
 }
 
 static int write_all(struct apply *apply, bool first, struct error **err)
@@ -382,14 +361,6 @@ static int find_new_kinds(struct apply *apply, struct error **err)
     }
 }
 
-static bool has_untried(const struct apply *apply)
-{
-    for (size_t i = 0; i < apply->count; i++)
-        if (apply->items[i].is_untried)
-            return true;
-    return false;
-}
-
 static int try_the_rest(struct apply *apply, struct error **err)
 {
     int r = 0;
@@ -398,8 +369,13 @@ static int try_the_rest(struct apply *apply, struct error **err)
             r = wait_established(apply, &apply->items[i], err);
     if (r == 0)
         r = find_new_kinds(apply, err);
-    for (size_t i = 0; i < apply->count; i++)
+    if (r == 0)
+        r = apply_journal_request(apply, err);
+    for (size_t i = 0; i < apply->count; i++) {
         apply->items[i].is_untried = false;
+        if (r == 0 && apply->items[i].resource == KUBE_DEFINITION && apply->items[i].is_written)
+            end_operation(apply, &apply->items[i], "completed", NULL);
+    }
     if (r == 0)
         r = apply_try(apply, err);
     if (r == 0)
@@ -419,48 +395,27 @@ static int prepare(struct apply *apply, struct error **err)
     struct kube_ref nothing = {0};
     ctl_session_open_dry(&apply->session, apply->wanted->server, &nothing,
                          (struct ctl_limit){apply->limit_us, "--timeout"});
-    apply->has_session = true;
     r = apply_try_all(apply, err);
     if (r == 0)
         r = apply_check_growth(apply, err);
     if (r == 0)
         r = tell_refusals(apply, "nothing was written", err);
-    close_session(apply);
+    ctl_session_close(&apply->session, NULL, NULL, NULL);
     return r;
-}
-
-/* An unreadable journal counts as in doubt, so that opening it reports the cause. */
-static bool something_is_in_doubt(struct ctl_server *server)
-{
-    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
-    bool is_open = ctl_journals_read(server, &journals, NULL) < 0;
-    for (size_t i = 0; i < journals.count; i++)
-        is_open |= journals.items[i].is_here && journals.items[i].evidence.has_open_step;
-    return is_open;
-}
-
-/* An item whose kind is known. There always is one, because an unknown kind has its CRD among the items. */
-static const struct apply_item *some_item(const struct apply *apply)
-{
-    size_t i = 0;
-    while (i + 1 < apply->count && !apply->items[i].is_known)
-        i++;
-    return &apply->items[i];
 }
 
 static int write_everything(struct apply *apply, struct error **err)
 {
-    int r = 0;
-    /* Resolve what an earlier command left in doubt, even if there is nothing to write. */
-    if (something_is_in_doubt(apply->wanted->server) || has_untried(apply))
-        r = open_session(apply, some_item(apply), err);
+    int r = apply_end_earlier(apply, err);
+    if (r == 0)
+        r = apply_journal_request(apply, err);
     if (r == 0)
         r = write_all(apply, true, err);
     if (r == 0 && has_untried(apply))
         r = try_the_rest(apply, err);
     if (r == 0)
         r = write_all(apply, false, err);
-    close_session(apply);
+    ctl_session_close(&apply->session, NULL, NULL, NULL);
     return r;
 }
 
@@ -470,6 +425,7 @@ void apply_done(struct apply *apply)
         json_delete(apply->items[i].live);
         json_delete(apply->items[i].tried_on);
         json_delete(apply->items[i].tool);
+        step_request_free(apply->items[i].resize);
         free(apply->items[i].problem);
         free(apply->items[i].rejection);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Shared by the files of `neosetctl apply`. kinds.c discovers each object's resource, live.c reads the live
- * objects, dry_run.c validates the manifests, resize.c finds the StatefulSets to resize, and apply.c writes
- * and reports. `neosetctl plan` uses the parts that write nothing. */
+ * objects, dry_run.c validates the manifests, resize.c finds the StatefulSets to resize, request.c journals
+ * what is to be done, and apply.c writes and reports. `neosetctl plan` uses the parts that write nothing. */
 #pragma once
 
 #include "cmd/neosetctl/apply/apply.h"
@@ -34,6 +34,8 @@ struct apply_item {
     cJSON *tool;     /* managers_other_tool() before the first write, or NULL */
     char *problem;   /* the message that says why it is refused */
     char *rejection; /* for a plan: the API server's own message, which may quote values */
+    struct step_request *resize; /* from the check of APPLY_GROWS, until it is journaled; or NULL */
+    bool is_journaled;           /* as a part of the request */
     bool is_written;
     bool is_unchecked; /* for a plan: the user may not dry-run it, or even read it */
 };
@@ -49,7 +51,6 @@ struct apply {
     bool is_plan; /* field managers are ignored, and problems quote no values */
     int64_t limit_us;
     struct ctl_session session;
-    bool has_session;
     cJSON *kept;   /* cache: namespace to its manifest backups; NULL until first used */
     cJSON *groups; /* cache: apiVersion to its APIResourceList, or to null if it is not served */
 };
@@ -89,7 +90,15 @@ bool apply_lacks_permission(const struct kube_answer *answer);
 /* After the dry runs: marks the StatefulSets to resize, and checks whether each resize would be refused.
  * Fails if the API server is unreachable. */
 int apply_check_growth(struct apply *apply, struct error **err);
-/* Resizes the StatefulSet in a session of its own. No other session may be open: the journal has one
- * writer. Returns as ctl_converge() does. */
+/* Journals item->resize. */
+int apply_begin_resize(struct apply *apply, struct apply_item *item, struct error **err);
+/* Resizes the StatefulSet. Returns as ctl_converge() does. */
 int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
                    struct error **err);
+
+/* Turns the session to the item, and opens it if needed. */
+int apply_use_session(struct apply *apply, const struct apply_item *item, struct error **err);
+/* Ends the unfinished operations that this command replaces, and resolves earlier steps in doubt. */
+int apply_end_earlier(struct apply *apply, struct error **err);
+/* Begins an operation for each item that will be written and whose kind is known. */
+int apply_journal_request(struct apply *apply, struct error **err);

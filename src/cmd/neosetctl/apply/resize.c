@@ -5,10 +5,10 @@
 
 #include <unistd.h>
 
-static struct ctl_converge converge_of(const struct apply *apply, const struct apply_item *item,
-                                       struct out *out)
+static struct ctl_converge converge_of(struct apply *apply, const struct apply_item *item, struct out *out)
 {
     return (struct ctl_converge){.server = apply->wanted->server,
+                                 .session = &apply->session,
                                  .out = out,
                                  .look = apply->wanted->look,
                                  .namespace = item->namespace,
@@ -53,13 +53,13 @@ static int is_half_made(struct apply *apply, const struct apply_item *item, bool
 }
 
 /* A resize prints its progress on stderr, because stdout holds the table. */
-static int check(const struct apply *apply, struct apply_item *item)
+static int check(struct apply *apply, struct apply_item *item)
 {
     struct out progress;
     CLEANUP_ERROR struct error *own = NULL;
     out_init(&progress, STDERR_FILENO);
     struct ctl_converge one = converge_of(apply, item, &progress);
-    int r = ctl_converge_check(&one, &own);
+    int r = ctl_converge_check(&one, &item->resize, &own);
     out_done(&progress);
     if (r < 0) {
         str_replace(&item->problem, error_text(own));
@@ -89,6 +89,12 @@ int apply_check_growth(struct apply *apply, struct error **err)
     return 0;
 }
 
+int apply_begin_resize(struct apply *apply, struct apply_item *item, struct error **err)
+{
+    struct ctl_converge one = converge_of(apply, item, NULL);
+    return ctl_converge_begin(&one, STEAL(item->resize), err);
+}
+
 int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
                    struct error **err)
 {
@@ -99,5 +105,8 @@ int apply_converge(struct apply *apply, struct apply_item *item, enum converge_o
     int r = ctl_converge(&one, err);
     (void)out_flush(&progress, NULL);
     out_done(&progress);
+    /* The resize had the timeout to itself. */
+    if (apply->session.gateway)
+        ctl_session_extend(&apply->session, apply->limit_us);
     return r;
 }

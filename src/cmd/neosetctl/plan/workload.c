@@ -317,7 +317,7 @@ static bool check_resize(struct workload *workload, const struct volume_items *c
                                   .hides_values = true,
                                   .limit_us = workload->apply->limit_us};
     CLEANUP_ERROR struct error *own = NULL;
-    int r = ctl_converge_check(&resize, &own);
+    int r = ctl_converge_check(&resize, NULL, &own);
     out_done(&unused);
     /* For a resize, a PVC that a quota or LimitRange rejects is a failure. */
     bool is_rejected = r == -ERROR_FAILED && strstr(error_text(own), ": 403 Forbidden");

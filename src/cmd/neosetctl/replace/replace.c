@@ -158,7 +158,7 @@ static int stopped(const struct replace *replace, struct error **err)
         return ctl_session_over(session, err);
     return error_set(
         err, ERROR_TIMED_OUT, "%s%s%s. See `neosetctl why %s -n %s`, and rerun this command to resume",
-        session->is_interrupted ? "interrupted" : "timed out", replace->last_wait ? ": " : "",
+        replace->server->is_interrupted ? "interrupted" : "timed out", replace->last_wait ? ": " : "",
         replace->last_wait ? replace->last_wait : "", replace->set_name, replace->server->namespace);
 }
 

@@ -6,6 +6,7 @@
 #include "cmd/neosetctl/resize/converge.h"
 #include "cmd/neosetctl/status/report.h"
 #include "kube/object.h"
+#include "volume/backup.h"
 #include "volume/decide/decide.h"
 
 #include <unistd.h>
@@ -134,20 +135,99 @@ int ctl_resize_plan(const struct ctl_resize *run, struct error **err)
     return r;
 }
 
+/* One StatefulSet of a command that has several. */
+struct part {
+    struct ctl_converge converge;
+    bool is_unfinished;             /* it has a manifest backup */
+    struct step_request *operation; /* from its check, until it is journaled */
+    bool is_journaled;
+};
+
+/* Whether an earlier run has deleted the StatefulSet, or was about to. That run has passed the checks. */
+static bool has_backup(const struct ctl_converge *one)
+{
+    CLEANUP_JSON cJSON *backups = NULL;
+    (void)ctl_list(one->server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
+                   NULL);
+    return backup_find_for_resize(backups, NULL, one->name, NULL) != NULL;
+}
+
+/* No resize starts if one would be refused, and none before `continue` would find them all. */
+static int check_and_journal(struct part *parts, size_t count, struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < count; i++)
+        r = parts[i].is_unfinished ? 0 : ctl_converge_check(&parts[i].converge, &parts[i].operation, err);
+    for (size_t i = 0; i < count; i++) {
+        parts[i].is_journaled = r == 0 && parts[i].operation;
+        if (parts[i].is_journaled)
+            r = ctl_converge_begin(&parts[i].converge, parts[i].operation, err);
+        else
+            step_request_free(parts[i].operation);
+    }
+    return r;
+}
+
+static bool is_refusal(int result)
+{
+    return result == -ERROR_REFUSED || result == -ERROR_INVALID || result == -ERROR_FORBIDDEN;
+}
+
+/* The cluster has changed since the checks. `continue` must not carry out a request that was refused. */
+static void cancel_rest(const struct part *parts, size_t count, const char *reason)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct ctl_converge *one = &parts[i].converge;
+        if (parts[i].is_journaled &&
+            ctl_session_use(one->session, one->server,
+                            &(struct kube_ref){KUBE_STATEFULSET, one->namespace, one->name},
+                            (struct ctl_limit){one->limit_us, "--timeout"}, NULL) == 0)
+            ctl_session_end(one->session, CONVERGE_OPERATION, "cancelled", reason);
+    }
+}
+
+/* A StatefulSet that may be absent goes first, and does so even if another is refused. */
+static int converge_parts(struct part *parts, size_t count, struct error **err)
+{
+    CLEANUP_ERROR struct error *refusal = NULL;
+    int r = 0, checked = check_and_journal(parts, count, &refusal);
+    bool has_resumed = false;
+    for (size_t i = 0; r == 0 && i < count; i++) {
+        has_resumed |= parts[i].is_unfinished;
+        r = parts[i].is_unfinished ? ctl_converge(&parts[i].converge, err) : 0;
+    }
+    if (r == 0 && checked < 0) /* "Refused" promises that nothing was written. */
+        return error_set(err, has_resumed && is_refusal(checked) ? ERROR_FAILED : (enum error_code) - checked,
+                         "%s", error_text(refusal));
+    for (size_t i = 0; r == 0 && i < count; i++) {
+        if (parts[i].is_unfinished || (parts[i].converge.server->is_interrupted && !parts[i].is_journaled))
+            continue;
+        r = ctl_converge(&parts[i].converge, err);
+        if (is_refusal(r))
+            cancel_rest(parts + i, count - i, error_text(*err));
+    }
+    if (r == 0 && parts->converge.server->is_interrupted)
+        return error_set(err, ERROR_TIMED_OUT, "interrupted, but no StatefulSet is left to resize");
+    return r;
+}
+
 static int converge_all(const struct ctl_resize *run, bool recovers, struct error **err)
 {
+    PRE(err);
     struct sets sets;
+    struct ctl_session session = {0};
     int r = read_sets(run, &sets, err);
     sets.common.recovers = recovers;
-    /* Check all first, so that no resize starts if one would be refused. */
-    for (size_t i = 0; r == 0 && sets.count > 1 && i < sets.count; i++) {
-        struct ctl_converge one = converge_of(&sets, i);
-        r = ctl_converge_check(&one, err);
-    }
+    sets.common.session = &session;
+    struct part *parts = xcalloc(sets.count + 1, sizeof *parts);
     for (size_t i = 0; r == 0 && i < sets.count; i++) {
-        struct ctl_converge one = converge_of(&sets, i);
-        r = ctl_converge(&one, err);
+        parts[i].converge = converge_of(&sets, i);
+        parts[i].is_unfinished = sets.count > 1 && has_backup(&parts[i].converge);
     }
+    if (r == 0)
+        r = sets.count > 1 ? converge_parts(parts, sets.count, err) : ctl_converge(&parts->converge, err);
+    ctl_session_close(&session, NULL, NULL, NULL);
+    free(parts);
     sets_done(&sets);
     return r;
 }

@@ -5,20 +5,26 @@
 #include "cmd/neosetctl/resize/converge.h"
 #include "kube/object.h"
 #include "volume/backup.h"
-#include "volume/converge/converge.h"
+#include "volume/converge/recreate.h"
+#include "volume/outdated.h"
 
 enum { RESIZES_MAX = 1000 };
 
 static const struct half_resizes none;
 
+static void half_resized_done(struct half_resized *one)
+{
+    free(one->namespace);
+    free(one->name);
+    converge_goal_done(&one->goal);
+    free(one->come_from);
+    json_delete(one->detail);
+}
+
 void half_resizes_done(struct half_resizes *resizes)
 {
-    for (size_t i = 0; i < resizes->count; i++) {
-        free(resizes->items[i].namespace);
-        free(resizes->items[i].name);
-        converge_goal_done(&resizes->items[i].goal);
-        free(resizes->items[i].come_from);
-    }
+    for (size_t i = 0; i < resizes->count; i++)
+        half_resized_done(&resizes->items[i]);
     free(resizes->items);
     *resizes = none;
 }
@@ -37,7 +43,8 @@ static struct half_resized *need(struct half_resizes *resizes, const char *names
                   (struct half_resized){.namespace = xstrdup(namespace), .name = xstrdup(name)});
 }
 
-static int find_kept(struct half_resizes *resizes, struct ctl_server *server, struct error **err)
+static int find_kept(struct half_resizes *resizes, struct ctl_server *server, const char *only,
+                     struct error **err)
 {
     CLEANUP_JSON cJSON *kept = NULL;
     int r = ctl_list(server, KUBE_REVISION, server->all_namespaces ? NULL : server->namespace, BACKUP_LABEL,
@@ -46,27 +53,55 @@ static int find_kept(struct half_resizes *resizes, struct ctl_server *server, st
     cJSON_ArrayForEach (revision, kept) {
         const char *namespace = kube_object_namespace(revision);
         const char *name = kube_object_name(backup_resize_manifest(revision));
-        if (namespace && name)
+        if (namespace && name && (!only || str_equal(name, only)))
             (void)need(resizes, namespace, name);
     }
     return r;
 }
 
-static bool take_operation(void *context, const struct journal_operation_record *operation)
+int half_resizes_find(struct ctl_server *server, const char *name, struct half_resizes *ret,
+                      struct error **err)
 {
-    struct half_resized *found = need(context, operation->namespace, operation->name);
-    if (found && !found->goal.sizes) {
-        converge_goal_read(operation->go_to, &found->goal);
-        found->come_from = xstrdup(operation->come_from);
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    *ret = none;
+    int r = find_kept(ret, server, name, err);
+    if (r == 0)
+        r = ctl_journals_read(server, &journals, err);
+    /* A journal lists the newest first, and a request's resizes are to run in their order. */
+    for (size_t i = journals.count; r == 0 && i-- > 0;) {
+        struct ctl_unfinished *one = &journals.items[i];
+        if (!str_equal(one->record->kind, CONVERGE_OPERATION) ||
+            !ctl_journals_select(&journals, one, server, name))
+            continue;
+        struct half_resized *found = need(ret, one->record->namespace, one->record->name);
+        if (found && !found->goal.sizes) {
+            converge_goal_read(one->record->go_to, &found->goal);
+            found->come_from = xstrdup(one->record->come_from);
+            found->detail = one->evidence.detail ? json_copy(one->evidence.detail) : NULL;
+        }
     }
-    return true;
+    return r;
 }
 
-int half_resizes_find(struct ctl_server *server, struct half_resizes *ret, struct error **err)
+/* A failed read counts as no change: the resize reads the same objects, and reports the cause. */
+const char *half_resized_overtaken(struct ctl_server *server, const struct half_resized *one)
 {
-    *ret = none;
-    int r = find_kept(ret, server, err);
-    return r == 0 ? ctl_journals_each(server, CONVERGE_OPERATION, take_operation, ret, err) : r;
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
+    CLEANUP_JSON cJSON *set = NULL, *backups = NULL, *pods = NULL;
+    if (ctl_get(server, path, one->name, &set, NULL) < 0 || kube_object_is_deleting(set))
+        return NULL;
+    if (converge_goal_is_of(one->come_from, set))
+        return converge_goal_is_overtaken(one->detail, set) ? "its pod template has changed" : NULL;
+    /* With a new UID, only a backup would start the resize over, and only beside the original pods. */
+    (void)ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
+                   NULL);
+    const cJSON *backup = backup_find_for_resize(backups, NULL, one->name, set);
+    if (!backup || backup_is_of(backup, set) || recreate_has_sizes(set, backup_manifest(backup)))
+        return NULL;
+    (void)ctl_list(server, KUBE_POD, one->namespace, NULL, "pods", &pods, NULL);
+    return pods && backup_has_lost_pods(backup, pods)
+               ? NULL
+               : "another client recreated the StatefulSet without the new sizes";
 }
 
 /* --- finishing ------------------------------------------------------------------------------------------ */
@@ -120,8 +155,14 @@ static bool has_name(const struct half_resizes *resizes, const char *name)
     return false;
 }
 
-int half_resizes_end(const struct half_resizes *resizes, const struct half_resizes_end *how,
-                     struct error **err)
+static bool is_wanted(const struct half_resized *one, const struct half_resizes_end *how)
+{
+    bool is_named = str_equal(one->namespace, how->server->namespace) &&
+                    (str_equal(one->name, how->name) || str_equal(one->name, how->recreates));
+    return is_named || !half_resized_overtaken(how->server, one);
+}
+
+int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err)
 {
     if (how->recreates && !has_name(resizes, how->recreates))
         return error_set(err, ERROR_NOT_FOUND,
@@ -130,9 +171,15 @@ int half_resizes_end(const struct half_resizes *resizes, const struct half_resiz
                          how->recreates, how->server->namespace);
     int result = 0;
     CLEANUP_ERROR struct error *newest = NULL;
-    for (size_t i = 0; i < resizes->count && result != -ERROR_TIMED_OUT; i++) {
+    size_t left = 0;
+    for (size_t i = 0; i < resizes->count; i++) {
+        if (result == -ERROR_TIMED_OUT || !is_wanted(&resizes->items[i], how)) {
+            resizes->items[left++] = resizes->items[i];
+            continue;
+        }
         CLEANUP_ERROR struct error *own = NULL;
         int r = end_one(&resizes->items[i], how, &own);
+        half_resized_done(&resizes->items[i]);
         if (r == 0)
             continue;
         if (newest)
@@ -143,6 +190,7 @@ int half_resizes_end(const struct half_resizes *resizes, const struct half_resiz
         if (r == -ERROR_TIMED_OUT && i + 1 < resizes->count)
             count_rest(resizes->count - i - 1, &newest);
     }
+    resizes->count = left;
     if (result < 0 && err)
         *err = STEAL(newest);
     return result;

@@ -13,6 +13,7 @@ struct half_resized {
     char *namespace, *name;
     struct converge_goal goal; /* from the user's journal; goal.sizes is NULL if that has none */
     char *come_from;
+    cJSON *detail; /* of the journal's operation, or NULL */
 };
 struct half_resizes {
     struct half_resized *items;
@@ -22,20 +23,27 @@ struct half_resizes {
 /* "unfinished volume expansion to data=2Gi". The caller frees it. */
 char *half_resized_text(const struct half_resized *one);
 
-/* Searches server->namespace, or all namespaces with -A. */
-int half_resizes_find(struct ctl_server *server, struct half_resizes *ret, struct error **err);
+/* What was deployed after the resize was requested, such as "its pod template has changed", or NULL. Such a
+ * resize is resumed only by name: an expansion cannot be undone, and nobody may want it any more. */
+const char *half_resized_overtaken(struct ctl_server *server, const struct half_resized *one);
+
+/* Searches server->namespace, or all namespaces with -A. With a name, finds that StatefulSet's resize and the
+ * others of the same request. */
+int half_resizes_find(struct ctl_server *server, const char *name, struct half_resizes *ret,
+                      struct error **err);
 void half_resizes_done(struct half_resizes *resizes);
 
 struct half_resizes_end {
     struct ctl_server *server;
     struct out *out;
     const struct sheet_look *look;
+    const char *name;      /* the StatefulSet that the user has named, or NULL */
     const char *recreates; /* the StatefulSet of --recreate, or NULL */
     int64_t limit_us;      /* timeout of each resize */
     void (*say)(void *context, const char *sentence);
     void *context;
 };
-/* Finishes the resizes one at a time. Returns the last error, and reports earlier ones through `say`. After
+/* Finishes the resizes one at a time, except the overtaken ones, and removes those from `resizes` that it has
+ * started. Returns the last error, and reports earlier ones through `say`. After
  * -ERROR_TIMED_OUT, which includes an interrupt, the remaining resizes are not started. */
-int half_resizes_end(const struct half_resizes *resizes, const struct half_resizes_end *how,
-                     struct error **err);
+int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err);

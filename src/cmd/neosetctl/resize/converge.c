@@ -2,9 +2,9 @@
 #include "cmd/neosetctl/resize/converge.h"
 
 #include "base/time_text.h"
-#include "cmd/neosetctl/session.h"
-#include "kube/resource.h"
+#include "kube/object.h"
 #include "volume/converge/drive.h"
+#include "volume/converge/goal.h"
 #include "volume/decide/decide.h"
 
 /* How often a continuing wait is printed again. */
@@ -12,11 +12,13 @@
 
 struct run {
     const struct ctl_converge *wanted;
-    struct ctl_session session;
+    struct ctl_session *session; /* the command's, or own_session */
+    struct ctl_session own_session;
     struct drive *drive;
     int64_t began_us;
     bool plans_only;
-    bool needs_gateway; /* the drive is waiting for a gateway, to make its first write */
+    bool needs_gateway;  /* the drive is waiting for a gateway, to make its first write */
+    bool has_superseded; /* an older operation, and has not begun its own yet */
     bool is_ended;
     enum error_code code; /* the result, once ended */
     char *sentence;
@@ -57,7 +59,7 @@ static void say_wait(struct run *run, const char *phrase)
 /* Why the journal cannot be written, or NULL. That blocks every write, so it outranks any other wait. */
 static const char *journal_trouble(const struct run *run)
 {
-    const struct journal *journal = run->session.journal;
+    const struct journal *journal = run->session->journal;
     return journal && journal_health(journal) != JOURNAL_WELL ? journal_problem(journal) : NULL;
 }
 
@@ -78,7 +80,7 @@ static bool has_written(const struct run *run)
 static int out_of_time(const struct run *run, struct error **err)
 {
     const struct ctl_converge *wanted = run->wanted;
-    const char *why = run->session.is_interrupted ? "interrupted" : "timed out";
+    const char *why = wanted->server->is_interrupted ? "interrupted" : "timed out";
     const char *trouble = journal_trouble(run);
     const char *what = trouble          ? trouble
                        : run->waits_for ? run->waits_for
@@ -87,13 +89,14 @@ static int out_of_time(const struct run *run, struct error **err)
     if (converge && converge_lacks_set(converge))
         return error_set(err, ERROR_TIMED_OUT,
                          "%s: %s; StatefulSet %s is absent or being deleted, so its pods keep running but "
-                         "are not replaced: run `neosetctl continue -n %s` to resume and recreate it",
-                         why, what, wanted->name, wanted->namespace);
-    if (!has_written(run))
+                         "are not replaced: run `neosetctl continue -n %s %s` to resume and recreate it",
+                         why, what, wanted->name, wanted->namespace, wanted->name);
+    if (!has_written(run) && (trouble || !ctl_session_operation(run->session, CONVERGE_OPERATION)))
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
     return error_set(err, ERROR_TIMED_OUT,
-                     "%s: %s; nothing is lost: run `neosetctl continue -n %s` to resume", why, what,
-                     wanted->namespace);
+                     "%s: %s; nothing is lost: run `neosetctl continue -n %s %s` to resume, or `neosetctl "
+                     "continue -n %s --cancel %s` to give up",
+                     why, what, wanted->namespace, wanted->name, wanted->namespace, wanted->name);
 }
 
 /* A full disk is waited for, but a failed journal never recovers. If the journal was deleted before the
@@ -103,7 +106,7 @@ static int journal_died(const struct run *run, struct error **err)
     return error_set(err, ERROR_FAILED,
                      "StatefulSet %s in namespace %s: the resize stopped because your journal cannot be "
                      "written: %s; then run `neosetctl continue -n %s` or rerun the original command",
-                     run->wanted->name, run->wanted->namespace, journal_problem(run->session.journal),
+                     run->wanted->name, run->wanted->namespace, journal_problem(run->session->journal),
                      run->wanted->namespace);
 }
 
@@ -113,7 +116,17 @@ static bool looks(void *context, const char *phrase)
 {
     struct run *run = context;
     const char *trouble = journal_trouble(run);
+    /* The older request may have expanded the PVCs, so this one can wait long before its first step. */
+    const struct converge *converge = drive_converge(run->drive);
+    struct step_request *operation = run->has_superseded && converge ? converge_operation(converge) : NULL;
+    if (operation) {
+        ctl_session_begin(run->session, operation);
+        run->has_superseded = false;
+    }
     say_wait(run, trouble ? trouble : phrase);
+    /* A recreation that delayed the stop may have ended. */
+    if (run->wanted->server->is_interrupted)
+        env_stop(run->wanted->server->env);
     return true;
 }
 
@@ -155,25 +168,56 @@ static void note_other(void *context, const struct journal_open_operation *opera
     bool is_beside =
         str_equal(operation->namespace, wanted->namespace) && !str_equal(operation->name, wanted->name);
     if (str_equal(operation->action, CONVERGE_OPERATION) && is_beside &&
-        !ctl_session_is_elsewhere(&run->session, operation))
+        !ctl_session_is_elsewhere(run->session, operation))
         say(run,
             "note: StatefulSet %s in namespace %s has an unfinished resize: run `neosetctl continue -n %s` "
             "to resume",
             operation->name, operation->namespace, operation->namespace);
 }
 
+/* A new request must not join the operation of an older one from before a deployment. `continue` would take
+ * it for that older one, and not resume it. */
+static bool supersede_overtaken(struct ctl_session *session)
+{
+    const struct kube_ref *object = &session->object;
+    if (!ctl_session_operation(session, CONVERGE_OPERATION))
+        return false;
+    CLEANUP_FREE char *path = kube_path(object->resource, object->namespace, object->name, NULL);
+    CLEANUP_JSON cJSON *set = NULL, *detail = NULL;
+    if (ctl_get(session->server, path, object->name, &set, NULL) < 0 || kube_object_is_deleting(set))
+        return false;
+    const struct journal_open_operation *open = ctl_session_operation(session, CONVERGE_OPERATION);
+    if (!open || !open->detail || json_parse(open->detail, strlen(open->detail), &detail, NULL) < 0)
+        return false;
+    bool is_overtaken = converge_goal_is_of(open->come_from, set) ? converge_goal_is_overtaken(detail, set)
+                                                                  : !converge_goal_is_met(open->go_to, set);
+    if (is_overtaken)
+        ctl_session_end(session, CONVERGE_OPERATION, "superseded", "requested again after a deployment");
+    return is_overtaken;
+}
+
+/* Returns 1 if it has ended an older operation. */
+static int use_session(const struct ctl_converge *wanted, struct ctl_session *session, int64_t limit_us,
+                       struct error **err)
+{
+    struct kube_ref object = {KUBE_STATEFULSET, wanted->namespace, wanted->name};
+    int r = ctl_session_use(session, wanted->server, &object, (struct ctl_limit){limit_us, "--timeout"}, err);
+    if (r < 0)
+        return r;
+    ctl_session_extend(session, limit_us);
+    return wanted->desired && supersede_overtaken(session);
+}
+
 /* The journal is created just before the first write, so a refused resize creates none. */
 static int open_session(struct run *run, struct error **err)
 {
     const struct ctl_converge *wanted = run->wanted;
-    struct kube_ref object = run->session.object;
     int64_t limit_us = MAX(1, wanted->limit_us - (env_boot_us(wanted->server->env) - run->began_us));
-    ctl_session_close(&run->session, CONVERGE_OPERATION, NULL, NULL);
-    int r = ctl_session_open(&run->session, wanted->server, &object,
-                             (struct ctl_limit){limit_us, "--timeout"}, err);
-    if (r == 0)
-        journal_open_operations_each(run->session.journal, note_other, run);
-    return r;
+    int r = use_session(wanted, run->session, limit_us, err);
+    run->has_superseded = r > 0;
+    if (r >= 0 && !run->session->request)
+        journal_open_operations_each(run->session->journal, note_other, run);
+    return MIN(r, 0);
 }
 
 static int give_gateway(struct run *run, struct error **err)
@@ -181,7 +225,7 @@ static int give_gateway(struct run *run, struct error **err)
     int r = open_session(run, err);
     run->needs_gateway = false;
     if (r == 0)
-        drive_take_gateway(run->drive, run->session.gateway, run->session.journal);
+        drive_take_gateway(run->drive, run->session->gateway, run->session->journal);
     return r;
 }
 
@@ -201,13 +245,13 @@ static int run_until_ended(struct run *run, struct error **err)
 {
     int r = 0;
     while (r == 0 && !run->is_ended) {
-        if (ctl_session_is_over(&run->session))
+        if (ctl_session_is_over(run->session))
             return out_of_time(run, err);
-        if (run->session.journal && journal_health(run->session.journal) == JOURNAL_DEAD)
+        if (run->session->journal && journal_health(run->session->journal) == JOURNAL_DEAD)
             return journal_died(run, err);
         say_journal(run);
-        if (run->session.is_woken) {
-            run->session.is_woken = false;
+        if (run->session->is_woken) {
+            run->session->is_woken = false;
             drive_wake(run->drive);
         } else if (run->needs_gateway) {
             r = give_gateway(run, err);
@@ -238,12 +282,14 @@ static struct drive *start_drive(struct run *run)
                                              .waits_for_file_system = wanted->waits_for_file_system,
                                              .recovers = wanted->recovers,
                                              .trusts_backup = wanted->trusts_backup,
+                                             .never_deletes = wanted->cancels,
+                                             .origin = run->session->request,
                                              .quotes_server = !wanted->hides_values,
                                              .plans_only = run->plans_only,
                                              .other_changes = wanted->other_changes},
                                 .come_from = wanted->come_from,
-                                .gateway = run->session.gateway,
-                                .journal = run->session.journal,
+                                .gateway = run->session->gateway,
+                                .journal = run->session->journal,
                                 .needs_gateway = needs_gateway,
                                 .looks = looks,
                                 .warns = warns,
@@ -258,8 +304,10 @@ static int run_drive(struct run *run, const struct ctl_converge *wanted, bool pl
     struct kube_ref object = {KUBE_STATEFULSET, wanted->namespace, wanted->name};
     *run = (struct run){
         .wanted = wanted, .began_us = env_boot_us(wanted->server->env), .plans_only = plans_only};
-    ctl_session_open_dry(&run->session, wanted->server, &object,
-                         (struct ctl_limit){wanted->limit_us, "--timeout"});
+    run->session = wanted->session && !plans_only ? wanted->session : &run->own_session;
+    if (!run->session->server)
+        ctl_session_open_dry(run->session, wanted->server, &object,
+                             (struct ctl_limit){wanted->limit_us, "--timeout"});
     int r = !plans_only && ctl_journals_exist() ? open_session(run, err) : 0;
     if (r < 0)
         return r;
@@ -272,8 +320,12 @@ static void finish(struct run *run)
     const char *outcome = run->drive ? drive_outcome(run->drive) : NULL;
     drive_free(run->drive);
     /* An unfinished operation stays open in the journal, so that it can be resumed. */
-    ctl_session_close(&run->session, CONVERGE_OPERATION, outcome,
-                      str_equal(outcome, "completed") ? NULL : run->sentence);
+    outcome = outcome && run->wanted->cancels ? "cancelled" : outcome;
+    ctl_session_end(run->session, CONVERGE_OPERATION, outcome,
+                    str_equal(outcome, "completed") ? NULL : run->sentence);
+    /* Without a journal, the session has only this run's timeout. */
+    if (run->session == &run->own_session || !run->session->gateway)
+        ctl_session_close(run->session, NULL, NULL, NULL);
     free(run->sentence);
     free(run->waits_for);
 }
@@ -316,14 +368,37 @@ int ctl_converge(const struct ctl_converge *wanted, struct error **err)
     return r;
 }
 
+int ctl_converge_begin(const struct ctl_converge *wanted, struct step_request *operation, struct error **err)
+{
+    int r = use_session(wanted, wanted->session, wanted->limit_us, err);
+    if (r >= 0)
+        ctl_session_begin(wanted->session, operation);
+    else
+        step_request_free(operation);
+    return MIN(r, 0);
+}
+
 /* --- the plan ------------------------------------------------------------------------------------------- */
 
-int ctl_converge_check(const struct ctl_converge *wanted, struct error **err)
+int ctl_converge_check(const struct ctl_converge *wanted, struct step_request **ret_operation,
+                       struct error **err)
 {
     struct run run;
     int r = run_drive(&run, wanted, true, err);
+    if (r == 0 && ret_operation)
+        *ret_operation = converge_operation(drive_converge(run.drive));
     finish(&run);
     return r;
+}
+
+char *ctl_converge_why_outdated(const struct ctl_converge *wanted)
+{
+    struct run run;
+    (void)run_drive(&run, wanted, true, NULL);
+    const struct converge *converge = drive_converge(run.drive);
+    char *why = converge ? xstrdup_or_null(converge_why_outdated(converge)) : NULL;
+    finish(&run);
+    return why;
 }
 
 int ctl_converge_plan(const struct ctl_converge *wanted, ctl_plan_printer *print, void *context,

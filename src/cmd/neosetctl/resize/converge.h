@@ -5,11 +5,12 @@
 #pragma once
 
 #include "cli/sheet.h"
-#include "cmd/neosetctl/server.h"
+#include "cmd/neosetctl/session.h"
 #include "volume/converge/converge.h"
 
 struct ctl_converge {
     struct ctl_server *server;
+    struct ctl_session *session; /* of a command with several objects, which closes it; or NULL */
     struct out *out;
     const struct sheet_look *look;
     const char *namespace;
@@ -22,6 +23,7 @@ struct ctl_converge {
     bool is_forced;
     bool hides_values;  /* errors quote no value of the manifest */
     bool trusts_backup; /* --recreate */
+    bool cancels;       /* --cancel: only deletes the manifest backup */
     bool allows_unready;
     bool waits_for_file_system;
     bool recovers;    /* lower the sizes after a failed expansion */
@@ -34,8 +36,14 @@ struct ctl_converge {
  * Returns CTL_CONVERGE_NEEDS_APPLY, and no error, for converge_needs_apply(). */
 enum { CTL_CONVERGE_NEEDS_APPLY = 1 };
 int ctl_converge(const struct ctl_converge *wanted, struct error **err);
-/* Returns an error if the resize would be refused. Prints no plan and writes nothing. */
-int ctl_converge_check(const struct ctl_converge *wanted, struct error **err);
+/* Returns an error if the resize would be refused. Prints no plan and writes nothing. If there is something
+ * to resize and ret_operation is not NULL, sets that for ctl_converge_begin(). */
+int ctl_converge_check(const struct ctl_converge *wanted, struct step_request **ret_operation,
+                       struct error **err);
+/* Journals the resize in wanted->session, so that `continue` knows of it. Takes ownership of operation. */
+int ctl_converge_begin(const struct ctl_converge *wanted, struct step_request *operation, struct error **err);
+/* Why the absent StatefulSet would not be recreated from its backup, or NULL. The caller frees it. */
+char *ctl_converge_why_outdated(const struct ctl_converge *wanted);
 /* Passes what the resize would do to `print`; for JSON output, a refusal too. Writes nothing. */
 typedef void ctl_plan_printer(void *context, const struct volume_decision *decision);
 int ctl_converge_plan(const struct ctl_converge *wanted, ctl_plan_printer *print, void *context,

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cmd/neosetctl/continue.h"
-#include "cmd/neosetctl/resize/continue.h"
+#include "cmd/neosetctl/continue/internal.h"
+#include "cmd/neosetctl/resize/converge.h"
 #include "cmd/neosetctl/status/report.h"
 
 #include "cli/escape.h"
+#include "journal/history.h"
 #include "kube/object.h"
 #include "neoset/client/migration.h"
 #include "volume/backup.h"
 #include "volume/converge/recreate.h"
-#include "volume/outdated.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 /* The objects of one namespace, or of all. `kept` holds the manifest backups. */
 struct half_done {
     struct ctl_server *server;
+    const char *name; /* only its adoption is listed; NULL: all */
     cJSON *neosets;
     cJSON *sets;
     cJSON *kept;
@@ -40,10 +42,10 @@ static const cJSON *find_handed_over(const struct half_done *all, const char *na
     return NULL;
 }
 
-static int read_all(struct ctl_server *server, struct half_done *ret, struct error **err)
+static int read_all(struct ctl_server *server, const char *name, struct half_done *ret, struct error **err)
 {
     const char *namespace = server->all_namespaces ? NULL : server->namespace;
-    *ret = (struct half_done){.server = server};
+    *ret = (struct half_done){.server = server, .name = name};
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_list(server, KUBE_NEOSET, namespace, NULL, "NeoSets", &ret->neosets, &own);
     if (r == -ERROR_UNSUPPORTED)
@@ -69,6 +71,7 @@ struct half {
     char *on;
     char *back;      /* NULL if it cannot be undone */
     char *back_does; /* what the undo does, or why it is impossible */
+    char *cancel;    /* the command that gives it up, or NULL */
 };
 struct halves {
     struct half *items;
@@ -84,6 +87,7 @@ static void halves_done(struct halves *halves)
         free(half->on);
         free(half->back);
         free(half->back_does);
+        free(half->cancel);
     }
     free(halves->items);
     *halves = (struct halves){0};
@@ -126,6 +130,12 @@ static char *back_to_set(const char *name, const cJSON *kept)
     return xasprintf("deletes NeoSet %s (cascade=orphan) and recreates StatefulSet %s, which adopts the pods "
                      "without restarting them",
                      name, name);
+}
+
+static char *cancel_command(const char *namespace, const char *name)
+{
+    CLEANUP_FREE char *word = str_shell_word(name);
+    return xasprintf("neosetctl continue%s%s --cancel %s", *namespace ? " -n " : "", namespace, word);
 }
 
 /* --- adoptions ------------------------------------------------------------------------------------------ */
@@ -184,6 +194,8 @@ static void add_neosets(struct halves *halves, const struct half_done *all)
         bool is_gone = false;
         CLEANUP_FREE char *adopts = migration_adopts(neoset, &is_gone);
         const char *name = kube_object_name(neoset);
+        if (all->name && !str_equal(name, all->name))
+            continue;
         const cJSON *set = find(all->sets, kube_object_namespace(neoset), name);
         const cJSON *kept = find_handed_over(all, kube_object_namespace(neoset), name);
         if (kube_object_is_deleting(neoset) && kept)
@@ -212,7 +224,7 @@ static void add_kept(struct halves *halves, const struct half_done *all)
         const char *namespace = kube_object_namespace(kept);
         if (!name || !backup_manifest(kept) || find(all->neosets, namespace, name))
             continue;
-        if (kept != find_handed_over(all, namespace, name))
+        if (kept != find_handed_over(all, namespace, name) || (all->name && !str_equal(name, all->name)))
             continue;
         const char *object = kube_object_name(kept);
         const cJSON *set = find(all->sets, namespace, name);
@@ -252,23 +264,20 @@ struct phase {
     char *stands, *next;
 };
 
-/* The objects in the backup's namespace, or NULL if they cannot be listed. The caller frees them. */
-static cJSON *list_beside(struct ctl_server *server, enum kube_resource resource, const cJSON *kept)
-{
-    cJSON *items = NULL;
-    (void)ctl_list(server, resource, kube_object_namespace(kept), NULL, kube_resource_info(resource)->plural,
-                   &items, NULL);
-    return items;
-}
-
-static struct phase phase_of_gone(struct ctl_server *server, const cJSON *kept, bool recovers)
+static struct phase phase_of_gone(const struct half_done *all, const cJSON *kept, bool recovers)
 {
     if (!kept)
         return (struct phase){xstrdup("the StatefulSet does not exist and has no manifest backup"),
                               xstrdup("closes the operation in your journal; there is nothing to resume")};
-    CLEANUP_JSON cJSON *pods = list_beside(server, KUBE_POD, kept);
-    CLEANUP_JSON cJSON *revisions = list_beside(server, KUBE_REVISION, kept);
-    CLEANUP_FREE char *why = pods && revisions ? backup_why_outdated(kept, pods, revisions) : NULL;
+    struct out messages;
+    out_init(&messages, STDERR_FILENO);
+    CLEANUP_FREE char *why =
+        ctl_converge_why_outdated(&(struct ctl_converge){.server = all->server,
+                                                         .out = &messages,
+                                                         .namespace = kube_object_namespace(kept),
+                                                         .name = kube_object_name(backup_manifest(kept)),
+                                                         .limit_us = all->server->timeout_us});
+    out_done(&messages);
     if (why)
         return (struct phase){
             xasprintf("the StatefulSet is absent, and %s", why),
@@ -293,23 +302,19 @@ static struct phase phase_of_leaving(const cJSON *set, const cJSON *kept, bool r
              : xstrdup("closes the operation once the StatefulSet is gone; there is nothing to resume")};
 }
 
-static struct phase phase_of_made_again(struct ctl_server *server, const cJSON *set, const cJSON *kept,
-                                        const char *begins)
+static struct phase phase_of_made_again(const cJSON *set, const cJSON *kept)
 {
     if (recreate_has_sizes(set, backup_manifest(kept)))
         return (struct phase){
             xstrdup("the StatefulSet was recreated with the new sizes; its manifest backup still exists"),
             xstrdup("verifies that the StatefulSet has adopted its pods, then deletes the manifest backup")};
-    CLEANUP_JSON cJSON *pods = list_beside(server, KUBE_POD, kept);
-    return (struct phase){
-        xstrdup("another client recreated the StatefulSet without the new sizes; its "
-                "manifest backup still exists"),
-        pods && backup_has_lost_pods(kept, pods)
-            ? xstrdup("deletes the manifest backup, and leaves the new StatefulSet unchanged")
-            : xasprintf("deletes the manifest backup and starts over: %s", begins)};
+    return (struct phase){xstrdup("another client recreated the StatefulSet without the new sizes; its "
+                                  "manifest backup still exists"),
+                          xstrdup("deletes the manifest backup, and leaves the new StatefulSet unchanged")};
 }
 
-static struct phase phase_of(const struct half_done *all, const struct half_resized *one)
+static struct phase phase_of(const struct half_done *all, const struct half_resized *one,
+                             const char *overtaken)
 {
     const cJSON *set = find(all->sets, one->namespace, one->name);
     const cJSON *kept = backup_find_for_resize(all->kept, one->namespace, one->name, set);
@@ -318,13 +323,17 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
                                     "the StatefulSet (cascade=orphan) and recreates it with these sizes"
                                   : "expands the PVCs that are too small, then, if needed, deletes the "
                                     "StatefulSet (cascade=orphan) and recreates it with the larger sizes";
+    if (overtaken)
+        return (struct phase){
+            xasprintf("%s; the request is older, so it is resumed only by name", overtaken),
+            xasprintf("%s%s", kept ? "deletes the manifest backup and starts over: " : "", begins)};
     if (!set)
-        return phase_of_gone(all->server, kept, recovers);
+        return phase_of_gone(all, kept, recovers);
     if (kube_object_is_deleting(set))
         return phase_of_leaving(set, kept, recovers);
     if (kept && !backup_is_of(kept, set))
-        return phase_of_made_again(all->server, set, kept, begins);
-    if (!kept && one->come_from && kube_object_uid(set) && !strstr(one->come_from, kube_object_uid(set)))
+        return phase_of_made_again(set, kept);
+    if (!kept && one->come_from && !converge_goal_is_of(one->come_from, set))
         return (struct phase){xstrdup("the StatefulSet was recreated since"),
                               xstrdup("closes the operation in your journal, and changes no size")};
     return (struct phase){xstrdup("the StatefulSet exists and owns its pods"), xstrdup(begins)};
@@ -336,20 +345,84 @@ static void add_resizes(struct halves *halves, const struct half_done *all,
 {
     for (size_t i = 0; i < resizes->count; i++) {
         const struct half_resized *one = &resizes->items[i];
-        struct phase phase = phase_of(all, one);
+        const char *overtaken = half_resized_overtaken(all->server, one);
+        struct phase phase = phase_of(all, one, overtaken);
         CLEANUP_FREE char *half = half_resized_text(one);
         add(halves, (struct half){.namespace = one->namespace,
                                   .name = one->name,
                                   .what = "the resize of StatefulSet",
                                   .stands = xasprintf("%s: %s", half, phase.stands),
                                   .next = phase.next,
-                                  .on = xasprintf("neosetctl continue -n %s", one->namespace),
+                                  .on = xasprintf("neosetctl continue -n %s%s%s", one->namespace,
+                                                  overtaken ? " " : "", overtaken ? one->name : ""),
+                                  .cancel = cancel_command(one->namespace, one->name),
                                   .back_does = xstrdup(
                                       one->goal.recovers
                                           ? "not possible: this is already a recovery"
                                           : "not possible: a volume cannot shrink (if the expansion failed, "
                                             "`neosetctl resize recover -f FILE` requests a smaller size)")});
         free(phase.stands);
+    }
+}
+
+/* --- other commands ------------------------------------------------------------------------------------- */
+
+enum { OBJECTS_NAMED_MAX = 5 };
+
+/* Returns false if an earlier operation of the same request has listed this one. */
+static bool describe_apply(const struct half_done *all, const struct ctl_journals *journals,
+                           const struct ctl_unfinished *one, struct half *half)
+{
+    CLEANUP_BUF struct buf objects = BUF_INIT(SIZE_MAX);
+    size_t count = 0;
+    for (size_t i = journals->count; i-- > 0;) {
+        const struct ctl_unfinished *other = &journals->items[i];
+        if (!str_equal(other->record->kind, "apply") ||
+            (other != one && !ctl_unfinished_is_beside(one, other)))
+            continue;
+        if (other > one && ctl_journals_select(journals, other, all->server, all->name))
+            return false;
+        if (count++ < OBJECTS_NAMED_MAX)
+            buf_addf(&objects, "%s%s %s", count > 1 ? ", " : "", other->record->object, other->record->name);
+    }
+    if (count > OBJECTS_NAMED_MAX)
+        buf_addf(&objects, " and %zu more", count - OBJECTS_NAMED_MAX);
+    const char *command = json_str(one->evidence.detail, HISTORY_COMMAND);
+    half->what = "the apply";
+    half->stands = xasprintf("not applied yet, or not confirmed: %s", buf_text(&objects));
+    half->on = xstrdup(command ? command : "neosetctl apply -f ...");
+    half->next = xstrdup("applies your current manifests; the journal has no copy of them");
+    return true;
+}
+
+/* Only the original command can finish these. An operation with one write needs no finishing. */
+static void add_commands(struct halves *halves, const struct half_done *all,
+                         const struct ctl_journals *journals)
+{
+    for (size_t i = journals->count; i-- > 0;) {
+        const struct ctl_unfinished *one = &journals->items[i];
+        const struct journal_operation_record *record = one->record;
+        struct half half = {.namespace = record->namespace, .name = record->name};
+        if (!ctl_journals_select(journals, one, all->server, all->name))
+            continue;
+        if (str_equal(record->kind, "replace")) {
+            half.what = "the replacement of a pod's PVCs";
+            half.stands = xasprintf("the command ended before %s was available with new PVCs", record->go_to);
+            half.on = xasprintf("neosetctl replace %s -n %s", record->go_to, record->namespace);
+            half.next = xstrdup("deletes what is left of the old PVCs, and waits for the pod");
+        } else if (str_equal(record->kind, "hooks") && strchr(record->go_to, ' ')) {
+            /* The goal reads "HOOK for POD". */
+            half.what = "run-hook";
+            half.stands = xasprintf("the result of %s is unknown; see the log of its pod", record->go_to);
+            half.on = xasprintf("neosetctl run-hook %s %.*s%s -n %s", record->name,
+                                (int)strcspn(record->go_to, " "), record->go_to, strrchr(record->go_to, ' '),
+                                record->namespace);
+            half.next = xstrdup("runs the hook a second time, and without any patch that you gave it");
+        } else if (!str_equal(record->kind, "apply") || !describe_apply(all, journals, one, &half)) {
+            continue;
+        }
+        half.cancel = cancel_command(record->namespace, record->name);
+        add(halves, half);
     }
 }
 
@@ -360,7 +433,8 @@ static void show_for_people(struct out *out, const struct sheet_look *look, cons
     for (size_t i = 0; i < halves->count; i++) {
         const struct half *half = &halves->items[i];
         CLEANUP_FREE char *title =
-            xasprintf("%s in namespace %s: %s is not finished", half->name, half->namespace, half->what);
+            xasprintf("%s%s%s: %s is not finished", half->name, *half->namespace ? " in namespace " : "",
+                      half->namespace, half->what);
         if (i > 0)
             buf_add_char(&out->text, '\n');
         escape_plain(&out->text, title);
@@ -370,7 +444,10 @@ static void show_for_people(struct out *out, const struct sheet_look *look, cons
         ctl_add_field(&out->text, look, "", half->next);
         if (half->back)
             ctl_add_command(&out->text, "undo", half->back);
-        ctl_add_field(&out->text, look, half->back ? "" : "undo", half->back_does);
+        if (half->back_does)
+            ctl_add_field(&out->text, look, half->back ? "" : "undo", half->back_does);
+        if (half->cancel)
+            ctl_add_command(&out->text, "cancel", half->cancel);
     }
 }
 
@@ -383,41 +460,44 @@ static void show_for_programs(struct out *out, const struct sheet_look *look, co
         {.name = "go_on", .title = "GO ON", .type = SHEET_TEXT, .where = IN_ALL},
         {.name = "go_back", .title = "GO BACK", .type = SHEET_TEXT, .where = IN_ALL},
         {.name = "next", .title = "NEXT", .type = SHEET_TEXT, .where = IN_ALL},
+        {.name = "cancel", .title = "CANCEL", .type = SHEET_TEXT, .where = IN_ALL},
     };
     struct sheet *sheet = sheet_begin(out, look, columns, ARRAY_SIZE(columns));
     for (size_t i = 0; i < halves->count; i++) {
         const struct half *half = &halves->items[i];
-        struct sheet_cell cells[] = {cell_text(half->namespace), cell_text(half->name),
-                                     cell_text(half->stands),    cell_text(half->on),
-                                     cell_text(half->back),      cell_text(half->next)};
+        struct sheet_cell cells[] = {
+            cell_text(half->namespace), cell_text(half->name), cell_text(half->stands), cell_text(half->on),
+            cell_text(half->back),      cell_text(half->next), cell_text(half->cancel)};
         sheet_row(sheet, cells);
     }
     sheet_end(sheet);
 }
 
-int ctl_continue(struct ctl_server *server, struct out *out, const struct sheet_look *look, bool has_resizes,
-                 int64_t *ret_count, struct error **err)
+int continue_list(const struct ctl_continue *run, const char *name, const struct half_resizes *resizes,
+                  struct continue_counts *ret, struct error **err)
 {
     struct half_done all;
-    struct half_resizes resizes = {0};
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
     struct halves halves = {0};
-    int r = read_all(server, &all, err);
-    if (r == 0 && has_resizes)
-        r = half_resizes_find(server, &resizes, err);
+    int r = read_all(run->server, name, &all, err);
+    if (r == 0 && resizes)
+        r = ctl_journals_read(run->server, &journals, err);
     if (r == 0) {
         add_neosets(&halves, &all);
         add_kept(&halves, &all);
-        add_resizes(&halves, &all, &resizes);
-        *ret_count = (int64_t)halves.count;
-        if (ctl_is_text(look))
-            show_for_people(out, look, &halves);
+        ret->adoptions = halves.count;
+        if (resizes)
+            add_resizes(&halves, &all, resizes);
+        add_commands(&halves, &all, &journals);
+        ret->all = halves.count;
+        if (ctl_is_text(run->look))
+            show_for_people(run->out, run->look, &halves);
         else
-            show_for_programs(out, look, &halves);
+            show_for_programs(run->out, run->look, &halves);
     }
     halves_done(&halves);
     json_delete(all.neosets);
     json_delete(all.sets);
     json_delete(all.kept);
-    half_resizes_done(&resizes);
     return r;
 }

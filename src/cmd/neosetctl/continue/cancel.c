@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * `continue --cancel`: ends a request's operations in the journal, and deletes its manifest backups, so that
+ * neither `continue` nor the controller resumes it. What was written stays. */
+#include "cmd/neosetctl/continue/internal.h"
+
+#include "cmd/neosetctl/resize/converge.h"
+#include "kube/object.h"
+#include "volume/backup.h"
+
+#define REASON "given up with neosetctl continue --cancel"
+
+struct cancellation {
+    const struct ctl_continue *run;
+    int64_t limit_us;
+    struct ctl_session session;
+    const struct half_resized *absent; /* a resize that must be finished instead */
+};
+
+static void say_cancelled(const struct cancellation *cancellation,
+                          const struct journal_operation_record *record)
+{
+    const char *rest = str_equal(record->kind, CONVERGE_OPERATION) ? "; a PVC that was expanded stays so"
+                       : str_equal(record->kind, "replace")
+                           ? "; a PVC that was deleted stays so, and `neosetctl replace` now starts anew"
+                           : "";
+    CLEANUP_FREE char *line =
+        xasprintf("%s %s: the %s is cancelled%s", record->object, record->name, record->kind, rest);
+    out_say(cancellation->run->out, line);
+}
+
+/* Ends the operation, once any step in doubt can no longer take effect. */
+static int end_operation(struct cancellation *cancellation, const struct journal_operation_record *record,
+                         struct error **err)
+{
+    struct ctl_session *session = &cancellation->session;
+    struct kube_ref object = {KUBE_STATEFULSET, *record->namespace ? record->namespace : NULL, record->name};
+    int r = ctl_session_use(session, cancellation->run->server, &object,
+                            (struct ctl_limit){cancellation->limit_us, "--timeout"}, err);
+    if (r < 0)
+        return r;
+    /* The recovery of an open step has made its kind known. */
+    if (!ctl_session_drop(session, record, "cancelled", REASON) &&
+        kube_resource_by_name(record->object, &session->object.resource) == 0)
+        ctl_session_end(session, record->kind, "cancelled", REASON);
+    if (!ctl_session_drop(session, record, "cancelled", REASON))
+        return error_set(err, ERROR_FAILED,
+                         "a write of the %s of %s %s is still in doubt, so it is not cancelled yet: run this "
+                         "command again",
+                         record->kind, record->object, record->name);
+    say_cancelled(cancellation, record);
+    return 0;
+}
+
+static int end_operations(struct cancellation *cancellation, const struct ctl_journals *journals,
+                          const char *name, const cJSON *spared, struct error **err)
+{
+    int r = 0, count = 0;
+    for (size_t i = journals->count; r == 0 && i-- > 0;) {
+        const struct journal_operation_record *record = journals->items[i].record;
+        if (!ctl_journals_select(journals, &journals->items[i], cancellation->run->server, name) ||
+            (str_equal(record->kind, CONVERGE_OPERATION) &&
+             json_path(spared, record->namespace, record->name, NULL)))
+            continue;
+        r = end_operation(cancellation, record, err);
+        count++;
+    }
+    ctl_session_close(&cancellation->session, NULL, NULL, NULL);
+    return r < 0 ? r : count;
+}
+
+static struct ctl_converge converge_of(const struct cancellation *cancellation,
+                                       const struct half_resized *one)
+{
+    return (struct ctl_converge){.server = cancellation->run->server,
+                                 .out = cancellation->run->out,
+                                 .look = cancellation->run->look,
+                                 .namespace = one->namespace,
+                                 .name = one->name,
+                                 .cancels = true,
+                                 .other_changes = OTHER_CHANGES_APPLIED,
+                                 .limit_us = cancellation->limit_us};
+}
+
+static int has_backup(struct ctl_server *server, const struct half_resized *one, struct error **err)
+{
+    CLEANUP_JSON cJSON *backups = NULL;
+    int r =
+        ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups, err);
+    return r < 0 ? r : backup_find_for_resize(backups, NULL, one->name, NULL) != NULL;
+}
+
+/* Whether the backup is all that the running pods have in place of their StatefulSet. */
+static bool needs_backup(const struct cancellation *cancellation, const struct half_resized *one)
+{
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
+    CLEANUP_JSON cJSON *set = NULL;
+    if (ctl_get(cancellation->run->server, path, one->name, &set, NULL) == 0)
+        return kube_object_is_deleting(set);
+    struct ctl_converge converge = converge_of(cancellation, one);
+    CLEANUP_FREE char *why = ctl_converge_why_outdated(&converge);
+    return !why;
+}
+
+static int cancel(struct cancellation *cancellation, const char *name, const struct half_resizes *resizes,
+                  struct error **err)
+{
+    struct ctl_server *server = cancellation->run->server;
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    CLEANUP_JSON cJSON *spared = json_new_object(); /* by namespace and name */
+    int r = ctl_journals_read(server, &journals, err);
+    for (size_t i = 0; r >= 0 && i < resizes->count; i++) {
+        const struct half_resized *one = &resizes->items[i];
+        r = has_backup(server, one, err);
+        if (r > 0 && needs_backup(cancellation, one)) {
+            cancellation->absent = one;
+            json_add_bool(json_ensure_object(spared, one->namespace), one->name, true);
+        }
+    }
+    if (r >= 0)
+        r = end_operations(cancellation, &journals, name, spared, err);
+    if (r == 0 && resizes->count == 0)
+        return error_set(err, ERROR_NOT_FOUND,
+                         "nothing to cancel: %s has no unfinished operation in namespace %s", name,
+                         server->namespace);
+    for (size_t i = 0; r >= 0 && i < resizes->count; i++) {
+        const struct half_resized *one = &resizes->items[i];
+        struct ctl_converge converge = converge_of(cancellation, one);
+        r = json_path(spared, one->namespace, one->name, NULL) ? 0 : has_backup(server, one, err);
+        if (r > 0)
+            r = ctl_converge(&converge, err);
+    }
+    return MIN(r, 0);
+}
+
+int continue_cancel(const struct ctl_continue *run, const char *name, int64_t limit_us, struct error **err)
+{
+    struct continue_counts counts = {0};
+    int r = continue_list(run, name, NULL, &counts, err);
+    if (r == 0 && counts.adoptions > 0)
+        return error_set(err, ERROR_FAILED,
+                         "an adoption cannot be cancelled: resume or undo it with the commands above");
+    struct cancellation cancellation = {.run = run, .limit_us = limit_us};
+    struct half_resizes resizes = {0};
+    if (r == 0)
+        r = half_resizes_find(run->server, name, &resizes, err);
+    if (r == 0)
+        r = cancel(&cancellation, name, &resizes, err);
+    if (r == 0 && cancellation.absent)
+        r = error_set(
+            err, ERROR_FAILED,
+            "the resize of StatefulSet %s is not cancelled, because its PVCs are expanded and its pods "
+            "have no StatefulSet: run `neosetctl continue -n %s %s` to recreate that",
+            cancellation.absent->name, cancellation.absent->namespace, cancellation.absent->name);
+    half_resizes_done(&resizes);
+    return r;
+}
