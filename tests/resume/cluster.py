@@ -64,6 +64,7 @@ class Cluster(ExitStack):
     audit_log: Path
     controller: subprocess.Popen
     controller_flags: list[str] = []
+    signal, bug = "KILL", ""  # what a crash point raises, and the injected bug
 
     def __init__(self, folder: Path, namespace: str) -> None:
         super().__init__()
@@ -75,10 +76,11 @@ class Cluster(ExitStack):
 
     def start(self) -> None:
         self.call("POST", "/api/v1/namespaces", manifest("Namespace", self.namespace))
-        self.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
-            "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubesim.neo.io/volumes",
-            "metadata": {"name": "simulated", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}},
-            "allowVolumeExpansion": True}, allow=409)
+        for name, is_default in (("simulated", "true"), ("fast", "false")):
+            self.call("POST", "/apis/storage.k8s.io/v1/storageclasses", {
+                "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubesim.neo.io/volumes",
+                "metadata": {"name": name, "annotations": {"storageclass.kubernetes.io/is-default-class": is_default}},
+                "allowVolumeExpansion": True}, allow=409)
 
     def start_resizer(self) -> None:
         """kubesim has one built in."""
@@ -88,7 +90,8 @@ class Cluster(ExitStack):
     def spawn(self, log: str, command: list[Any], **variables: Any) -> subprocess.Popen:
         require(not interrupted[0], "interrupted")
         environment = {"PATH": os.environ["PATH"], "HOME": self.home, "XDG_STATE_HOME": self.home,
-                       "KUBECONFIG": self.kubeconfig, **variables}
+                       "KUBECONFIG": self.kubeconfig, "NEOSET_CRASH_SIGNAL": self.signal, "NEOSET_INJECTED_BUG": self.bug,
+                       **variables}
         with open(self.folder / log, "a") as file:
             process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self.callback(kill, process)

@@ -5,12 +5,14 @@ import re
 from typing import Any
 
 from cluster import PVC, Object, Result, eventually, manifest, require
-from operation import Operation, Request, is_terminating, size_of, uid_of
+from operation import Operation, Request, image_of, is_terminating, size_of, uid_of
 
 
 class Command(Operation):
     journal_file = "neoset/neosetctl.db"
     same = Request("db:1")
+    stop_code = 1
+    more_changes = ("abandon",)
 
     def arguments(self) -> list[Any]:
         raise NotImplementedError
@@ -19,7 +21,8 @@ class Command(Operation):
         result = self.cluster.neosetctl(*self.arguments(), crash=crash)
         if crash:
             self.require_killed(result.code)
-            eventually(lambda: require(not any(map(is_terminating, self.sets().values())), "the orphan delete does not end"))
+            eventually(lambda: require(self.cluster.signal == "TERM" or not any(map(is_terminating, self.workloads())),
+                                       "the orphan delete does not end"))
         else:
             require(result.code == 0, result.output)
 
@@ -38,10 +41,13 @@ class Command(Operation):
 class Resize(Command):
     kind = "StatefulSet"
     same, newer = Request("db:1", 2), Request("db:3", 3)
+    more_changes = ("abandon", "rerun", "uninstall")
 
     def install(self) -> None:
         self.cluster.start_resizer()
+        self.cluster.apply(manifest("Service", "db", spec={"clusterIP": "None"}))
         super().install()
+        self.first_uid = uid_of(self.sets()["StatefulSet"])
 
     def documents(self, request: Request) -> list[Object]:
         return [self.manifest(request)]
@@ -63,12 +69,31 @@ class Resize(Command):
             require(result.code == 0, f"the deployment failed: {result.output.splitlines()[-1]}")
         self.wanted = request
 
-    def template_size(self) -> int:
-        return size_of(self.sets()["StatefulSet"]["spec"]["volumeClaimTemplates"][0])
+    def template_size(self, name: str = "db") -> int:
+        return size_of(self.cluster.all("StatefulSet")[name]["spec"]["volumeClaimTemplates"][0])
+
+    def is_overtaken(self) -> bool:
+        """A later deployment has a new UID or image, and does not ask for the size."""
+        live = self.sets().get("StatefulSet")
+        return (bool(live) and self.template_size() < self.same.gibibytes
+                and (uid_of(live) != self.first_uid or image_of(live) != self.old.image))
+
+    def resume_unnamed(self) -> Result:
+        is_overtaken = self.is_overtaken()
+        result = self.resume_with(["continue"], may_refuse=self.was_deleted)
+        claims = self.cluster.all(PVC)
+        for name, found in self.found_claims.items():
+            require(not (is_overtaken and name.startswith("data-db-") and size_of(claims[name]) > size_of(found)),
+                    f"an old request expanded PVC {name} after a newer deployment")
+        return result
 
     def resume(self) -> None:
-        was_open = any(row["kind"] == "resize" and not row["outcome"] for row in self.journal.operations())
-        result = self.resume_with(["continue"], may_refuse=self.was_deleted)
+        was_open = "resize" in self.journal.open_kinds("db")
+        result = self.resume_unnamed()
+        self.first_output = result.output
+        if "only by name" in result.output:
+            require(self.is_overtaken(), "the resize was not resumed, although nothing newer was deployed")
+            result = self.resume_with(["continue", "db"], may_refuse=False)
         if self.wanted:
             least = max(self.wanted.gibibytes, self.same.gibibytes if was_open and not self.was_deleted else 0)
             require(self.template_size() >= least, f"the claim template has less than {least}Gi")
@@ -77,6 +102,83 @@ class Resize(Command):
         if self.journal.outcome("resize") == "completed":
             for name, claim in self.cluster.all(PVC).items():
                 require(size_of(claim) >= self.same.gibibytes, f"the resize is completed, but PVC {name} is not expanded")
+
+    def then_abandon(self) -> None:
+        """The size was a mistake, and a new image is deployed without it. Later commands are for other purposes."""
+        is_recreated = bool(self.sets()) and self.template_size() > self.old.gibibytes
+        self.deploy(self.newer._replace(gibibytes=self.same.gibibytes if is_recreated else self.old.gibibytes))
+        self.remember()
+        self.resume_unnamed()
+        if self.journal.open_kinds("db"):
+            self.resume_with(["continue", "--cancel", "db"], may_refuse=False)
+        self.journal.check_closed()
+        require(not any("-kept-" in name for name in self.cluster.all("ControllerRevision")), "the manifest backup is left")
+        self.resume_with(["resize", "converge", *self.options(self.newer)], may_refuse=False)
+        require(self.template_size() == self.newer.gibibytes, "the later resize left another size")
+
+    def then_rerun(self) -> None:
+        """A pipeline loses its pods, is retried on another machine, and then applies its manifests."""
+        for name in self.pods():
+            self.cluster.delete("Pod", name)
+        result = self.cluster.neosetctl(*self.arguments(), XDG_STATE_HOME=self.cluster.folder / "other")
+        require(result.code == 0, f"the rerun failed: {result.output.splitlines()[-1]}")
+        for document in self.documents(self.same):
+            require(self.cluster.apply(document), f"after the rerun, {document['metadata']['name']} cannot be applied")
+        self.wanted = self.same
+        eventually(self.check_workload)
+        self.remember()
+        self.resume()
+
+    def then_uninstall(self) -> None:
+        """As Helm does, which leaves orphaned pods running."""
+        self.cluster.delete("Service", "db")
+        self.cluster.delete("StatefulSet", "db")
+        self.remember()
+        result = self.cluster.neosetctl("continue")
+        require(not self.sets(), "the uninstalled workload returned")
+        require(result.code == 0 or "--recreate db" in result.output, f"no remedy: {result.output.splitlines()[-1]}")
+
+
+class FirstOfTwo(Resize):
+    """The same command resizes the StatefulSet `cache` afterwards. Only db is changed by the person."""
+    more_changes = ("nothing", "cancel", "rerun")
+
+    def cache(self, request: Request) -> Object:
+        return json.loads(json.dumps(self.manifest(request._replace(image="db:1", replicas=1))).replace('"db"', '"cache"'))
+
+    def install(self) -> None:
+        self.cluster.apply(self.cache(self.old))
+        super().install()
+
+    def documents(self, request: Request) -> list[Object]:
+        return [self.manifest(request), self.cache(request)]
+
+    def then_nothing(self) -> None:
+        self.remember()
+        self.resume()
+        self.journal.check_closed()
+        for name in ("db", "cache"):
+            require(self.template_size(name) == self.same.gibibytes, f"StatefulSet {name} was not resized")
+
+    def then_cancel(self) -> None:
+        """Neither the cancellation nor a later `continue` expands a PVC, and no StatefulSet stays absent."""
+        self.remember()
+        is_absent = self.workload_names() != {"db", "cache"}
+        result = self.cluster.neosetctl("continue", "--cancel", "db")
+        require(result.code == int(is_absent), f"the cancellation: {result.output.splitlines()[-1]}")
+        self.resume_with(["continue"], may_refuse=False)
+        self.journal.check_closed()
+        require(self.workload_names() == {"db", "cache"}, "a StatefulSet stays absent")
+        for name, claim in self.cluster.all(PVC).items():
+            require(size_of(claim) == size_of(self.found_claims[name]), f"the cancelled request expanded PVC {name}")
+
+
+class SecondOfTwo(FirstOfTwo):
+    """The command is killed while it resizes `cache`, before it has written to db."""
+    more_changes = (*FirstOfTwo.more_changes, "abandon", "uninstall")
+
+    def documents(self, request: Request) -> list[Object]:
+        return super().documents(request)[::-1]
 
 
 class Apply(Resize):
@@ -96,7 +198,11 @@ class Apply(Resize):
 
     def resume(self) -> None:
         """`continue` finishes only the resize. A rerun is a new request for the whole manifest."""
+        is_undelivered = self.cluster.all("ConfigMap").get("settings") is None or self.wanted is self.old
         super().resume()
+        if is_undelivered and not self.was_deleted:
+            require("apply" in self.journal.open_kinds(), "the history shows no unfinished apply")
+            require("neosetctl apply -f" in self.first_output, "continue does not name the rest of the apply")
         would_shrink = self.wanted is self.newer
         result = self.cluster.neosetctl(*self.arguments())
         require(result.code == (2 if would_shrink else 0), f"the rerun: {result.output.splitlines()[-1]}")
@@ -145,6 +251,15 @@ class Adopt(Command):
             require(list(sets) == [self.target], f"it is completed, but the workloads are {list(sets)}")
             strategy = sets[self.target]["spec"]["updateStrategy"]
             require(not strategy.get("pause") and strategy.get("type") != "OnDelete", f"the update strategy is {strategy}")
+
+    def then_abandon(self) -> None:
+        """The person goes the other way instead."""
+        opposite = Undo.arguments(self) if self.target == "NeoSet" else Adopt.arguments(self)
+        self.remember()
+        if self.resume_with(opposite, may_refuse=self.target == "StatefulSet").code == 0:
+            require(list(self.sets()) == [self.source], f"the workloads are {list(self.sets())}")
+            require(self.journal.outcome("adopt") != "completed", "the abandoned command is called completed")
+            self.journal.check_closed()
 
 
 class Undo(Adopt):
@@ -201,3 +316,18 @@ class Replace(Command):
             self.journal.check_closed()
         if result.code == 0 or self.journal.outcome("replace") == "completed":
             require(self.replaced.isdisjoint(map(uid_of, self.cluster.all(PVC).values())), "the old PVC still exists")
+
+    def then_abandon(self) -> None:
+        """The person deletes the pod by hand. Later the template gets another class, and the pod is replaced for that."""
+        require("neosetctl replace db-1" in self.cluster.neosetctl("continue").output, "continue does not name the command")
+        self.lose_pod()
+        eventually(lambda: require(sum(not is_terminating(claim) for claim in self.cluster.all(PVC).values()) == 2,
+                                   "the pod gets no new PVC"))
+        neoset = self.manifest(self.old)
+        neoset["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = "fast"
+        self.cluster.apply(neoset)
+        eventually(lambda: require(self.sets()["NeoSet"]["status"]["observedGeneration"] == 2, "the class is not observed"))
+        self.replaced.add(uid_of(self.cluster.all(PVC)["data-db-1"]))
+        self.remember()
+        self.resume()
+        require(self.cluster.all(PVC)["data-db-1"]["spec"]["storageClassName"] == "fast", "the PVC keeps its old class")

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a journal says about the operation under test."""
+import json
 import sqlite3
 from contextlib import closing
 from pathlib import Path
 
-from cluster import require
+from cluster import Cluster, Object, require
 
 # These writes carry no step key. Recovery calls them applied when it finds their effect, whoever caused it.
 KEYLESS = ("delete", "evict", "restore-managers", "apply", "apply-new")
@@ -15,6 +16,7 @@ class Journal:
 
     def __init__(self, path: Path) -> None:
         self.path, self.start = path, 0
+        self.evidence: dict[int, Object | None] = {}  # by step in doubt: its object, as the resume finds it
         if path.exists():
             self.start = self.rows("SELECT max(seq) FROM entry")[0][0]
 
@@ -24,19 +26,22 @@ class Journal:
             return database.execute(query, {"start": self.start}).fetchall()
 
     def operations(self) -> list[sqlite3.Row]:
-        return self.rows("SELECT id, kind, outcome FROM operation WHERE id > :start ORDER BY id")
+        return self.rows("SELECT id, kind, name, outcome FROM operation WHERE id > :start ORDER BY id")
 
     def steps(self) -> list[sqlite3.Row]:
         return self.rows("""
-            SELECT i.action, i.object, i.name, i.audit_id, i.reason, i.version = o.version AS is_same,
+            SELECT i.seq, i.action, i.object, i.name, i.version, i.audit_id, i.reason, i.version = o.version AS is_same,
                    o.kind AS outcome, o.http, o.reason AS explanation
             FROM entry i
             LEFT JOIN entry o ON o.step = i.seq AND o.kind IN ('applied', 'rejected', 'overtaken', 'not_sent', 'absent')
             WHERE i.kind = 'intent' AND i.seq > :start ORDER BY i.seq""")
 
     def outcome(self, kind: str) -> str | None:
-        """Of the first operation of this kind. None if it is open or has not begun."""
-        return next((operation["outcome"] for operation in self.operations() if operation["kind"] == kind), None)
+        """Of db's first operation of this kind. None if it is open or has not begun."""
+        return next((row["outcome"] for row in self.operations() if (row["kind"], row["name"]) == (kind, "db")), None)
+
+    def open_kinds(self, name: str = "") -> set[str]:
+        return {row["kind"] for row in self.operations() if not row["outcome"] and name in ("", row["name"])}
 
     def check_closed(self) -> None:
         for operation in self.operations():
@@ -44,12 +49,26 @@ class Journal:
         for step in self.steps():
             require(step["outcome"], f"{step['action']} {step['object']} {step['name']} is still in doubt")
 
+    def note_evidence(self, cluster: Cluster) -> None:
+        for step in self.steps():
+            if not step["outcome"]:
+                self.evidence[step["seq"]] = cluster.all(step["object"].partition(".")[0]).get(step["name"])
+
+    def is_excused(self, step: sqlite3.Row) -> bool:
+        """The object no longer shows whether the write arrived, and the journal says no more than it does show."""
+        found = self.evidence.get(step["seq"])
+        if found and "deletionTimestamp" in found["metadata"]:
+            found = None
+        if (step["explanation"] or "").startswith("not found"):
+            return not found
+        if (step["explanation"] or "").startswith("unconfirmed"):
+            return step["audit_id"].rpartition("-")[0].removeprefix("neo-") + '"' not in json.dumps(found)
+        is_inferred = step["action"] in KEYLESS and step["outcome"] == "applied" and not step["http"]
+        return is_inferred and not (found and found["metadata"]["resourceVersion"] == step["version"])
+
     def check_steps(self, accepted: set[str]) -> None:
         for step in self.steps():
             was_accepted = step["audit_id"].rpartition("-")[0] in accepted
-            # The object may no longer show whether the write arrived. The journal then has to say so.
-            is_unknown = (step["explanation"] or "").startswith(("unconfirmed", "not found"))
-            is_inferred = step["action"] in KEYLESS and step["outcome"] == "applied" and not step["http"]
-            require(not step["outcome"] or is_unknown or is_inferred or was_accepted == (step["outcome"] == "applied"),
+            require(not step["outcome"] or was_accepted == (step["outcome"] == "applied") or self.is_excused(step),
                     f"{step['action']} {step['object']} {step['name']} is {step['outcome']} ({step['explanation']}), "
                     "but the audit log disagrees")

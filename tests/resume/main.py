@@ -14,19 +14,24 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 from cluster import Cluster, Failure, Kubesim, RealCluster, interrupted, require
-from commands import Adopt, Apply, Command, Replace, Resize, Undo
+from commands import Adopt, Apply, Command, FirstOfTwo, Replace, Resize, SecondOfTwo, Undo
 from declared import Declared
 from operation import Operation
 from rollouts import GitLabCore, Hook, InPlace
 
-OPERATIONS = {"resize": Resize, "apply": Apply, "adopt": Adopt, "undo": Undo, "replace": Replace, "hook": Hook,
+OPERATIONS = {"resize": Resize, "first-of-two": FirstOfTwo, "second-of-two": SecondOfTwo, "apply": Apply,
+              "adopt": Adopt, "undo": Undo, "replace": Replace, "hook": Hook,
               "in-place": InPlace, "gitlabcore": GitLabCore, "declared": Declared}
-EDGES = {"before": "send", "after": "outcome"}  # src/control/crash.h
+EDGES = {"before": "send", "after": "outcome", "term": "send"}  # src/control/crash.h
 SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delete.StatefulSet/after/newer",
            "adopt/create-neoset.NeoSet/after/delete", "undo/orphan-delete.NeoSet/after/lose-pod",
            "replace/delete.PersistentVolumeClaim/after/lose-pod", "hook/create-pod.Pod/after/newer",
            "in-place/update-in-place.Pod/after/old", "gitlabcore/apply.StatefulSet/after/old",
            "declared/orphan-delete.StatefulSet/after/lose-pod"]
+# An injected bug for each excuse of Journal.is_excused(), and a cell that must fail with it.
+BUGS = {"step-key-is-overlooked": "resize/grow-claim.PersistentVolumeClaim/after/lose-pod",
+        "created-object-is-not-found": "resize/create-revision.ControllerRevision/after/lose-pod",
+        "unsent-delete-is-applied": "replace/delete.PersistentVolumeClaim/before/same"}
 serials = itertools.count(1)
 
 
@@ -69,12 +74,23 @@ CHANGES: dict[str, Callable[[Operation], set[str] | None]] = {
 }
 
 
+def changes_of(operation: Operation, moment: str) -> list[str]:
+    """SIGTERM leaves states that SIGKILL leaves too, so it needs fewer changes."""
+    if moment == "term":
+        return ["same"]
+    return [*(() if isinstance(operation, FirstOfTwo) else CHANGES), *operation.more_changes]
+
+
 def begin(cluster: Cluster, name: str, crash: str = "") -> Operation:
     cluster.start()
     operation = OPERATIONS[name](cluster)
     operation.install()
     operation.open_journal()
+    workloads = operation.workload_names()
     operation.run(crash)
+    if cluster.signal == "TERM":
+        require(workloads <= operation.workload_names(), "SIGTERM left a workload absent")
+        require(all(pod["metadata"].get("ownerReferences") for pod in operation.pods().values()), "SIGTERM left an orphan")
     return operation
 
 
@@ -98,21 +114,36 @@ def find_cells(cluster: Cluster, name: str) -> dict[str, str]:
         # A command's patches of one object each have another purpose.
         if isinstance(operation, Command) and repeats[write, step["name"]] > 1:
             write += f".{repeats[write, step['name']]}"
-        for moment, change in itertools.product(EDGES, CHANGES):
-            crash = f"{EDGES[moment]}:{step['action']}:{actions[step['action']]}"
-            cells.setdefault(f"{name}/{write}/{moment}/{change}", crash)
+        for moment, edge in EDGES.items():
+            for change in changes_of(operation, moment):
+                cells.setdefault(f"{name}/{write}/{moment}/{change}", f"{edge}:{step['action']}:{actions[step['action']]}")
     return cells
 
 
 def play(cluster: Cluster, cell: str, crash: str) -> None:
-    name, _, _, change = cell.split("/")
+    name, _, moment, change = cell.split("/")
+    cluster.signal = "TERM" if moment == "term" else "KILL"
     with cluster:
         operation = begin(cluster, name, crash)
-        accepted_elsewhere = CHANGES[change](operation) or set()
-        operation.remember()
-        operation.resume()
+        accepted_elsewhere = set()
+        if change in CHANGES:
+            accepted_elsewhere = CHANGES[change](operation) or set()
+            operation.remember()
+            operation.resume()
+        else:
+            getattr(operation, f"then_{change}")()
         operation.journal.check_steps(cluster.accepted_steps() | accepted_elsewhere)
     shutil.rmtree(cluster.folder)
+
+
+def catch_bug(cluster: Cluster, cell: str, crash: str, bug: str) -> None:
+    cluster.bug = bug
+    try:
+        play(cluster, cell, crash)
+    except Failure as failure:
+        require("the audit log disagrees" in str(failure), f"another check failed: {failure}")
+    else:
+        raise Failure("the injected bug was not caught")
 
 
 def report(name: str, error: BaseException | None) -> bool:
@@ -143,10 +174,14 @@ def run_cells(options: argparse.Namespace, folder: Path) -> list[bool]:
                     selected.append(cell)
                     if not options.list:
                         plays[pool.submit(play, server(folder / cell, f"cell-{next(serials)}"), cell, crash)] = cell
+                    for bug in (bug for bug in BUGS if BUGS[bug] == cell and not options.list):
+                        cluster = server(folder / bug, f"cell-{next(serials)}")
+                        plays[pool.submit(catch_bug, cluster, cell, crash, bug)] = f"{cell} with the bug {bug}"
         results += [report(plays[done], done.exception()) for done in as_completed(plays)]
     if options.list:
         print(*selected, sep="\n")
-    return results + [report(pattern, Failure("no cell has this name; see --list")) for pattern in patterns
+    return results + [report(pattern, Failure("no cell has this name; see --list"))
+                      for pattern in [*patterns, *(BUGS.values() if patterns == ["*"] else ())]
                       if not any(matches(cell, pattern) for cell in selected)]
 
 

@@ -38,6 +38,8 @@ class Operation:
     """Takes the workload `db` from the request `old` to the request `same`."""
     kind = "NeoSet"
     journal_file: str
+    stop_code = 0  # after SIGTERM
+    more_changes: tuple[str, ...] = ()  # those of main.py that only some operations have
     old, same, newer = Request("db:1"), Request("db:2"), Request("db:3")
 
     def __init__(self, cluster: Cluster) -> None:
@@ -75,13 +77,21 @@ class Operation:
         """Runs to the crash point, or else to the end."""
         raise NotImplementedError
 
+    def workloads(self) -> list[Object]:
+        return [*self.cluster.all("StatefulSet").values(), *self.cluster.all("NeoSet").values()]
+
+    def workload_names(self) -> set[str]:
+        return {found["metadata"]["name"] for found in self.workloads() if not is_terminating(found)}
+
     def require_killed(self, code: int | None) -> None:
-        require(code == -signal.SIGKILL, f"the crash point was not reached (exit code {code})")
+        expected = self.stop_code if self.cluster.signal == "TERM" else -signal.SIGKILL
+        require(code == expected, f"the exit code after SIG{self.cluster.signal} is {code}, not {expected}")
 
     def remember(self) -> None:
         """Notes what the resume finds."""
         self.found_pods, self.found_claims = self.pods(), self.cluster.all(PVC)
         self.version = self.cluster.version("Pod")
+        self.journal.note_evidence(self.cluster)
 
     def resume(self) -> None:
         """Resumes as the manual says, and checks the result."""
