@@ -197,8 +197,7 @@ static void a_budget_must_select_the_pod_and_allow_a_disruption(void **state)
         {PDB("'selector':{}", "'disruptionsAllowed':1"), "out of date"},
         {PDB("'selector':{}", "'observedGeneration':1,'currentHealthy':3,'expectedPods':3"), "relax it"},
         {PDB("'selector':{}", "'observedGeneration':1,'currentHealthy':2,'expectedPods':3"), "once its pods"},
-        {PDB("'selector':{}",
-             "'observedGeneration':1,'conditions':[{'type':'DisruptionAllowed','reason':'SyncFailed'}]"),
+        {PDB("'selector':{}", "'conditions':[{'type':'DisruptionAllowed','reason':'SyncFailed'}]"),
          "kubectl annotate pdb db -n shop"},
         {PDB("'selector':{}",
              "'observedGeneration':1,'conditions':[{'type':'DisruptionAllowed','reason':'SyncFailed',"

@@ -93,13 +93,7 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
     if (not_listed)
         return not_listed;
     const cJSON *status = json_get(budget->object, "status");
-    if (json_int64_or(status, "observedGeneration", 0) <
-        json_int64_or(json_get(budget->object, "metadata"), "generation", 0))
-        return xasprintf("the status of the PodDisruptionBudget %s is out of date. If that lasts, check "
-                         "kube-controller-manager.",
-                         budget->name);
-    if (json_int64_or(status, "disruptionsAllowed", 0) > 0 && !expects_too_few(budget))
-        return NULL;
+    /* A failed count also leaves observedGeneration behind, so it is checked first. */
     const cJSON *condition = object_find_item(json_get(status, "conditions"), "type", "DisruptionAllowed");
     const char *cause = json_str(condition, "message");
     CLEANUP_FREE char *word = str_shell_word(budget->name);
@@ -109,6 +103,13 @@ char *budget_obstacle(const struct budget *budget, const struct cached_pod *pod,
             "count its pods (SyncFailed): %.300s. Once that cause is gone, have them counted again: "
             "kubectl annotate pdb %s -n %s --overwrite retry=$RANDOM.",
             budget->name, cause && *cause ? cause : "no reason given", word, pod->namespace);
+    if (json_int64_or(status, "observedGeneration", 0) <
+        json_int64_or(json_get(budget->object, "metadata"), "generation", 0))
+        return xasprintf("the status of the PodDisruptionBudget %s is out of date. If that lasts, check "
+                         "kube-controller-manager.",
+                         budget->name);
+    if (json_int64_or(status, "disruptionsAllowed", 0) > 0 && !expects_too_few(budget))
+        return NULL;
     if (expects_too_few(budget))
         return xasprintf("the PodDisruptionBudget %s counts fewer than the %lld replicas of the NeoSets that "
                          "name it, because one of them has no pod that it selects. Give it an integer "
