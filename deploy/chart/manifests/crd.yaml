@@ -197,7 +197,7 @@ spec:
                           x-kubernetes-list-map-keys: [name]
                           items: *container
                 volumeClaimTemplates:
-                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Only metadata (except the name), storageClassName and the storage request may change.
+                  description: PVCs of each pod, named <template>-<set>-<ordinal>. Only metadata (except the name), storageClassName, volumeAttributesClassName and the storage request may change.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -216,7 +216,6 @@ spec:
                         (has(t.spec.selector) ? has(o.spec.selector) && t.spec.selector == o.spec.selector : !has(o.spec.selector)) &&
                         (has(t.spec.dataSource) ? has(o.spec.dataSource) && t.spec.dataSource == o.spec.dataSource : !has(o.spec.dataSource)) &&
                         (has(t.spec.dataSourceRef) ? has(o.spec.dataSourceRef) && t.spec.dataSourceRef == o.spec.dataSourceRef : !has(o.spec.dataSourceRef)) &&
-                        (has(t.spec.volumeAttributesClassName) ? has(o.spec.volumeAttributesClassName) && t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName : !has(o.spec.volumeAttributesClassName)) &&
                         (has(t.spec.resources.limits) ? has(o.spec.resources.limits) && t.spec.resources.limits == o.spec.resources.limits : !has(o.spec.resources.limits)))))
                       messageExpression: >-
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.accessModes) ? has(o.spec.accessModes) && t.spec.accessModes == o.spec.accessModes : !has(o.spec.accessModes))))
@@ -231,8 +230,6 @@ spec:
                         ? 'spec.dataSource of a claim template is immutable' :
                         !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.dataSourceRef) ? has(o.spec.dataSourceRef) && t.spec.dataSourceRef == o.spec.dataSourceRef : !has(o.spec.dataSourceRef))))
                         ? 'spec.dataSourceRef of a claim template is immutable' :
-                        !self.all(t, oldSelf.all(o, t.metadata.name != o.metadata.name || (has(t.spec.volumeAttributesClassName) ? has(o.spec.volumeAttributesClassName) && t.spec.volumeAttributesClassName == o.spec.volumeAttributesClassName : !has(o.spec.volumeAttributesClassName))))
-                        ? 'spec.volumeAttributesClassName of a claim template is immutable' :
                         'spec.resources.limits of a claim template is immutable'
                   items:
                     type: object
@@ -428,7 +425,7 @@ spec:
                                 type: string
                                 maxLength: 253
                           volumeAttributesClassName:
-                            description: The VolumeAttributesClass of the volume.
+                            description: The VolumeAttributesClass of new PVCs. A change does not reach existing PVCs.
                             type: string
                             maxLength: 253
                             nullable: true

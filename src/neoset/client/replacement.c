@@ -105,22 +105,55 @@ static const char *pod_of_claim(const struct set_view *set, const cJSON *claim, 
     return is_ours ? pod : NULL;
 }
 
+static const char *attributes_of(const cJSON *claim)
+{
+    const char *name = json_path_str(claim, "spec", "volumeAttributesClassName", NULL);
+    return name && *name ? name : NULL;
+}
+
+static char *describe_difference(const cJSON *claim, bool with_attributes)
+{
+    CLEANUP_FREE char *text = replacement_describe_claim(claim);
+    return with_attributes ? xasprintf("%s, %sattributes class%s%s", text, attributes_of(claim) ? "" : "no ",
+                                       attributes_of(claim) ? " " : "", attributes_of(claim) ?: "")
+                           : STEAL(text);
+}
+
+/* Changing the class can cost money or be limited to once in hours, so the user decides when. */
+static char *attributes_command(const struct set_view *set, const cJSON *claim, const char *wanted)
+{
+    CLEANUP_JSON cJSON *patch = json_new_object();
+    json_add_str(json_add_object(patch, "spec"), "volumeAttributesClassName", wanted);
+    CLEANUP_FREE char *text = json_print(patch), *word = str_shell_word(text);
+    return xasprintf("kubectl patch pvc %s -n %s -p %s", kube_object_name(claim), set->namespace, word);
+}
+
 cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims)
 {
     cJSON *differences = json_new_array();
     const cJSON *claim = NULL, *template = NULL;
     cJSON_ArrayForEach (claim, claims) {
         cJSON_ArrayForEach (template, templates_of(object)) {
-            const char *pod = pod_of_claim(set, claim, template);
-            if (!pod || !replacement_claim_differs(claim, template) || is_large_enough(claim, template))
+            const char *pod = pod_of_claim(set, claim, template), *attributes = attributes_of(template);
+            if (!pod)
                 continue;
-            CLEANUP_FREE char *has = replacement_describe_claim(claim);
-            CLEANUP_FREE char *wanted = replacement_describe_claim(template);
+            bool needs_volume =
+                replacement_claim_differs(claim, template) && !is_large_enough(claim, template);
+            bool needs_patch = attributes && !str_equal(attributes, attributes_of(claim));
+            if (!needs_volume && !needs_patch)
+                continue;
+            CLEANUP_FREE char *has = describe_difference(claim, needs_patch);
+            CLEANUP_FREE char *wanted = describe_difference(template, needs_patch);
             cJSON *item = json_new_object();
             json_add_str(item, "name", kube_object_name(claim));
             json_add_str(item, "pod", pod);
             json_add_str(item, "has", has);
             json_add_str(item, "template", wanted);
+            /* The class may be for the driver of the new StorageClass. */
+            if (needs_patch && !class_differs(claim, template)) {
+                CLEANUP_FREE char *command = attributes_command(set, claim, attributes);
+                json_add_str(item, "patch", command);
+            }
             json_append_item(differences, item);
         }
     }

@@ -43,6 +43,7 @@ struct candidate {
     const char *uid;
     const char *version;
     const char *class; /* NULL: it has no StorageClass */
+    const cJSON *object;
     const cJSON *owners;
     const cJSON *request_node;
     const cJSON *status;
@@ -100,7 +101,8 @@ static void read_claim(const cJSON *object, struct candidate *ret)
     const cJSON *found[COUNT], *spec[SPEC_COUNT], *beta_class;
     find_members(object, keys, found, COUNT);
     find_members(found[SPEC], spec_keys, spec, SPEC_COUNT);
-    *ret = (struct candidate){.status = found[STATUS],
+    *ret = (struct candidate){.object = object,
+                              .status = found[STATUS],
                               .request_node = json_path(spec[RESOURCES], "requests", "storage", NULL)};
     read_metadata(found[METADATA], ret, &beta_class);
     const cJSON *class = cJSON_IsString(beta_class) ? beta_class : spec[CLASS];
@@ -112,6 +114,21 @@ const char *volume_class_of(const cJSON *claim)
     struct candidate read;
     read_claim(claim, &read);
     return read.class;
+}
+
+char *volume_attributes_of(const cJSON *claim)
+{
+    const cJSON *status = json_get(claim, "status");
+    const char *const names[] = {
+        text_of(json_path(claim, "spec", "volumeAttributesClassName", NULL)),
+        text_of(json_get(status, "currentVolumeAttributesClassName")),
+        text_of(json_path(status, "modifyVolumeStatus", "targetVolumeAttributesClassName", NULL))};
+    char *text = NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        CLEANUP_FREE char *before = text;
+        text = names[i] ? xasprintf("%s%s%s", before ?: "", before ? " " : "", names[i]) : STEAL(before);
+    }
+    return text;
 }
 
 /* --- names ---------------------------------------------------------------------------------------------- */
@@ -272,6 +289,7 @@ static struct volume_item *add_claim(const struct survey *survey, struct volume_
     struct volume_item *item = volume_items_add(items, candidate->name);
     item->template = xstrdup(template->name);
     item->class = xstrdup_or_null(candidate->class);
+    item->attributes = volume_attributes_of(candidate->object);
     item->from = STEAL(candidate->text);
     item->from_size = candidate->request;
     item->to = xstrdup(template->text);

@@ -35,13 +35,14 @@ enum volume_outcome {
  * and values have their original spelling. */
 struct volume_item {
     char *name;
-    char *template; /* of a PVC */
-    char *class;    /* of a PVC: its StorageClass, or NULL */
-    char *field;    /* the field with the problem, such as "spec.accessModes"; NULL: the whole item */
-    char *from;     /* live; NULL: absent */
-    char *to;       /* declared; NULL: absent */
-    char *problem;  /* a message, or NULL */
-    char *uid;      /* of a PVC: the precondition for its patch, or NULL */
+    char *template;   /* of a PVC */
+    char *class;      /* of a PVC: its StorageClass, or NULL */
+    char *attributes; /* of a PVC: volume_attributes_of() */
+    char *field;      /* the field with the problem, such as "spec.accessModes"; NULL: the whole item */
+    char *from;       /* live; NULL: absent */
+    char *to;         /* declared; NULL: absent */
+    char *problem;    /* a message, or NULL */
+    char *uid;        /* of a PVC: the precondition for its patch, or NULL */
     char *version;
     struct quantity from_size; /* where from and to are sizes */
     struct quantity to_size;
@@ -95,6 +96,9 @@ bool volume_is_claim_in_use(const cJSON *claim, const cJSON *set);
 
 /* The PVC's StorageClass, or NULL. The deprecated annotation overrides storageClassName. */
 const char *volume_class_of(const cJSON *claim);
+/* The VolumeAttributesClasses that a PVC asks for, has, or is changing to, separated by spaces. A quota
+ * charges it to each. NULL if there is none. The caller frees it. */
+char *volume_attributes_of(const cJSON *claim);
 
 const char *volume_outcome_word(enum volume_outcome outcome);
 const char *volume_outcome_reason(enum volume_outcome outcome);

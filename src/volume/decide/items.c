@@ -15,6 +15,7 @@ void volume_items_done(struct volume_items *items)
         free(item->name);
         free(item->template);
         free(item->class);
+        free(item->attributes);
         free(item->field);
         free(item->from);
         free(item->to);

@@ -8,16 +8,45 @@ enum { TEXT_MAX = 1 << 16 };
 static const char storage[] = "requests.storage";
 static const char of_class[] = ".storageclass.storage.k8s.io/requests.storage";
 
-/* The total added storage of the PVCs of one StorageClass, or of all if class is NULL. */
-static struct quantity growth_of_class(const struct volume_items *claims, const char *class,
-                                       size_t class_length)
+/* As the API server decides it: one of the PVC's classes must match. No other scope selects a PVC. */
+static bool matches_scope(const struct volume_item *claim, const char *scope, const char *operation,
+                          const cJSON *values)
+{
+    if (!str_equal(scope, "VolumeAttributesClass"))
+        return false;
+    bool is_in = str_equal(operation, "In"), is_not_in = str_equal(operation, "NotIn");
+    if (!claim->attributes)
+        return is_not_in || str_equal(operation, "DoesNotExist");
+    CLEANUP_FREE char *names = xstrdup(claim->attributes);
+    for (char *rest = names; rest && (is_in || is_not_in);)
+        if (json_has_str(values, strsep(&rest, " ")) == is_in)
+            return true;
+    return str_equal(operation, "Exists");
+}
+
+static bool is_in_scope(const cJSON *quota, const struct volume_item *claim)
+{
+    const cJSON *scope = NULL;
+    cJSON_ArrayForEach (scope, json_path(quota, "spec", "scopes", NULL))
+        if (!matches_scope(claim, scope->valuestring, "Exists", NULL))
+            return false;
+    cJSON_ArrayForEach (scope, json_path(quota, "spec", "scopeSelector", "matchExpressions", NULL))
+        if (!matches_scope(claim, json_str(scope, "scopeName"), json_str(scope, "operator"),
+                           json_get(scope, "values")))
+            return false;
+    return true;
+}
+
+/* The total added storage of the quota's PVCs of one StorageClass, or of all if class is NULL. */
+static struct quantity growth_of_class(const cJSON *quota, const struct volume_items *claims,
+                                       const char *class, size_t class_length)
 {
     struct quantity sum = {.format = QUANTITY_BINARY};
     for (size_t i = 0; i < claims->count; i++) {
         const struct volume_item *claim = &claims->items[i];
         bool counts = !class || (claim->class && strlen(claim->class) == class_length &&
                                  memcmp(claim->class, class, class_length) == 0);
-        if (counts && quantity_compare(&claim->to_size, &claim->from_size) > 0)
+        if (counts && is_in_scope(quota, claim) && quantity_compare(&claim->to_size, &claim->from_size) > 0)
             sum.nano += claim->to_size.nano - claim->from_size.nano;
     }
     return sum;
@@ -54,20 +83,13 @@ static void look_at(const cJSON *quota, const char *name, const struct quantity 
              gibibytes(needed, true));
 }
 
-static bool has_scopes(const cJSON *quota)
-{
-    const cJSON *spec = json_get(quota, "spec");
-    const cJSON *scopes = json_get(spec, "scopes");
-    return json_get(spec, "scopeSelector") || (scopes && scopes->child);
-}
-
 char *quota_shortage(const cJSON *quotas, const struct volume_items *claims)
 {
     struct buf text = BUF_INIT(TEXT_MAX);
     const cJSON *quota = NULL;
     cJSON_ArrayForEach (quota, quotas) {
         const cJSON *limit = NULL;
-        if (!kube_object_name(quota) || has_scopes(quota))
+        if (!kube_object_name(quota))
             continue;
         cJSON_ArrayForEach (limit, json_path(quota, "status", "hard", NULL)) {
             const char *name = limit->string;
@@ -75,7 +97,7 @@ char *quota_shortage(const cJSON *quotas, const struct volume_items *claims)
             if (!is_of_class && strcmp(name, storage) != 0)
                 continue;
             size_t length = is_of_class ? strlen(name) - strlen(of_class) : 0;
-            struct quantity needed = growth_of_class(claims, is_of_class ? name : NULL, length);
+            struct quantity needed = growth_of_class(quota, claims, is_of_class ? name : NULL, length);
             look_at(quota, name, &needed, &text);
         }
     }

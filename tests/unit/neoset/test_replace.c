@@ -262,6 +262,23 @@ static void only_a_class_or_size_of_a_desired_pod_differs(void **state)
     assert_differences(
         "'claims.0.spec.resources.requests.storage':'5Gi'",
         "[{'name':'data-db-0','pod':'db-0','has':'class slow, 5Gi','template':'class slow, 4Gi'}]");
+    assert_differences("'claims.0.spec.volumeAttributesClassName':'gold'", "[]");
+}
+
+static void another_attributes_class_needs_only_a_patch(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *world =
+        world_with("'set.spec.volumeClaimTemplates.0.spec.volumeAttributesClassName':'gold','claims.0.spec."
+                   "volumeAttributesClassName':'gold','claims.2.spec.storageClassName':'fast'");
+    struct set_view set;
+    set_view_make(json_get(world, "set"), &set);
+    CLEANUP_JSON cJSON *found =
+        replacement_differences(&set, json_get(world, "set"), json_get(world, "claims"));
+    assert_int_equal(cJSON_GetArraySize(found), 2);
+    assert_string_equal(json_str(found->child, "has"), "class slow, 4Gi, no attributes class");
+    assert_true(str_starts_with(json_str(found->child, "patch"), "kubectl patch pvc data-db-1 -n "));
+    assert_null(json_get(found->child->next, "patch"));
 }
 
 static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void **state)
@@ -293,6 +310,7 @@ int main(void)
         cmocka_unit_test(a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind),
         cmocka_unit_test(only_a_pod_that_counts_as_down_is_deleted_past_its_budget),
         cmocka_unit_test(only_a_class_or_size_of_a_desired_pod_differs),
+        cmocka_unit_test(another_attributes_class_needs_only_a_patch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  *
  * Converge as a plan: the claims, how they grow, and how they are led back from what cannot be. */
 #include "converge_scene.h"
+#include "volume/decide/quota.h"
 
 /* --- claims --------------------------------------------------------------------------------------------- */
 
@@ -270,6 +271,39 @@ static void pods_that_came_during_the_proof_are_seen(void **state)
 }
 
 /* Each dry run would pass. */
+static void a_quota_with_scopes_counts_the_pvcs_of_its_attributes_classes(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *scope, *operation, *claim;
+        bool counts;
+    } table[] = {
+        {"VolumeAttributesClass", "In", "{'spec':{'volumeAttributesClassName':'fast'}}", true},
+        {"VolumeAttributesClass", "In", "{'spec':{'volumeAttributesClassName':'slow'}}", false},
+        {"VolumeAttributesClass", "In",
+         "{'spec':{'volumeAttributesClassName':'slow'},'status':{'currentVolumeAttributesClassName':'fast'}}",
+         true},
+        {"VolumeAttributesClass", "NotIn", "{'spec':{'volumeAttributesClassName':'fast'}}", false},
+        {"VolumeAttributesClass", "NotIn", "{}", true},
+        {"VolumeAttributesClass", "Exists", "{'spec':{'volumeAttributesClassName':'slow'}}", true},
+        {"VolumeAttributesClass", "Exists", "{}", false},
+        {"PriorityClass", "NotIn", "{}", false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
+        CLEANUP_FREE char *text =
+            xasprintf("[{'metadata':{'name':'q'},'spec':{'scopeSelector':{'matchExpressions':[{'scopeName':'%"
+                      "s','operator':'%s','values':['fast']}]}},'status':{'hard':{'requests.storage':'1'},'"
+                      "used':{'requests.storage':'1'}}}]",
+                      table[i].scope, table[i].operation);
+        CLEANUP_JSON cJSON *quotas = parse(text), *claim = parse(table[i].claim);
+        CLEANUP_FREE char *attributes = volume_attributes_of(claim);
+        struct volume_item item = {.attributes = attributes, .to_size.nano = 1};
+        CLEANUP_FREE char *shortage = quota_shortage(quotas, &(struct volume_items){&item, 1});
+        if ((shortage != NULL) != table[i].counts)
+            fail_msg("case %zu", i);
+    }
+}
+
 static void quotas_are_asked_for_the_sum(void **state)
 {
     static const struct {
@@ -500,6 +534,7 @@ int main(void)
         RULE(a_growth_that_is_refused_leaves_the_others_grown),
         RULE(grown_claims_are_not_grown_again),
         RULE(pods_that_came_during_the_proof_are_seen),
+        cmocka_unit_test(a_quota_with_scopes_counts_the_pvcs_of_its_attributes_classes),
         RULE(quotas_are_asked_for_the_sum),
         RULE(back_from_what_cannot_be_claims_are_lowered_above_what_they_have),
         RULE(nothing_is_written_while_the_driver_retries),

@@ -434,18 +434,23 @@ static void add_waited_for(struct buf *text, const struct sheet_look *look, cons
 static void add_differing_claims(struct buf *text, const struct sheet_look *look, const struct set_view *set)
 {
     int count = 0;
+    bool needs_new = false;
     const cJSON *claim = NULL;
     cJSON_ArrayForEach (claim, set->differing_claims) {
         CLEANUP_FREE char *line = xasprintf("%s has %s; its template has %s", json_str(claim, "name"),
                                             json_str(claim, "has"), json_str(claim, "template"));
-        if (count < TROUBLE_MAX || look->format == SHEET_WIDE)
+        bool is_shown = count < TROUBLE_MAX || look->format == SHEET_WIDE;
+        if (is_shown)
             ctl_add_field(text, look, count == 0 ? "PVCs" : "", line);
+        if (is_shown && json_str(claim, "patch"))
+            ctl_add_command(text, "", json_str(claim, "patch"));
+        needs_new |= !json_str(claim, "patch");
         count++;
     }
     CLEANUP_FREE char *more = xasprintf("... and %d more: -o wide shows each PVC", count - TROUBLE_MAX);
     if (count > TROUBLE_MAX && look->format != SHEET_WIDE)
         ctl_add_field(text, look, "", more);
-    if (count > 0 && !set->volumes_grow)
+    if (needs_new && !set->volumes_grow)
         ctl_add_field(text, look, "", "`neosetctl replace POD` deletes a pod's data and gives it new PVCs");
 }
 

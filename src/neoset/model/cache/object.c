@@ -54,6 +54,8 @@ static void read_volume(struct cached_claim *cached, const cJSON *object)
     if (cached->request)
         (void)quantity_parse(cached->request, strlen(cached->request), &cached->request_value, NULL);
     cached->class = intern_get(cached->pool, volume_class_of(object));
+    CLEANUP_FREE char *attributes = volume_attributes_of(object);
+    cached->attributes = intern_get(cached->pool, attributes);
     cached->phase = intern_get(cached->pool, json_path_str(object, "status", "phase", NULL));
     cached->capacity = intern_get(cached->pool, json_path_str(object, "status", "capacity", "storage", NULL));
     cached->resize_error = growth_said(object, NULL, 0);
@@ -100,6 +102,7 @@ void cached_claim_free(struct cached_claim *cached)
     intern_put(cached->pool, cached->labels);
     intern_put(cached->pool, cached->unprotected);
     intern_put(cached->pool, cached->class);
+    intern_put(cached->pool, cached->attributes);
     intern_put(cached->pool, cached->phase);
     intern_put(cached->pool, cached->capacity);
     free(cached->resize_error);

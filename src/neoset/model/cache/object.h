@@ -247,6 +247,7 @@ struct cached_pod {
     uint8_t gate;               /* enum tristate: our condition; IS_UNKNOWN if it is absent */
     uint8_t resize;             /* enum pod_resize */
     bool initialized : 1;       /* its init containers have finished */
+    bool lacks_sandbox : 1;     /* PodReadyToStartContainers is False */
     bool runs_init : 1;         /* an ordinary init container is running */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool has_foreign_gate : 1;  /* so is another controller's */
@@ -336,6 +337,7 @@ struct cached_claim {
     const char *capacity;          /* status.capacity.storage; pool */
     char *resize_error;            /* the message of the storage driver or the node */
     const char *class;             /* the StorageClass; pool */
+    const char *attributes;        /* volume_attributes_of(); pool */
     const char *phase;             /* pool */
     uint8_t growth;                /* enum growth: the state of its expansion */
 };

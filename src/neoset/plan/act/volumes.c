@@ -206,6 +206,8 @@ static cJSON *claim_json(const struct cached_claim *claim)
     cJSON *spec = json_add_object(object, "spec");
     if (claim->class)
         json_add_str(spec, "storageClassName", claim->class);
+    if (claim->attributes) /* volume_attributes_of() gives the same list back */
+        json_add_str(spec, "volumeAttributesClassName", claim->attributes);
     if (claim->request)
         json_add_str(json_add_object(json_add_object(spec, "resources"), "requests"), "storage",
                      claim->request);
