@@ -90,7 +90,10 @@ tolerations: []
 affinity: {}
 # A constraint without a labelSelector counts the controller's pods.
 topologySpreadConstraints: []
+# While no controller runs, no lost pod is replaced. So give it at least your databases' priority.
 priorityClassName: ""
+# true: leave out each ID of podSecurityContext that is 65532, for a cluster that assigns its own. auto: do so on OpenShift.
+assignedUser: auto
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

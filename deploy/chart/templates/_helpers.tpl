@@ -110,3 +110,15 @@ Templates return text: a condition returns "true" or nothing.
   {{- end }}
   {{- toJson $all }}
 {{- end }}
+
+{{- /* OpenShift rejects IDs outside the namespace's range, and fills in its own. An ID that the user chose stays. */}}
+{{- define "neoset.podSecurityContext" -}}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
+{{- $setting := toString .Values.assignedUser }}
+{{- if or (eq $setting "true") (and (ne $setting "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
+{{- range list "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if eq (get $context . | toString) "65532" }}{{ $_ := unset $context . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $context }}
+{{- end }}

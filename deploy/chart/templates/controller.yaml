@@ -21,7 +21,7 @@ spec:
     spec:
       serviceAccountName: neoset-controller
       enableServiceLinks: false
-      securityContext: {{ toJson .Values.podSecurityContext }}
+      securityContext: {{ include "neoset.podSecurityContext" . }}
       {{- $nodeSelector := deepCopy (.Values.nodeSelector | default dict) }}
       {{- with .Values.image.architecture }}
       {{- $selected := get $nodeSelector "kubernetes.io/arch" | default . }}

@@ -177,7 +177,8 @@ static void add_policy(cJSON *array, const struct volume_job *job, const char *b
 
 /* --- the Job -------------------------------------------------------------------------------------------- */
 
-/* kubectl writes its discovery cache below HOME. */
+/* kubectl writes its discovery cache below HOME. The probes are for policies that demand them, and never run.
+ */
 static cJSON *make_container(const struct volume_job *job, const char *declared)
 {
     return json_make("{name: %s, image: %s, command: [sh, -c, %s],"
@@ -186,6 +187,8 @@ static cJSON *make_container(const struct volume_job *job, const char *declared)
                      "       {name: RESIZE_DECLARED, value: %s}],"
                      " securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true,"
                      "                   capabilities: {drop: [ALL]}},"
+                     " readinessProbe: {exec: {command: [sh, -c, 'exit 1']}, initialDelaySeconds: 31536000},"
+                     " livenessProbe: {exec: {command: [sh, -c, 'exit 0']}, initialDelaySeconds: 31536000},"
                      " volumeMounts: [{name: tmp, mountPath: /tmp}]}",
                      VOLUME_JOB_CONTAINER, job->image ? job->image : VOLUME_JOB_IMAGE, volume_script_text(),
                      job->namespace, declared);
@@ -194,11 +197,16 @@ static cJSON *make_container(const struct volume_job *job, const char *declared)
 /* podFailurePolicy requires restartPolicy Never. */
 static cJSON *make_pod(const struct volume_job *job, const char *base, const char *declared)
 {
-    return json_make("{serviceAccountName: %s, restartPolicy: Never,"
-                     " securityContext: {runAsNonRoot: true, runAsUser: %d, runAsGroup: %d,"
-                     "                   seccompProfile: {type: RuntimeDefault}},"
+    cJSON *security = json_make(
+        "{runAsNonRoot: true, runAsUser: %d, runAsGroup: %d, seccompProfile: {type: RuntimeDefault}}", USER,
+        USER);
+    if (job->has_assigned_user) {
+        json_remove(security, "runAsUser");
+        json_remove(security, "runAsGroup");
+    }
+    return json_make("{serviceAccountName: %s, restartPolicy: Never, securityContext: %p,"
                      " containers: [%p], volumes: [{name: tmp, emptyDir: {}}]}",
-                     base, USER, USER, make_container(job, declared));
+                     base, security, make_container(job, declared));
 }
 
 /* The first digits of the SHA-256 of the pod spec with sorted keys. The caller frees it. */

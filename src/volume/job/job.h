@@ -20,13 +20,14 @@
 
 /* All borrowed. */
 struct volume_job {
-    const char *namespace; /* of the StatefulSets and of the built objects */
-    const char *unit;      /* the delivery unit, part of the names; NULL, "" or "base": the default one */
-    const char *image;     /* NULL: VOLUME_JOB_IMAGE */
-    const cJSON *declared; /* from volume_declared_add(); not empty */
-    const cJSON *labels;   /* for every object's metadata, but not for pods; or NULL */
-    const cJSON *secrets;  /* an array of imagePullSecret names, or NULL */
-    int api_port;          /* a port of the API server besides 443 and 6443; 0: none */
+    const char *namespace;  /* of the StatefulSets and of the built objects */
+    const char *unit;       /* the delivery unit, part of the names; NULL, "" or "base": the default one */
+    const char *image;      /* NULL: VOLUME_JOB_IMAGE */
+    const cJSON *declared;  /* from volume_declared_add(); not empty */
+    const cJSON *labels;    /* for every object's metadata, but not for pods; or NULL */
+    const cJSON *secrets;   /* an array of imagePullSecret names, or NULL */
+    int api_port;           /* a port of the API server besides 443 and 6443; 0: none */
+    bool has_assigned_user; /* the cluster assigns the user and group IDs */
 };
 
 /* Returns an array of the objects in apply order, which the caller frees. Returns -ERROR_INVALID for an

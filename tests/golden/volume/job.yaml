@@ -138,6 +138,20 @@ spec:
           capabilities:
             drop:
             - ALL
+        readinessProbe:
+          exec:
+            command:
+            - sh
+            - "-c"
+            - exit 1
+          initialDelaySeconds: 31536000
+        livenessProbe:
+          exec:
+            command:
+            - sh
+            - "-c"
+            - exit 0
+          initialDelaySeconds: 31536000
         volumeMounts:
         - name: tmp
           mountPath: /tmp

@@ -157,7 +157,8 @@ int ctl_resize_job(const struct ctl_resize *run, struct error **err)
                              .image = option_text(run->options, "image"),
                              .declared = declared,
                              .labels = labels,
-                             .secrets = secrets};
+                             .secrets = secrets,
+                             .has_assigned_user = option_flag(run->options, "assigned-user")};
     for (int i = 0; i < option_count(run->options, "pull-secret"); i++)
         json_append_str(secrets, option_text_at(run->options, "pull-secret", i));
     int r = read_labels(run->options, labels, err);
