@@ -121,10 +121,9 @@ static int check_create(const cJSON *body, const char *name, struct error **err)
     const cJSON *metadata = json_get(body, "metadata");
     if (!str_equal(json_str(metadata, "name"), name))
         return error_set(err, ERROR_INVALID, "refusing to send a create without a fixed name");
-    if (json_get(metadata, "generateName") || json_get(metadata, "resourceVersion") ||
-        json_get(metadata, "uid"))
-        return error_set(err, ERROR_INVALID,
-                         "refusing to send a create with generateName, uid or resourceVersion");
+    /* The API server ignores generateName where there is a name. */
+    if (json_get(metadata, "resourceVersion") || json_get(metadata, "uid"))
+        return error_set(err, ERROR_INVALID, "refusing to send a create with uid or resourceVersion");
     return 0;
 }
 

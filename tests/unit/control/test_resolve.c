@@ -440,7 +440,7 @@ static const struct {
     {"a create with another name", STEP_CREATE_POD, "{\"metadata\":{\"name\":\"mysql-5\"}}", false},
     {"a create with generateName", STEP_CREATE_POD, "{\"metadata\":{\"generateName\":\"mysql-\"}}", false},
     {"a create with both names", STEP_CREATE_POD,
-     "{\"metadata\":{\"name\":\"mysql-4\",\"generateName\":\"m\"}}", false},
+     "{\"metadata\":{\"name\":\"mysql-4\",\"generateName\":\"m\"}}", true},
     {"a create with a version", STEP_CREATE_POD,
      "{\"metadata\":{\"name\":\"mysql-4\",\"resourceVersion\":\"1\"}}", false},
     {"what is not JSON", STEP_PATCH, "{\"metadata\":", false},

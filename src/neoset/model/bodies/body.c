@@ -150,6 +150,9 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
     CLEANUP_FREE char *own_name = body_pod_name(set, ordinal);
     cJSON *pod = body_pod_from_template(set, template_text, name ? name : own_name);
     cJSON *spec = json_get(pod, "spec");
+    /* The name is fixed. But Istio and Cilium name a pod's workload by its owner only if this is set too. */
+    CLEANUP_FREE char *prefix = xasprintf("%s-", set->name);
+    json_add_str(json_get(pod, "metadata"), "generateName", prefix);
     add_identity(json_ensure_object(json_get(pod, "metadata"), "labels"), set, revision, ordinal);
     json_set_str(spec, "hostname", own_name);
     json_remove(spec, "subdomain");
@@ -159,6 +162,13 @@ cJSON *body_pod(const struct cached_set *set, const char *template_text, const c
     if (!set->spec.no_gate)
         body_add_gate(spec, NEOSET_GATE);
     return pod;
+}
+
+void body_drop_owner_block(cJSON *pod)
+{
+    cJSON *owner = NULL;
+    cJSON_ArrayForEach (owner, json_path(pod, "metadata", "ownerReferences", NULL))
+        json_remove(owner, "blockOwnerDeletion");
 }
 
 cJSON *body_claim(const struct cached_set *set, const struct claim_template *template, int ordinal)

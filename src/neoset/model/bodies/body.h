@@ -16,6 +16,9 @@ cJSON *body_pod_from_template(const struct cached_set *set, const char *template
 /* A pod from a revision's template (compact JSON). If name is NULL, the pod is named after its ordinal. */
 cJSON *body_pod(const struct cached_set *set, const char *template_text, const char *revision, int ordinal,
                 const char *name);
+/* For a pod that a user sends. Where the admission plugin OwnerReferencesPermissionEnforcement is on, as on
+ * OpenShift, blockOwnerDeletion takes a permission that the controller has and a namespace's admin lacks. */
+void body_drop_owner_block(cJSON *pod);
 /* Adds a readiness gate to a pod's spec, unless it has it. */
 void body_add_gate(cJSON *spec, const char *type);
 /* Adds the name and index labels to a patch, if the pod lacks one. */
