@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A kubelet that posts status only when a sync begins; and time, which makes it sync. */
+#include "base/json_make.h"
 #include "fake_set_parts.h"
 
 #include <setjmp.h>
@@ -151,7 +152,8 @@ static void sync_pod(struct fake *fake, cJSON *pod)
 }
 
 /* A pod that fetches: "none" is not there, "slow" is being pulled, "odd" ends it without an answer, and
- * "mute" is not even taken up. */
+ * "mute" is not even taken up. "slow-init" waits for an injected container, "slow-network" for its sandbox.
+ */
 static void sync_prefetch(struct fake *fake, cJSON *pod)
 {
     CLEANUP_JSON cJSON *before = json_copy(json_get(pod, "status"));
@@ -169,9 +171,16 @@ static void sync_prefetch(struct fake *fake, cJSON *pod)
         json_add_str(item, "imageID", none || slow ? "" : "sha256:there");
         cJSON *state = json_add_object(item, "state");
         cJSON *detail = json_add_object(state, none || slow ? "waiting" : "terminated");
-        json_add_str(detail, "reason", none ? "ErrImagePull" : slow ? "ContainerCreating" : "StartError");
+        json_add_str(detail, "reason",
+                     none                         ? "ErrImagePull"
+                     : strstr(image, "slow-init") ? "PodInitializing"
+                     : slow                       ? "ContainerCreating"
+                                                  : "StartError");
         if (none)
             json_add_str(detail, "message", "registry.example/db: not found");
+        if (strstr(image, "slow-network"))
+            json_set_item(status, "conditions",
+                          json_make("[{type: PodReadyToStartContainers, status: 'False'}]"));
         all = all && !none && !slow;
         mute = mute || strstr(image, "mute");
         odd = odd || strstr(image, "odd");

@@ -476,6 +476,25 @@ static void if_possible_goes_on_without_what_cannot_be_had(void **state)
     }
 }
 
+static void a_pod_that_never_reaches_its_pull_is_skipped_before_the_deadline(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *image, *words;
+        int seconds;
+    } cases[] = {{"db:slow-init", "admission has injected", 60}, {"db:slow-network", "no sandbox", 270}};
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_FAKE struct fake *fake = make_running(2, "IfPossible");
+        fake_set_image(fake, cases[i].image);
+        fake_run(fake, cases[i].seconds - 5);
+        assert_untouched(fake);
+        fake_run(fake, 10);
+        assert_true(fake_condition_is(fake, "PrefetchSkipped", "True"));
+        CLEANUP_FREE char *status = json_print(json_get(fake->set, "status"));
+        assert_non_null(strstr(status, cases[i].words));
+    }
+}
+
 static void required_waits_and_says_so(void **state)
 {
     (void)state;
@@ -614,6 +633,7 @@ int main(void)
         cmocka_unit_test(a_pause_ends_what_failed_and_holds_what_waits),
         cmocka_unit_test(time_in_which_nobody_fetches_does_not_count),
         cmocka_unit_test(if_possible_goes_on_without_what_cannot_be_had),
+        cmocka_unit_test(a_pod_that_never_reaches_its_pull_is_skipped_before_the_deadline),
         cmocka_unit_test(required_waits_and_says_so),
         cmocka_unit_test(a_name_that_is_taken_is_left_alone),
         cmocka_unit_test(a_pod_that_was_drained_for_another_target_serves_until_the_new_image_is_there),

@@ -264,6 +264,8 @@ static void read_conditions(struct cached_pod *cached, const cJSON *object)
     cached->ready_changed_us = object_read_time(json_str(ready, "lastTransitionTime"));
     cached->scheduled = (uint8_t)condition_status(object_find_item(conditions, "type", "PodScheduled"));
     cached->initialized = condition_status(object_find_item(conditions, "type", "Initialized")) == IS_TRUE;
+    cached->lacks_sandbox =
+        condition_status(object_find_item(conditions, "type", "PodReadyToStartContainers")) == IS_FALSE;
     cached->resize = (uint8_t)read_resize(conditions);
     cached->gate = (uint8_t)condition_status(gate);
     read_handshake(cached, ready, gate);

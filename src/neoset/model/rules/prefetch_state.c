@@ -30,14 +30,20 @@ static bool has_image(const struct cached_container *container)
 
 enum prefetch_state prefetch_state_of(const struct cached_pod *pod)
 {
-    bool found = pod->container_count > 0, seen = false;
+    bool found = pod->container_count > 0, seen = false, awaits_init = false, is_creating = true;
     for (size_t i = 0; i < pod->container_count; i++) {
         found = found && has_image(&pod->containers[i]);
         seen = seen || pod->containers[i].state != CONTAINER_UNKNOWN;
+        awaits_init |= str_equal(pod->containers[i].reason, "PodInitializing");
+        is_creating &= str_equal(pod->containers[i].reason, "ContainerCreating");
     }
     if (found)
         return PREFETCH_FOUND;
     if (pod->phase == POD_FAILED || pod->phase == POD_SUCCEEDED)
         return PREFETCH_ENDED;
+    if (awaits_init && !pod->initialized)
+        return PREFETCH_INITIALIZING;
+    if (seen && is_creating && pod->lacks_sandbox)
+        return PREFETCH_NO_SANDBOX;
     return seen ? PREFETCH_UNDER_WAY : PREFETCH_UNSEEN;
 }

@@ -6,7 +6,9 @@
 #include "neoset/model/cache/object.h"
 
 enum prefetch_state {
-    PREFETCH_UNSEEN, /* no kubelet has reported on the pod */
+    PREFETCH_UNSEEN,       /* no kubelet has reported on the pod */
+    PREFETCH_INITIALIZING, /* an injected init container or sidecar must start before the pull */
+    PREFETCH_NO_SANDBOX,   /* it has no network; but some kubelets also report that during the first pull */
     PREFETCH_UNDER_WAY,
     PREFETCH_FOUND, /* every image is on the node */
     PREFETCH_ENDED, /* the pod ended without a result, such as by eviction */

@@ -216,6 +216,27 @@ static int rejected_forms(const struct refusal *refusal)
     return 0;
 }
 
+static int64_t limit_us(const struct plan *plan)
+{
+    return plan->spec->readiness_timeout_seconds * US_PER_S;
+}
+
+/* Why a prefetch pod in this state has not reached its pull, and how long it may take to. NULL if it has. */
+static const char *delay_of(const struct plan *plan, const struct need *need, int64_t *ret_patience_us)
+{
+    enum prefetch_state state = prefetch_state_of(need->pod);
+    /* It must be given up before its wait fails the rollout. A missing sandbox may be a slow pull, which
+     * deserves nearly all of that time. */
+    int64_t most_us = limit_us(plan) / 10 * 9;
+    *ret_patience_us = state == PREFETCH_NO_SANDBOX ? most_us : MIN(UNSEEN_US, most_us);
+    if (state == PREFETCH_INITIALIZING)
+        return "the prefetch pod waits for a container that admission has injected, such as a mesh proxy";
+    if (state == PREFETCH_NO_SANDBOX && !need->message)
+        return "the kubelet reports no sandbox for the prefetch pod; the node may have no free IP address";
+    *ret_patience_us = UNSEEN_US;
+    return state == PREFETCH_UNSEEN ? "the kubelet has not started the prefetch pod" : NULL;
+}
+
 /* Why the prefetch pod cannot run, or NULL. A pull error is not an obstacle. */
 static char *obstacle(struct plan *plan, const struct need *need)
 {
@@ -234,24 +255,20 @@ static char *obstacle(struct plan *plan, const struct need *need)
     }
     if (!is_ours(plan, pod))
         return xasprintf("the pod %s has another owner", pod->name);
-    enum prefetch_state state = prefetch_state_of(pod);
-    if (state == PREFETCH_ENDED)
+    if (prefetch_state_of(pod) == PREFETCH_ENDED)
         return xasprintf("the prefetch pod terminated: %s", pod->reason ? pod->reason : "no reason given");
-    if (state != PREFETCH_UNSEEN || pod->deleting)
+    int64_t patience_us = 0;
+    const char *delay = delay_of(plan, need, &patience_us);
+    if (!delay || pod->deleting)
         return NULL;
-    int64_t left_us = pod->created_us + UNSEEN_US - plan->snapshot->wall_us;
+    int64_t left_us = pod->created_us + patience_us - plan->snapshot->wall_us;
     if (left_us <= 0)
-        return xstrdup("the kubelet has not started the prefetch pod");
+        return xstrdup(delay);
     plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
     return NULL;
 }
 
 /* --- waiting -------------------------------------------------------------------------------------------- */
-
-static int64_t limit_us(const struct plan *plan)
-{
-    return plan->spec->readiness_timeout_seconds * US_PER_S;
-}
 
 static bool find_wait(const struct plan *plan, const struct need *need, struct neoset_wait_view *ret)
 {
@@ -287,9 +304,10 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
     plan_fail(plan, FAILURE_FINAL);
     plan_keep_pod_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, message);
     plan_report(plan, why ? MESSAGE_REFUSED : MESSAGE_FAILED,
-                "%s was not changed: %s could not be pulled to node %s %s: %.*s. Push the image, or apply a "
-                "corrected template.%s",
-                slot->pod->name, images, need->node, within, ERROR_LENGTH_MAX, message,
+                "%s was not changed: %s could not be pulled to node %s %s: %.*s. %s.%s", slot->pod->name,
+                images, need->node, within, ERROR_LENGTH_MAX, message,
+                why ? "Correct that, or set prefetch to IfPossible"
+                    : "Push the image, or apply a corrected template",
                 need->template && !need->hook
                     ? " If the pod is moving to other nodes (another CPU architecture), set "
                       "spec.updateStrategy.inPlaceUpdateStrategy.prefetch to Never."
