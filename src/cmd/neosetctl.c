@@ -7,6 +7,7 @@
 #include "cli/escape.h"
 #include "cli/open_files.h"
 #include "cli/style.h"
+#include "cmd/neosetctl/admission.h"
 #include "cmd/neosetctl/adopt/adopt.h"
 #include "cmd/neosetctl/apply/apply.h"
 #include "cmd/neosetctl/bridge.h"
@@ -268,6 +269,9 @@ static int run_why(struct program *program, struct error **err)
         r = open_optional_journals(program, &audit, err);
     if (r == 0)
         ctl_picture_read_hook_output(&program->server, &picture);
+    CLEANUP_JSON cJSON *denials =
+        r == 0 ? ctl_repeat_denials(&program->server, picture.object, picture.pod_objects) : NULL;
+    picture.set.denials = denials;
     if (r == 0)
         r = ctl_report_why(&program->out, &program->look, &picture.set, &picture.pods, picture.at_us,
                            some_journals(&audit), err);

@@ -49,3 +49,38 @@ cJSON *kube_fields_covered(const cJSON *set, const cJSON *other)
     }
     return covered->child ? STEAL(covered) : NULL;
 }
+
+/* A list names its items k:{"name":"db"}, or v:"value". NULL if the set lacks this item. */
+static const cJSON *fields_of_item(const cJSON *set, const cJSON *item)
+{
+    const cJSON *fields = NULL, *part = NULL;
+    cJSON_ArrayForEach (fields, set) {
+        CLEANUP_JSON cJSON *key = NULL;
+        const char *text = strchr(fields->string, ':');
+        if (!text || json_parse(text + 1, strlen(text + 1), &key, NULL) < 0)
+            continue;
+        bool matches = cJSON_IsObject(key) || json_equal(key, item);
+        cJSON_ArrayForEach (part, key)
+            matches = matches && json_equal(part, json_get(item, part->string));
+        if (matches)
+            return fields;
+    }
+    return NULL;
+}
+
+cJSON *kube_fields_extract(const cJSON *value, const cJSON *set)
+{
+    if (!set->child || !value->child)
+        return json_copy(value);
+    cJSON *owned = cJSON_IsArray(value) ? json_new_array() : json_new_object();
+    const cJSON *child = NULL;
+    cJSON_ArrayForEach (child, value) {
+        CLEANUP_FREE char *key = cJSON_IsArray(value) ? NULL : xasprintf("f:%s", child->string);
+        const cJSON *fields = key ? json_get(set, key) : fields_of_item(set, child);
+        if (fields && key)
+            json_add_item(owned, child->string, kube_fields_extract(child, fields));
+        else if (fields)
+            json_append_item(owned, kube_fields_extract(child, fields));
+    }
+    return owned;
+}

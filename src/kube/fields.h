@@ -14,3 +14,5 @@ bool kube_fields_remove(cJSON *set, const cJSON *other);
 /* The part of set that other covers, or NULL; the caller frees it. They may come from different schemas: a
  * field that is atomic in either counts as a whole. */
 cJSON *kube_fields_covered(const cJSON *set, const cJSON *other);
+/* The part of an object's value that the set owns. The caller frees it. */
+cJSON *kube_fields_extract(const cJSON *value, const cJSON *set);

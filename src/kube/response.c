@@ -181,6 +181,19 @@ bool kube_is_admission_denial(const char *text)
            strstr(text, ": denied by ");
 }
 
+const char *kube_denial_message(const char *text)
+{
+    static const char webhook[] = "\" denied the request: ", policy[] = "' denied request: ";
+    const char *of_webhook = strstr(text, webhook), *of_policy = strstr(text, policy);
+    return of_webhook ? of_webhook + strlen(webhook) : of_policy ? of_policy + strlen(policy) : NULL;
+}
+
+bool kube_lacks_permission(const struct kube_answer *answer)
+{
+    return answer->http == 403 && strstr(answer->message, " is forbidden: User \"") &&
+           !kube_is_admission_denial(answer->message);
+}
+
 /* Cuts the line where the API server starts to quote a mutating admission policy, or the response of a
  * webhook that failed. A connection error is kept. */
 static void cut_quote(char *line)

@@ -33,6 +33,11 @@ void kube_decoded_done(struct kube_decoded *decoded);
 
 /* Whether the message or summary of a 403 is from an admission policy or webhook, not from RBAC. */
 bool kube_is_admission_denial(const char *text);
+/* In the API server's message, the words of the webhook or policy itself, or NULL. They may quote the object,
+ * so they must not be stored. */
+const char *kube_denial_message(const char *text);
+/* RBAC refused the request, and not admission or a quota. */
+bool kube_lacks_permission(const struct kube_answer *answer);
 /* An error message if these first bytes of a body look like a web page, else NULL. */
 const char *kube_stranger_of_body(const char *bytes, size_t length);
 /* Copies the first line of text as printable UTF-8, with '?' for invalid bytes. Writes at most size - 1 bytes

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "neoset/client/manual_hook.h"
 
+#include "neoset/model/bodies/body.h"
 #include "neoset/model/bodies/hook_pod.h"
 
 enum { DEADLINE_MARGIN_S = 10 };
@@ -63,22 +64,20 @@ static int check_hook(const struct manual_hook *hook, const struct cached_set *s
 
 /* The controller deletes every pod "<set>-hook-<hash>" that its status does not name, and ignores this one.
  * With one name for each NeoSet, the API server keeps two users from running hooks at once. */
-static cJSON *make_pod(const struct cached_set *set, enum hook_kind kind, const struct cached_pod *target,
-                       enum helper_size size)
+static cJSON *make_pods(const struct cached_set *set, enum hook_kind kind, const struct cached_pod *target)
 {
     CLEANUP_FREE char *name = xasprintf("%s" NEOSET_HOOK_INFIX "manual", set->name);
     const struct hook_run run = {.ordinal = target->ordinal, .kind = kind, .attempt = 1, .pod = name};
-    const struct hook_target sized = {.pod = target, .size = size};
-    cJSON *pod = hook_pod(set, &run, &sized);
-    /* For the case that the command is killed. */
-    if (!json_path(pod, "spec", "activeDeadlineSeconds", NULL))
-        json_add_int64(json_get(pod, "spec"), "activeDeadlineSeconds",
-                       set->hooks[kind].timeout_seconds + DEADLINE_MARGIN_S);
-    /* Users may lack the permission that blockOwnerDeletion takes. */
-    cJSON *owner = cJSON_GetArrayItem(json_path(pod, "metadata", "ownerReferences", NULL), 0);
-    json_remove(owner, "blockOwnerDeletion");
-    json_remove(owner, "controller");
-    return pod;
+    cJSON *pods = hook_pod_forms(set, &run, (struct hook_target){.pod = target}), *pod = NULL;
+    cJSON_ArrayForEach (pod, pods) {
+        /* For the case that the command is killed. */
+        if (!json_path(pod, "spec", "activeDeadlineSeconds", NULL))
+            json_add_int64(json_get(pod, "spec"), "activeDeadlineSeconds",
+                           set->hooks[kind].timeout_seconds + DEADLINE_MARGIN_S);
+        body_drop_owner_block(pod);
+        json_remove(cJSON_GetArrayItem(json_path(pod, "metadata", "ownerReferences", NULL), 0), "controller");
+    }
+    return pods;
 }
 
 int manual_hook_build(struct manual_hook *hook, const cJSON *object, const cJSON *pods, struct error **err)
@@ -90,10 +89,7 @@ int manual_hook_build(struct manual_hook *hook, const cJSON *object, const cJSON
                 : error_set(err, ERROR_FAILED, "the API server returned no NeoSet");
     if (r == 0 && set && target) {
         json_delete(hook->pods);
-        hook->pods = json_new_array();
-        enum helper_size last = set->hooks[hook->kind].needs_size ? HELPER_SIZE_FULL : HELPER_SIZE_NONE;
-        for (enum helper_size size = HELPER_SIZE_NONE; size <= last; size++)
-            json_append_item(hook->pods, make_pod(set, hook->kind, target, size));
+        hook->pods = make_pods(set, hook->kind, target);
         hook->pod_name = kube_object_name(hook->pods->child);
         hook->timeout_seconds = set->hooks[hook->kind].timeout_seconds;
         hook->needs_after_update = hook->kind == HOOK_BEFORE_UPDATE && set->hooks[HOOK_AFTER_UPDATE].digest;

@@ -87,11 +87,11 @@ enum admission_state dry_run_note_check(struct observations *observed, const str
                                         cJSON *responses, const struct kube_answer *response, int64_t boot_us)
 {
     bool admitted = response->outcome == KUBE_OK && cJSON_IsObject(response->body);
-    int size = check->kind == ADMISSION_HOOK ? cJSON_GetArraySize(responses) : 0;
+    int form = check->kind == ADMISSION_HOOK ? cJSON_GetArraySize(responses) : 0;
     json_append_item(responses, admitted ? json_copy(response->body) : json_new_object());
     if ((check->kind == ADMISSION_HOOK ? is_rejection(response) : admitted) && next_body(check, responses))
         return ADMISSION_UNCHECKED;
-    struct admission admission = {ADMISSION_FAILING, response->summary, NULL, boot_us, size};
+    struct admission admission = {ADMISSION_FAILING, response->summary, NULL, boot_us, form};
     CLEANUP_FREE char *difference = admitted ? admission_difference(check, responses) : NULL;
     if (admitted) {
         admission.state = difference ? ADMISSION_DIFFERS : ADMISSION_SAME;

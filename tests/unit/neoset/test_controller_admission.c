@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Updates follow the pod that the API server stores: rewritten images, rejected writes, and edits by hand. */
+#include "base/json_make.h"
 #include "failure_scene.h"
 
 #define POD(ordinal) PODS_PATH "/mysql-" #ordinal
@@ -11,10 +12,14 @@
 
 static enum { MIRROR_OFF, MIRROR_ON_CREATE, MIRROR_ALWAYS, MIRROR_AGAIN_AND_AGAIN } mirror;
 
+static bool adds_defaults;
+
 static void rewrite_images(void *context, cJSON *pod, const cJSON *old)
 {
     (void)context;
-    cJSON *container = NULL;
+    cJSON *container = cJSON_GetArrayItem(json_path(pod, "spec", "containers", NULL), 0);
+    if (adds_defaults && !old && !json_get(container, "workingDir"))
+        json_add_str(container, "workingDir", "/default");
     if (mirror == MIRROR_OFF || (old && mirror == MIRROR_ON_CREATE))
         return;
     cJSON_ArrayForEach (container, json_path(pod, "spec", "containers", NULL)) {
@@ -28,6 +33,7 @@ static int setup_mirror(void **state)
 {
     struct scene *scene = xcalloc(1, sizeof(*scene));
     mirror = MIRROR_OFF;
+    adds_defaults = false;
     journal_fixture_setup(&scene->files);
     scene->world = scene->files.env;
     env_sim_on_route(scene->world, latency, NULL);
@@ -134,6 +140,41 @@ static void a_pod_is_recreated_if_no_patch_makes_it_equal_a_new_one(void **state
     wait_for(scene, "Completed", "mysql:8.1", 2, 300 * US_PER_S);
     assert_image(scene, POD(0), "mirror/mysql:8.1");
     assert_string_equal(sql(scene, GATE_CLOSINGS), "0");
+}
+
+/* Deploys a container with this image and, unless it is NULL, workingDir. */
+static void set_container(struct scene *scene, const char *image, const char *directory)
+{
+    CLEANUP_JSON cJSON *patch =
+        json_make("{spec: {template: {spec: {containers: [{name: mysql, image: %s, workingDir: %p}]}}}}",
+                  image, directory ? json_new_str(directory) : NULL);
+    CLEANUP_FREE char *text = json_print(patch);
+    patch_set(scene, text);
+}
+
+static void a_pod_is_kept_only_if_admission_would_make_it_again(void **state)
+{
+    static const struct {
+        const char *image, *directory, *deletions, *restarts;
+    } steps[] = {
+        {"mysql:8.0", NULL, "0", "0"}, {"mysql:8.0", "/default", "2", "0"}, /* the running pods may be older
+                                                                               than the default */
+        {"mysql:8.1", NULL, "2", "2"}, {"mysql:8.1", "/own", "4", "2"},     {"mysql:8.1", NULL, "6", "2"},
+    };
+    struct scene *scene = *state;
+    adds_defaults = true;
+    mirror = MIRROR_ON_CREATE;
+    create_set(scene, 2, 1, "mysql:8.0");
+    set_container(scene, "mirror/mysql:8.0", "/default"); /* as adopted from a StatefulSet */
+    start(scene);
+    wait_for(scene, "Idle", "mirror/mysql:8.0", 2, 60 * US_PER_S);
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        set_container(scene, steps[i].image, steps[i].directory);
+        pass(scene, 120 * US_PER_S);
+        assert_true(set_has(scene, "Completed", steps[i].image, 2));
+        assert_string_equal(sql(scene, DELETIONS), steps[i].deletions);
+        assert_string_equal(sql(scene, GATE_CLOSINGS), steps[i].restarts);
+    }
 }
 
 static void a_rejected_patch_takes_no_pod_out_of_service(void **state)
@@ -270,6 +311,7 @@ int main(void)
         mirror_test(a_response_overrules_the_dry_run),
         mirror_test(a_patch_keeps_to_a_mirror_for_creates),
         mirror_test(a_pod_is_recreated_if_no_patch_makes_it_equal_a_new_one),
+        mirror_test(a_pod_is_kept_only_if_admission_would_make_it_again),
         mirror_test(identity_labels_are_restored_unless_that_restarts_the_pod),
         scene_test(a_rejected_patch_takes_no_pod_out_of_service),
         scene_test(an_undo_needs_no_webhook_for_creates),

@@ -16,7 +16,7 @@ static cJSON *read_sample(void)
     return sample;
 }
 
-static cJSON *make_hook(const cJSON *sample, enum helper_size size)
+static cJSON *make_hook(const cJSON *sample, enum helper_form form)
 {
     struct cached_set *set = cached_set_make(pool, json_get(sample, "set"));
     struct cached_pod *target =
@@ -24,7 +24,7 @@ static cJSON *make_hook(const cJSON *sample, enum helper_size size)
     assert_null(cached_set_invalid(set));
     char name[] = "db-hook-bcdfghjklm";
     struct hook_run run = {.ordinal = 1, .kind = HOOK_AFTER_UPDATE, .attempt = 1, .pod = name};
-    cJSON *pod = hook_pod(set, &run, &(struct hook_target){.pod = target, .size = size});
+    cJSON *pod = hook_pod(set, &run, &(struct hook_target){.pod = target, .form = form});
     cached_pod_free(target);
     cached_set_free(set);
     return pod;
@@ -43,7 +43,7 @@ static const char *variable_of(const cJSON *pod, const char *name)
 static void it_takes_the_client_and_leaves_the_data(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *sample = read_sample(), *pod = make_hook(sample, HELPER_SIZE_NONE);
+    CLEANUP_JSON cJSON *sample = read_sample(), *pod = make_hook(sample, HELPER_PLAIN);
     cJSON *env = field_of(pod, "env");
     while (str_starts_with(json_str(cJSON_GetArrayItem(env, 0), "name"), "NEOSET_"))
         json_delete(cJSON_DetachItemFromArray(env, 0));
@@ -61,7 +61,7 @@ static void a_missing_pod_keeps_its_name_and_has_no_address(void **state)
     (void)state;
     CLEANUP_JSON cJSON *sample = read_sample();
     json_remove(sample, "pod");
-    CLEANUP_JSON cJSON *pod = make_hook(sample, HELPER_SIZE_NONE);
+    CLEANUP_JSON cJSON *pod = make_hook(sample, HELPER_PLAIN);
     assert_string_equal(variable_of(pod, "NAME"), "db-1");
     assert_string_equal(variable_of(pod, "INDEX"), "1");
     assert_string_equal(variable_of(pod, "IP"), "");
@@ -70,22 +70,32 @@ static void a_missing_pod_keeps_its_name_and_has_no_address(void **state)
 static void its_own_resources_win_over_any_size(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *sample = read_sample(), *full = make_hook(sample, HELPER_SIZE_FULL);
+    CLEANUP_JSON cJSON *sample = read_sample(), *full = make_hook(sample, HELPER_FULL);
     assert_string_equal(json_path_str(field_of(full, "resources"), "limits", "memory", NULL), "2Gi");
     cJSON *own = json_add_object(json_path(sample, "set", "spec", "hooks", "afterUpdate", NULL), "resources");
     json_add_str(json_add_object(own, "limits"), "memory", "1Gi");
-    CLEANUP_JSON cJSON *pod = make_hook(sample, HELPER_SIZE_FULL);
+    CLEANUP_JSON cJSON *pod = make_hook(sample, HELPER_FULL);
     assert_true(json_equal(field_of(pod, "resources"), own));
+}
+
+static void a_later_form_has_the_kinds_of_probe_that_the_database_has_and_never_runs_them(void **state)
+{
+    (void)state;
+    CLEANUP_JSON cJSON *sample = read_sample(), *pod = make_hook(sample, HELPER_PROBES);
+    assert_non_null(json_get(field_of(pod, "readinessProbe"), "tcpSocket"));
+    assert_true(json_int64_or(field_of(pod, "readinessProbe"), "initialDelaySeconds", 0) > 30 * 24 * 3600LL);
+    assert_null(field_of(pod, "livenessProbe"));
+    assert_null(field_of(pod, "resources"));
 }
 
 static void its_peers_are_the_other_members_up_to_a_limit(void **state)
 {
     (void)state;
-    CLEANUP_JSON cJSON *sample = read_sample(), *pod = make_hook(sample, HELPER_SIZE_NONE);
+    CLEANUP_JSON cJSON *sample = read_sample(), *pod = make_hook(sample, HELPER_PLAIN);
     assert_string_equal(variable_of(pod, "NEOSET_POD_HOST"), "db-1.members.shop.svc");
     assert_string_equal(variable_of(pod, "NEOSET_PEERS"), "db-0.members.shop.svc db-2.members.shop.svc");
     json_set_item(json_path(sample, "set", "spec", NULL), "replicas", json_new_int64(100000));
-    CLEANUP_JSON cJSON *large = make_hook(sample, HELPER_SIZE_NONE);
+    CLEANUP_JSON cJSON *large = make_hook(sample, HELPER_PLAIN);
     assert_true(str_ends_with(variable_of(large, "NEOSET_PEERS"), " db-256.members.shop.svc"));
 }
 
@@ -95,6 +105,7 @@ int main(void)
         cmocka_unit_test(it_takes_the_client_and_leaves_the_data),
         cmocka_unit_test(a_missing_pod_keeps_its_name_and_has_no_address),
         cmocka_unit_test(its_own_resources_win_over_any_size),
+        cmocka_unit_test(a_later_form_has_the_kinds_of_probe_that_the_database_has_and_never_runs_them),
         cmocka_unit_test(its_peers_are_the_other_members_up_to_a_limit),
     };
     return cmocka_run_group_tests(tests, make_pool, free_pool);

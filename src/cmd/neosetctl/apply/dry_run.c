@@ -122,12 +122,6 @@ char *apply_rejection_summary(const struct kube_answer *answer)
     return xasprintf("%s%s", answer->summary, rules);
 }
 
-bool apply_lacks_permission(const struct kube_answer *answer)
-{
-    return answer->http == 403 && strstr(answer->message, " is forbidden: User \"") &&
-           !kube_is_admission_denial(answer->message);
-}
-
 /* --- the get and the dry run ---------------------------------------------------------------------------- */
 
 static void refuse(struct apply_item *item, char *problem)
@@ -216,7 +210,7 @@ static void tried(void *context, const struct kube_answer *answer)
         item->result = !trial->live                        ? APPLY_CREATED
                        : is_unchanged(trial, answer->body) ? APPLY_UNCHANGED
                                                            : APPLY_CHANGED;
-    } else if (is_plan && apply_lacks_permission(answer)) {
+    } else if (is_plan && kube_lacks_permission(answer)) {
         item->is_unchecked = true;
         item->result = !trial->live                                    ? APPLY_CREATED
                        : contains(trial->live, item->manifest->object) ? APPLY_UNCHANGED
@@ -295,7 +289,7 @@ static void looked(void *context, const struct kube_answer *answer)
         try_apply(trial);
     } else if (apply_is_about_the_object(answer)) {
         CLEANUP_FREE char *what = manifest_text(item->manifest);
-        item->is_unchecked = trial->trials->apply->is_plan && apply_lacks_permission(answer);
+        item->is_unchecked = trial->trials->apply->is_plan && kube_lacks_permission(answer);
         refuse(item,
                item->is_unchecked ? xstrdup("you may not read it") : kube_answer_sentence(answer, what));
         end(trial);

@@ -84,8 +84,6 @@ int apply_try_one(struct apply *apply, struct apply_item *item, struct error **e
 bool apply_is_about_the_object(const struct kube_answer *answer);
 /* Why it was refused, without any value of the object. The caller frees it. */
 char *apply_rejection_summary(const struct kube_answer *answer);
-/* RBAC refused it, and not admission or a quota. */
-bool apply_lacks_permission(const struct kube_answer *answer);
 
 /* After the dry runs: marks the StatefulSets to resize, and checks whether each resize would be refused.
  * Fails if the API server is unreachable. */

@@ -2,10 +2,12 @@
  *
  * Reads a workload with its pods and dry-runs the manifest. neoset/client/forecast.h then
  * predicts the effects. */
+#include "cmd/neosetctl/admission.h"
 #include "cmd/neosetctl/plan/internal.h"
 #include "cmd/neosetctl/resize/converge.h"
 #include "kube/diff.h"
-#include "neoset/client/view.h"
+#include "kube/response.h"
+#include "neoset/client/replacement.h"
 #include "neoset/model/rules/defaults.h"
 #include "volume/converge/recreate.h"
 #include "volume/deploy/sizes.h"
@@ -24,6 +26,7 @@ struct workload {
     cJSON *live;   /* or NULL */
     cJSON *object; /* as it would be stored */
     cJSON *pods;
+    cJSON *denials; /* see ctl_note_denial() */
     struct forecast_input input;
     int result; /* of the first request that failed */
     struct error **err;
@@ -160,8 +163,9 @@ static void answered(void *context, const struct kube_answer *answer)
             "the dry run of a %s for %s", kube_resource_info(request->resource)->kind, workload->item->name);
         CLEANUP_FREE char *sentence = kube_answer_sentence(answer, what);
         fail(workload, sentence);
-    } else if (!apply_lacks_permission(answer) && !awaits_prerequisite(workload, request, answer)) {
+    } else if (!kube_lacks_permission(answer) && !awaits_prerequisite(workload, request, answer)) {
         question->is_answered = true;
+        ctl_note_denial(workload->denials, answer);
         question->done(question->context, answer);
     }
 }
@@ -170,11 +174,9 @@ static bool dry_run(void *context, const struct unjournaled_request *request, ku
                     void *done_context)
 {
     struct workload *workload = context;
-    struct unjournaled_request timed = *request;
-    timed.timeout_us = workload->server->timeout_us;
     struct question question = {workload, request, done, done_context, false};
     if (workload->result == 0)
-        ctl_session_ask(&workload->apply->session, &timed, answered, &question);
+        ctl_admission_ask(&workload->apply->session, request, answered, &question);
     return question.is_answered;
 }
 
@@ -531,6 +533,7 @@ static void workload_done(struct workload *workload)
     json_delete(workload->live);
     json_delete(workload->object);
     json_delete(workload->pods);
+    json_delete(workload->denials);
 }
 #define CLEANUP_WORKLOAD __attribute__((cleanup(workload_done)))
 
@@ -545,6 +548,7 @@ static void workload_begin(struct workload *workload, struct plan_shared *shared
                                   .manifest = item->manifest->object,
                                   .forecast = forecast,
                                   .shared = shared,
+                                  .denials = json_new_object(),
                                   .input.context = workload,
                                   .err = err};
     workload->live = get(workload, item->resource, true);
@@ -565,6 +569,25 @@ static void warn_of_unmounted_claim(const struct workload *workload)
         wanted->say(wanted->context, warning);
 }
 
+static void warn_of_attributes_classes(const struct workload *workload)
+{
+    if (is_statefulset(workload) || !workload->input.claims)
+        return;
+    const struct ctl_apply *wanted = workload->apply->wanted;
+    struct set_view set;
+    set_view_make(workload->object, &set);
+    CLEANUP_JSON cJSON *differences = replacement_differences(&set, workload->object, workload->input.claims);
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, differences) {
+        if (!json_str(claim, "patch"))
+            continue;
+        CLEANUP_FREE char *warning = xasprintf(
+            "warning: %s: volumeAttributesClassName applies only to new PVCs. To change %s, run: %s",
+            workload->item->name, json_str(claim, "name"), json_str(claim, "patch"));
+        wanted->say(wanted->context, warning);
+    }
+}
+
 int plan_workload(struct plan_shared *shared, const struct apply_item *item, struct forecast *forecast,
                   struct error **err)
 {
@@ -574,7 +597,9 @@ int plan_workload(struct plan_shared *shared, const struct apply_item *item, str
         check_object(&workload);
     if (forecast->count == 0 && workload.result == 0)
         add_rows(&workload);
+    ctl_quote_denials(workload.denials, forecast);
     warn_of_unmounted_claim(&workload);
+    warn_of_attributes_classes(&workload);
     if (workload.object && workload.result == 0 && item->resource == KUBE_NEOSET)
         other_tools_warn(&shared->tools, workload.object);
     return workload.result;
@@ -592,5 +617,6 @@ int plan_deployment(struct plan_shared *shared, const struct apply_item *item, s
     workload.input.live = workload.live;
     if (forecast->count == 0 && workload.result == 0)
         forecast_rollout(&workload.input, forecast);
+    ctl_quote_denials(workload.denials, forecast);
     return workload.result;
 }

@@ -2,6 +2,7 @@
  *
  * Shows what a replacement deletes and creates, and checks that the pod and its PVCs can be recreated before
  * the old ones are gone. Writes nothing. */
+#include "cmd/neosetctl/admission.h"
 #include "cmd/neosetctl/replace/internal.h"
 
 #include "cli/escape.h"
@@ -106,25 +107,13 @@ static int check_new_pod(struct replace *replace, const struct cached_set *set, 
     int ordinal = -1;
     ENSURE(neoset_split_pod_name(replace->pod, &length, &ordinal));
     CLEANUP_JSON cJSON *pod = body_pod(set, set->template_text, replace->set.update_revision, ordinal, NULL);
-    CLEANUP_JSON cJSON *created = NULL;
-    struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
-                                          .method = "POST",
-                                          .resource = KUBE_POD,
-                                          .namespace = replace->server->namespace,
-                                          .content_type = KUBE_JSON,
-                                          .body = pod,
-                                          .timeout_us = replace->server->timeout_us};
-    CLEANUP_ERROR struct error *own = NULL;
-    if (ctl_session_dry_run(&replace->session, &request, &created, &own) == 0 ||
-        strstr(error_text(own), "already exists"))
-        return 0;
+    CLEANUP_VERDICT struct ctl_verdict verdict = ctl_try_pod(&replace->session, pod);
     const cJSON *old = kube_object_find(replace->pods, replace->pod);
     CLEANUP_FREE char *usage = old ? quota_usage(json_get(old, "spec")) : NULL;
-    if (strstr(error_text(own), QUOTA_EXCEEDED) && quota_fits_after_delete(error_text(own), usage))
-        return 0;
-    if (!strstr(error_text(own), "cannot create resource"))
-        return error_set(err, own->code, "the pod could not be created again: %s", error_text(own));
-    replace_say(replace, "  warning  you may not check that the new pod would be admitted");
+    if (verdict.lacks_permission)
+        replace_say(replace, "  warning  you may not check that the new pod would be admitted");
+    else if (verdict.state != DRY_RUN_ACCEPTED || !quota_fits_after_delete(verdict.words, usage))
+        return error_set(err, verdict.code, "the pod could not be created again: %s", verdict.words);
     return 0;
 }
 

@@ -72,6 +72,9 @@ static void find_in_set(const struct set_view *set, struct findings *findings)
         findings_add(findings, "before", "%s", outdated);
     else if (*set->message)
         findings_add(findings, "status", "%s", set->message);
+    const cJSON *denial = NULL;
+    cJSON_ArrayForEach (denial, set->denials)
+        findings_add(findings, "policy", "%s", denial->valuestring);
     if (set->is_adopting)
         findings_add(
             findings, "set",

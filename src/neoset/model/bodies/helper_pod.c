@@ -51,14 +51,37 @@ static void copy_resources(cJSON *container, const cJSON *original)
     }
 }
 
-void helper_set_size(cJSON *container, const cJSON *original, enum helper_size size)
+/* The probe has the workload's handler, which the policies accept, and a delay that no helper pod outlives.
+ * So it cannot end a hook, and cannot report its container ready. */
+static void add_idle_probe(cJSON *container, const cJSON *workload, const cJSON *original, const char *key)
 {
-    if (size == HELPER_SIZE_ZERO)
+    enum { YEAR_S = 365 * 24 * 3600 };
+    static const char *const handlers[] = {"exec", "httpGet", "tcpSocket", "grpc"};
+    const cJSON *probe = json_get(original, key), *other = NULL;
+    /* The original may be an init container, which has no probes. */
+    cJSON_ArrayForEach (other, json_get(workload, "containers"))
+        probe = cJSON_IsObject(probe) ? probe : json_get(other, key);
+    if (!cJSON_IsObject(probe) || cJSON_IsObject(json_get(container, key)))
+        return;
+    cJSON *idle = json_make("{initialDelaySeconds: %d}", YEAR_S);
+    for (size_t i = 0; i < ARRAY_SIZE(handlers); i++)
+        helper_copy_field(idle, probe, handlers[i]);
+    json_set_item(container, key, idle);
+}
+
+void helper_set_form(cJSON *container, const cJSON *workload, const char *original, enum helper_form form)
+{
+    if (form == HELPER_PLAIN || !cJSON_IsObject(container))
+        return;
+    const cJSON *model = original ? helper_find_container(workload, "name", original) : NULL;
+    add_idle_probe(container, workload, model, "readinessProbe");
+    add_idle_probe(container, workload, model, "livenessProbe");
+    if (form == HELPER_ZERO)
         set_resources(container, "0", "0");
-    else if (size == HELPER_SIZE_SMALL)
+    else if (form == HELPER_SMALL)
         set_resources(container, "100m", "128Mi");
-    else if (size == HELPER_SIZE_FULL)
-        copy_resources(container, original);
+    else if (form == HELPER_FULL)
+        copy_resources(container, model);
 }
 
 void helper_copy_credentials(cJSON *to, const cJSON *from)

@@ -6,15 +6,19 @@
 
 #include "base/json.h"
 
-/* No single size passes every quota and policy, so these are tried in order. */
-enum helper_size {
-    HELPER_SIZE_NONE,
-    HELPER_SIZE_ZERO, /* a compute quota demands explicit values; zero fits a full quota and a full node */
-    HELPER_SIZE_SMALL,
-    HELPER_SIZE_FULL, /* the requests and limits of the original container */
-    HELPER_SIZE_COUNT,
+/* No single pod passes every quota and policy, so these are tried in order. All but the first have probes
+ * where the workload has them, because a policy may demand them. Such a probe never runs. */
+enum helper_form {
+    HELPER_PLAIN,
+    HELPER_PROBES,
+    HELPER_ZERO,  /* a compute quota demands explicit values; zero fits a full quota and a full node */
+    HELPER_SMALL, /* 100m CPU and 128Mi of memory */
+    HELPER_FULL,  /* the requests and limits of the original container */
+    HELPER_FORM_COUNT,
 };
-void helper_set_size(cJSON *container, const cJSON *original, enum helper_size size);
+/* Gives a helper's container that form. `workload` is the pod spec to imitate, and `original` the name of a
+ * container in it. Both may be NULL. */
+void helper_set_form(cJSON *container, const cJSON *workload, const char *original, enum helper_form form);
 
 /* The container or init container of a pod spec whose field has this value, or NULL. */
 const cJSON *helper_find_container(const cJSON *spec, const char *key, const char *value);

@@ -207,6 +207,5 @@ void hook_inherit(cJSON *spec, const struct cached_set *set, const struct hook_r
     inherit_fields(spec, hook, &source);
     inherit_variables(hook, &source);
     inherit_mounts(spec, hook, &source);
-    if (set->hooks[run->kind].needs_size)
-        helper_set_size(hook, source.container, target->size);
+    helper_set_form(hook, json_get(pod, "spec"), name, MIN(target->form, hook_last_form(set, run->kind)));
 }

@@ -98,6 +98,14 @@ static void add_variables(cJSON *containers, const cJSON *variables)
     }
 }
 
+static void add_probes(cJSON *containers, const struct cached_set *set)
+{
+    CLEANUP_JSON cJSON *workload = body_parse(set->template_text);
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, containers)
+        helper_set_form(container, json_get(workload, "spec"), NULL, HELPER_PROBES);
+}
+
 cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const struct hook_target *target)
 {
     cJSON *pod = body_pod_from_template(set, set->hooks[run->kind].template_text, run->pod);
@@ -109,12 +117,22 @@ cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const 
                  json_str(containers->child, "name"));
     if (set->hooks[run->kind].from_container)
         hook_inherit(spec, set, run, target);
+    else if (target->form != HELPER_PLAIN)
+        add_probes(containers, set);
     json_set_str(spec, "restartPolicy", "Never");
     body_add_gate(spec, NEOSET_HELPER_GATE);
     CLEANUP_JSON cJSON *variables = variables_of(set, run, target->pod);
     add_variables(containers, variables);
     add_variables(json_get(spec, "initContainers"), variables);
     return pod;
+}
+
+cJSON *hook_pod_forms(const struct cached_set *set, const struct hook_run *run, struct hook_target target)
+{
+    cJSON *pods = json_new_array();
+    for (target.form = HELPER_PLAIN; target.form <= hook_last_form(set, run->kind); target.form++)
+        json_append_item(pods, hook_pod(set, run, &target));
+    return pods;
 }
 
 const struct cached_container *hook_pod_container(const struct cached_pod *pod)

@@ -10,7 +10,7 @@
 struct hook_target {
     const struct cached_pod *pod;           /* NULL if it is missing */
     const struct cached_revision *revision; /* that fromContainer inherits from; NULL: spec.template */
-    enum helper_size size;                  /* of the hook's container, if hook_spec.needs_size */
+    enum helper_form form;
 };
 
 /* "<set>-hook-<hash>". The hash covers the NeoSet's resourceVersion, which guards the write that stores the
@@ -18,6 +18,13 @@ struct hook_target {
 char *hook_pod_name(const struct cached_set *set, const struct hook_run *run);
 /* The caller frees it. */
 cJSON *hook_pod(const struct cached_set *set, const struct hook_run *run, const struct hook_target *target);
+/* A hook with resources of its own, or with a template, keeps its size. */
+static inline enum helper_form hook_last_form(const struct cached_set *set, enum hook_kind kind)
+{
+    return set->hooks[kind].needs_size ? HELPER_FULL : HELPER_PROBES;
+}
+/* An array of the pod in each of its forms, in the order to try them. The caller frees it. */
+cJSON *hook_pod_forms(const struct cached_set *set, const struct hook_run *run, struct hook_target target);
 /* The container whose exit code is the result. Admission may add others in front of it. NULL if it is gone.
  */
 const struct cached_container *hook_pod_container(const struct cached_pod *pod);

@@ -58,7 +58,7 @@ static void make_minimal(cJSON *spec, const struct cached_pod *workload)
                       json_make("{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, "
                                 "capabilities: {drop: [ALL]}}"));
         if (workload->usage)
-            helper_set_size(container, NULL, HELPER_SIZE_ZERO);
+            helper_set_form(container, NULL, NULL, HELPER_ZERO);
     }
 }
 
@@ -69,11 +69,9 @@ static void imitate_template(cJSON *spec, const cJSON *template_spec, enum prefe
         helper_copy_field(spec, template_spec, "resources");
     cJSON *container = NULL;
     cJSON_ArrayForEach (container, json_get(spec, "containers")) {
-        const cJSON *original = helper_find_container(template_spec, "name", json_str(container, "name"));
-        helper_copy_field(container, original, "securityContext");
-        helper_copy_field(container, original, "readinessProbe");
-        helper_copy_field(container, original, "livenessProbe");
-        helper_set_size(container, original, form == PREFETCH_FULL ? HELPER_SIZE_FULL : HELPER_SIZE_SMALL);
+        const char *name = json_str(container, "name");
+        helper_copy_field(container, helper_find_container(template_spec, "name", name), "securityContext");
+        helper_set_form(container, template_spec, name, form == PREFETCH_FULL ? HELPER_FULL : HELPER_SMALL);
     }
 }
 

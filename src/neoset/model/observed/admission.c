@@ -3,7 +3,7 @@
 
 #include "control/resolve.h"
 #include "neoset/model/cache/object_read.h"
-#include "neoset/model/rules/template.h"
+#include "neoset/model/rules/admitted_template.h"
 
 static const char *const lists[] = {"containers", "initContainers"};
 
@@ -119,6 +119,16 @@ void admission_level_spec(cJSON *before, const cJSON *after)
     }
 }
 
+cJSON *admission_same_pod_bodies(cJSON *before, cJSON *after)
+{
+    admitted_level_pod(before, after);
+    cJSON *bodies = json_new_array();
+    json_append_item(bodies, json_copy(before));
+    json_append_item(bodies, after);
+    json_append_item(bodies, before);
+    return bodies;
+}
+
 /* Removes from an admitted pod the CPU and memory of the containers that the two sent pods size differently.
  */
 static void drop_resized(cJSON *admitted, const cJSON *sent, const cJSON *other)
@@ -182,7 +192,7 @@ char *admission_difference(const struct admission_check *check, const cJSON *res
     char *resized = check->kind == ADMISSION_RESIZE ? first_other_size(check, responses->child) : NULL;
     if (resized)
         return resized;
-    if (check->kind != ADMISSION_INJECTION)
+    if (check->kind != ADMISSION_INJECTION && check->kind != ADMISSION_SAME_POD)
         return first_other_image(check->images, responses->child);
     PRE(cJSON_GetArraySize(responses) == 3);
     const cJSON *sent = check->bodies->child, *admitted = responses->child;
@@ -191,7 +201,11 @@ char *admission_difference(const struct admission_check *check, const cJSON *res
     CLEANUP_JSON cJSON *again = admitted_parts(sent->next->next, admitted->next->next);
     CLEANUP_JSON cJSON *before = without_noise(first, first, again);
     CLEANUP_JSON cJSON *after = without_noise(changed, first, again);
-    drop_resized(before, sent, sent->next);
-    drop_resized(after, sent, sent->next);
+    if (check->kind == ADMISSION_INJECTION) {
+        drop_resized(before, sent, sent->next);
+        drop_resized(after, sent, sent->next);
+    } else if (!admitted_covers(admitted->next, sent)) {
+        return xstrdup("spec");
+    }
     return template_first_difference(before, after);
 }

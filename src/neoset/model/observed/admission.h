@@ -14,12 +14,15 @@ enum admission_kind {
      * change what is injected, such as a mesh sidecar or a heap size. Values that differ between the first
      * and the third (random names, timestamps) are ignored. */
     ADMISSION_INJECTION,
+    /* Three creates likewise, with the old spec, the new, and the old. Finds out whether admission makes the
+     * same pod of both (rules/admitted_template.h). */
+    ADMISSION_SAME_POD,
     /* One patch of a live pod. Finds out whether it is accepted, and leaves the expected images. */
     ADMISSION_PATCH,
     /* The same for pods/resize, which must also change CPU and memory as sent, and in no other way. A
      * LimitRange that is newer than the pod adds its defaults to every container. */
     ADMISSION_RESIZE,
-    /* Creates of a hook's pod in each of its sizes, until one is accepted. */
+    /* Creates of a hook's pod in each of its forms, until one is accepted. */
     ADMISSION_HOOK,
 };
 
@@ -48,7 +51,7 @@ struct admission {
     const char *detail;    /* the field or container that differs, or the API server's error; or NULL */
     const cJSON *images;   /* the result of ADMISSION_IMAGES, by container name; or NULL */
     int64_t since_boot_us; /* when the result came; for ADMISSION_FAILING, the first failure in a row */
-    int size;              /* of ADMISSION_HOOK: the last enum helper_size that was answered */
+    int form;              /* of ADMISSION_HOOK: the last enum helper_form that was answered */
 };
 
 /* The API server's message is that of a quota or a LimitRange, which would reject a new pod too. Their
@@ -67,5 +70,7 @@ cJSON *admission_images(const cJSON *sent, const cJSON *admitted);
 /* For ADMISSION_INJECTION: gives the pod `before` the spec of `after`, but keeps its resources. A rewritten
  * image then makes no difference. */
 void admission_level_spec(cJSON *before, const cJSON *after);
+/* The bodies of ADMISSION_SAME_POD. Takes both pods. */
+cJSON *admission_same_pod_bodies(cJSON *before, cJSON *after);
 /* Compares the responses to all of the check's requests. Returns what differs, or NULL. */
 char *admission_difference(const struct admission_check *check, const cJSON *responses);

@@ -234,7 +234,7 @@ void neoset_note_admission(struct observations *observed, const char *key, struc
     struct admission old = observed_admission(observed, key);
     bool keeps_failing = old.state == ADMISSION_FAILING && admission.state == ADMISSION_FAILING;
     json_add_int64(entry, "since", keeps_failing ? old.since_boot_us : admission.since_boot_us);
-    json_add_int64(entry, "size", admission.state == ADMISSION_FAILING ? old.size : admission.size);
+    json_add_int64(entry, "form", admission.state == ADMISSION_FAILING ? old.form : admission.form);
     if (admission.detail)
         json_add_str(entry, "detail", admission.detail);
     if (admission.images)
@@ -249,7 +249,7 @@ struct admission observed_admission(const struct observations *observed, const c
     const cJSON *entry = json_get(observed->admissions, key);
     return (struct admission){(enum admission_state)json_int64_or(entry, "state", ADMISSION_UNCHECKED),
                               json_str(entry, "detail"), json_get(entry, "images"),
-                              json_int64_or(entry, "since", 0), (int)json_int64_or(entry, "size", 0)};
+                              json_int64_or(entry, "since", 0), (int)json_int64_or(entry, "form", 0)};
 }
 
 struct dry_run observed_dry_run(const struct observations *observed, const char *revision)

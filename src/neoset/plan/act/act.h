@@ -8,11 +8,12 @@
 
 /* admission.c: each check requests its dry runs, and returns false until they have passed. */
 bool plan_check_images(struct plan *plan, const struct slot *slot);
+bool plan_check_same_pod(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_injection(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change);
 bool plan_check_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind);
-/* Sets the first size of the hook's pod that admission accepts. False until a recent dry run has told. */
-bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_target *target);
+/* Sets the first form of the hook's pod that admission accepts. False until a recent dry run has told. */
+bool plan_choose_hook_form(struct plan *plan, const struct hook_run *run, struct hook_target *target);
 bool plan_restarts_nothing(struct plan *plan, const struct slot *slot, const cJSON *patch);
 /* True once plan_new_pod_images() has a result. */
 bool plan_request_images(struct plan *plan);

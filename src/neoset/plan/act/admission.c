@@ -4,6 +4,8 @@
  * until a real write contradicts it. next.c takes the results into account. */
 #include "neoset/plan/act/act.h"
 
+#include "neoset/model/rules/admitted_template.h"
+
 #define RECHECK_US (15 * US_PER_S)
 
 static cJSON *dry_run_pod(const struct plan *plan, const struct cached_revision *revision, int ordinal)
@@ -57,6 +59,34 @@ bool plan_check_images(struct plan *plan, const struct slot *slot)
            plan_wait_for_result(plan, slot, plan_new_pod_images(plan), "new images");
 }
 
+/* --- templates that give the same pod ------------------------------------------------------------------- */
+
+/* A pod that a StatefulSet created has no gate. */
+static bool may_be_adopted(const struct plan *plan)
+{
+    for (size_t i = 0; i < plan->slot_count; i++)
+        if (slot_is_live(&plan->slots[i]) && !plan->slots[i].pod->has_gate)
+            return true;
+    return false;
+}
+
+bool plan_check_same_pod(struct plan *plan, const struct slot *slot, const struct pod_change *change)
+{
+    if (!plan->snapshot->can_dry_run || slot_is_failing(slot) || !change->patch.from)
+        return true;
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot->revision, "same");
+    struct admission admission = observed_admission(plan->snapshot->observed, key);
+    if (has_result(admission) || !admitted_may_explain(&change->patch, may_be_adopted(plan)))
+        return true;
+    struct admission_check *check = begin_check(plan, ADMISSION_SAME_POD, key);
+    if (check) {
+        json_delete(check->bodies);
+        check->bodies = admission_same_pod_bodies(dry_run_pod(plan, slot->revision, slot->ordinal),
+                                                  dry_run_pod(plan, plan->update_revision, slot->ordinal));
+    }
+    return plan_wait_for_result(plan, slot, admission, "new spec");
+}
+
 /* --- injection ------------------------------------------------------------------------------------------ */
 
 bool plan_check_injection(struct plan *plan, const struct slot *slot, const struct pod_change *change)
@@ -64,7 +94,7 @@ bool plan_check_injection(struct plan *plan, const struct slot *slot, const stru
     bool has_metadata = template_diff_has_metadata(&change->patch);
     if (!has_metadata && !change->patch.resources)
         return true;
-    CLEANUP_FREE char *key = plan_admission_key(plan, slot, "injection");
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot->revision, "injection");
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     if (admission.state == ADMISSION_REJECTED && has_metadata)
         plan_event(
@@ -107,19 +137,28 @@ static void request_hook(struct plan *plan, const struct hook_run *run, struct h
 {
     CLEANUP_FREE char *key = hook_key(run->kind, target.revision);
     struct admission_check *check = begin_check(plan, ADMISSION_HOOK, key);
-    enum helper_size last = plan->set->hooks[run->kind].needs_size ? HELPER_SIZE_FULL : HELPER_SIZE_NONE;
-    for (target.size = HELPER_SIZE_NONE; check && target.size <= last; target.size++)
-        json_append_item(check->bodies, hook_pod(plan->set, run, &target));
+    if (!check)
+        return;
+    json_delete(check->bodies);
+    check->bodies = hook_pod_forms(plan->set, run, target);
 }
 
-bool plan_size_hook(struct plan *plan, const struct hook_run *run, struct hook_target *target)
+static bool has_other_forms(const struct plan *plan, const struct hook_run *run, struct hook_target target)
+{
+    if (plan->set->hooks[run->kind].needs_size)
+        return true;
+    CLEANUP_JSON cJSON *forms = hook_pod_forms(plan->set, run, target);
+    return !json_equal(forms->child, forms->child->next);
+}
+
+bool plan_choose_hook_form(struct plan *plan, const struct hook_run *run, struct hook_target *target)
 {
     CLEANUP_FREE char *key = hook_key(run->kind, target->revision);
     struct admission admission = observed_admission(plan->snapshot->observed, key);
-    target->size = (enum helper_size)admission.size;
+    target->form = (enum helper_form)admission.form;
     /* The pod of an open step may exist, and would fail the dry run. */
     struct neoset_open_step open;
-    if (!plan->snapshot->can_dry_run || !plan->set->hooks[run->kind].needs_size ||
+    if (!plan->snapshot->can_dry_run || !has_other_forms(plan, run, *target) ||
         plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open) ||
         (has_result(admission) && plan->snapshot->boot_us < admission.since_boot_us + RECHECK_US))
         return true;
@@ -181,7 +220,7 @@ cJSON *plan_request_patch(struct plan *plan, enum admission_kind kind, const str
 
 bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct pod_change *change)
 {
-    CLEANUP_FREE char *key = plan_admission_key(plan, slot, "patch");
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot->revision, "patch");
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     if (admission.state == ADMISSION_SAME)
         return true;

@@ -73,7 +73,7 @@ static struct hook_target target_of(const struct plan *plan, const struct hook_r
 static void create(struct plan *plan, const struct hook_run *run)
 {
     struct hook_target target = target_of(plan, run);
-    if (!plan_size_hook(plan, run, &target))
+    if (!plan_choose_hook_form(plan, run, &target))
         return;
     CLEANUP_FREE char *title = hook_title(plan, run);
     struct step_request *request =

@@ -68,7 +68,7 @@ bool plan_check_announcement(struct plan *plan, const struct slot *slot, const s
 {
     if (plan_next_for(plan, slot)->write != WRITE_ANNOUNCE || change->patch.image_count == 0)
         return true;
-    CLEANUP_FREE char *key = plan_admission_key(plan, slot, "announcement");
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot->revision, "announcement");
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     if (admission.state != ADMISSION_UNCHECKED && admission.state != ADMISSION_FAILING)
         return true;

@@ -4,6 +4,8 @@
  * updates few. */
 #include "neoset/plan/classify/classify.h"
 
+#include "neoset/model/rules/admitted_template.h"
+
 #include <utlist.h>
 
 /* The kubelet starts to refresh the pod's configuration in a sync, and does not wait for it. */
@@ -30,6 +32,9 @@ static const struct template_diff *diff_from(struct plan *plan, const struct cac
         known = xcalloc(1, sizeof(*known));
         known->from = from;
         template_diff_make(from->template_text, plan->update_revision->template_text, &known->diff);
+        CLEANUP_FREE char *key = plan_admission_key(plan, from, "same");
+        bool is_same_pod = observed_admission(plan->snapshot->observed, key).state == ADMISSION_SAME;
+        admitted_level_diff(&known->diff, is_same_pod, plan_new_pod_images(plan).images);
         LL_PREPEND(plan->diffs, known);
     }
     return &known->diff;
@@ -52,7 +57,7 @@ void plan_forget_next(struct plan *plan)
 
 static struct admission admission_of(const struct plan *plan, const struct slot *slot, const char *check)
 {
-    CLEANUP_FREE char *key = plan_admission_key(plan, slot, check);
+    CLEANUP_FREE char *key = plan_admission_key(plan, slot->revision, check);
     return observed_admission(plan->snapshot->observed, key);
 }
 

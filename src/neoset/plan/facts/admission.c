@@ -6,9 +6,9 @@
 
 #define REJECTED_FOR_US (900 * US_PER_S)
 
-char *plan_admission_key(const struct plan *plan, const struct slot *slot, const char *check)
+char *plan_admission_key(const struct plan *plan, const struct cached_revision *from, const char *check)
 {
-    return xasprintf("%s/%s/%s", check, slot->revision->name, plan->update_revision->name);
+    return xasprintf("%s/%s/%s", check, from->name, plan->update_revision->name);
 }
 
 /* Such a pod shows that admission does not rewrite images. */

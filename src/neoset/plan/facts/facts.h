@@ -7,7 +7,7 @@
 
 /* admission.c */
 /* The key of an admission check. All pods of one revision share it. */
-char *plan_admission_key(const struct plan *plan, const struct slot *slot, const char *check);
+char *plan_admission_key(const struct plan *plan, const struct cached_revision *from, const char *check);
 /* The images of a new pod of the update revision. */
 struct admission plan_new_pod_images(const struct plan *plan);
 struct admission plan_resize_admission(const struct plan *plan, const struct slot *slot);

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/model/rules/admitted_template.h"
+
+#include "neoset/model/rules/defaults.h"
+
+static const char *const lists[] = {"containers", "initContainers"};
+
+enum comparison { FIELDS, VALUES };
+
+/* Admission may add items anywhere in a list, so the items of `part` need only come in the same order. */
+static bool contains(const cJSON *whole, const cJSON *part, enum comparison comparison)
+{
+    if (!whole || !part)
+        return !part;
+    if (!cJSON_IsObject(part) && !cJSON_IsArray(part))
+        return comparison == FIELDS || json_equal(whole, part);
+    const cJSON *child = NULL, *item = whole->child;
+    cJSON_ArrayForEach (child, part) {
+        if (cJSON_IsObject(part)) {
+            if (!contains(json_get(whole, child->string), child, comparison))
+                return false;
+            continue;
+        }
+        while (item && !contains(item, child, comparison))
+            item = item->next;
+        if (!item)
+            return false;
+        item = item->next;
+    }
+    return true;
+}
+
+/* Each is a pod or a pod template. */
+static bool spec_contains(const cJSON *whole, const cJSON *part, enum comparison comparison)
+{
+    CLEANUP_JSON cJSON *one = defaults_normalise_template(whole), *other = defaults_normalise_template(part);
+    return contains(json_get(one, "spec"), json_get(other, "spec"), comparison);
+}
+
+bool admitted_may_explain(const struct template_diff *diff, bool may_be_adopted)
+{
+    return (diff->recreate || diff->resources) && spec_contains(diff->from, diff->to, FIELDS) &&
+           (may_be_adopted || !spec_contains(diff->to, diff->from, FIELDS));
+}
+
+bool admitted_covers(const cJSON *admitted, const cJSON *other)
+{
+    /* The images are compared elsewhere, and admission may have rewritten them. */
+    CLEANUP_JSON cJSON *levelled = json_copy(other);
+    admitted_level_pod(levelled, admitted);
+    return spec_contains(admitted, levelled, VALUES);
+}
+
+static void set_image(cJSON *template, const char *name, const char *image)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(template, "spec", lists[i], NULL))
+            if (name && image && str_equal(json_str(container, "name"), name))
+                json_set_str(container, "image", image);
+    }
+}
+
+void admitted_level_pod(cJSON *before, const cJSON *after)
+{
+    json_set_item(before, "metadata", json_copy(json_get(after, "metadata")));
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++) {
+        const cJSON *container = NULL;
+        cJSON_ArrayForEach (container, json_path(after, "spec", lists[i], NULL))
+            set_image(before, json_str(container, "name"), json_str(container, "image"));
+    }
+}
+
+static bool is_rewritten_back(const struct image_difference *image, const cJSON *images)
+{
+    return str_equal(json_str(images, image->container), image->from);
+}
+
+void admitted_level_diff(struct template_diff *diff, bool is_same_pod, const cJSON *images)
+{
+    bool changes = is_same_pod;
+    for (size_t i = 0; i < diff->image_count; i++)
+        changes |= is_rewritten_back(&diff->images[i], images);
+    if (!changes)
+        return;
+    if (is_same_pod)
+        json_set_item(diff->from, "spec", json_copy(json_get(diff->to, "spec")));
+    for (size_t i = 0; i < diff->image_count; i++) {
+        const struct image_difference *image = &diff->images[i];
+        set_image(diff->from, image->container, is_rewritten_back(image, images) ? image->to : image->from);
+    }
+    CLEANUP_FREE char *from = json_print(diff->from), *to = json_print(diff->to);
+    template_diff_done(diff);
+    template_diff_make(from, to, diff);
+}
