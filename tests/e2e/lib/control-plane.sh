@@ -61,6 +61,7 @@ start_api_server() {
         --service-cluster-ip-range=10.96.0.0/16 \
         --kubelet-preferred-address-types=InternalIP --goaway-chance="${NEOSET_E2E_GOAWAY:-0}" \
         ${NEOSET_E2E_FEATURE_GATES:+"--feature-gates=$NEOSET_E2E_FEATURE_GATES"} \
+        ${E2E_ADMISSION_PLUGINS:+"--enable-admission-plugins=$E2E_ADMISSION_PLUGINS"} \
         ${E2E_RUNTIME_CONFIG:+"--runtime-config=$E2E_RUNTIME_CONFIG"} \
         --audit-policy-file="${E2E_AUDIT_POLICY:-$E2E_DIR/conf/audit-policy.yaml}" \
         --audit-log-path="$E2E_STATE/log/audit.log" \
