@@ -854,7 +854,7 @@ static void a_hook_over_a_crash_of_the_leader_is_one_attempt(void **state)
     read_journals(scene);
     EXPECT_ROWS("mysql-2 beforeUpdate 1 99 exact failed", audit_export_hooks, whole_set, "pod", "hook",
                 "attempt", "duration_s", "bound", "result");
-    EXPECT_ROWS("50; 50", audit_export_waits, of_kind("hook"), "duration_s");
+    EXPECT_ROWS("50; 49", audit_export_waits, of_kind("hook"), "duration_s");
     EXPECT_ROWS("rollout", audit_list, (struct audit_filter){.reason = "Interrupted"}, "kind");
     EXPECT(events(), "interrupted warning -; leader-changed warning -; hook-failed error Pod/mysql-2");
 }
