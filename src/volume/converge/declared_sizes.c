@@ -17,8 +17,10 @@ static char *sizes_before(const struct converge *converge, const struct volume_i
         const cJSON *template =
             kube_object_find(json_path(set, "spec", "volumeClaimTemplates", NULL), claims->items[i].template);
         cJSON *requests = json_path(template, "spec", "resources", "requests", NULL);
-        if (requests && claims->items[i].from)
-            json_set_str(requests, "storage", claims->items[i].from);
+        const cJSON *capacity =
+            volume_capacity(kube_object_find(converge->snapshot->claims, claims->items[i].name));
+        if (requests && capacity)
+            json_set_item(requests, "storage", json_copy(capacity));
     }
     CLEANUP_FREE char *sizes = recreate_sizes_text(set);
     return xasprintf("%s (uid %s)", sizes, kube_object_uid(set));

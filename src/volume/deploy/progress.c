@@ -135,7 +135,7 @@ struct sizes_progress *sizes_progress_make(const struct volume_input *input, con
     progress->decision.skipped = skipped;
     progress->survey = (struct volume_survey){
         .waited_us = waited_us,
-        .how_to_lower = "Deploy a size that it can provide",
+        .how_to_lower = "Deploy a size that it can provide, and that is above the volume's capacity",
         .how_to_detach = "scale the StatefulSet to 0, unless its whenScaled policy deletes PVCs"};
     survey_claims(&progress->survey, set, declared, claims);
     judge(progress, quotas, decide_lowering(set, declared, claims, &progress->decision));

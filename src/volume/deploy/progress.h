@@ -7,7 +7,8 @@
 #include "volume/decide/decide.h"
 #include "volume/survey.h"
 
-/* The names are reasons of a NeoSet's VolumesConverged. X(name, text, a user must act) */
+/* X(name, text, a user must act). The texts are reasons of a NeoSet's VolumesConverged. Only neosetctl
+ * reports the last: a PVC is below its template, and the controller is not asked to expand it. */
 #define SIZES_STATES(X)                                                                                      \
     X(DONE, "AsLargeAsDeclared", false)                                                                      \
     X(GROWING, "Growing", false)                                                                             \
@@ -17,7 +18,8 @@
     X(REFUSED, "Refused", true)                                                                              \
     X(NOT_EXPANDABLE, "NotExpandable", true)                                                                 \
     X(AMBIGUOUS, "ClaimAmbiguous", true)                                                                     \
-    X(BAD_SIZE, "BadSize", true)
+    X(BAD_SIZE, "BadSize", true)                                                                             \
+    X(NOT_DECLARED, "NotDeclared", true)
 
 enum sizes_state {
 #define X(name, text, has_failed) SIZES_##name,

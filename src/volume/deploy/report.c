@@ -42,8 +42,10 @@ void sizes_report_retries(void *context, const char *error)
 static void warn(struct sized_set *set, const char *sentence, bool may_withdraw)
 {
     CLEANUP_FREE char *command = sizes_withdraw_command(set->namespace, set->name);
-    set->problem = may_withdraw && set->sizes ? xasprintf("%s. To withdraw the sizes: %s", sentence, command)
-                                              : xstrdup(sentence);
+    set->problem =
+        may_withdraw && set->sizes
+            ? xasprintf("%s. To withdraw the sizes, correct your manifest and run: %s", sentence, command)
+            : xstrdup(sentence);
     record(set, true, "VolumeGrowthFailed", set->problem);
 }
 
@@ -96,9 +98,10 @@ static void report_withdrawal(struct sized_set *set, const struct sizes_progress
     const struct journal_open_operation *open = open_operation(set);
     if (!open || str_equal(open->go_to, progress->goal))
         return;
-    CLEANUP_FREE char *note = xasprintf(
-        "%s is no longer declared; the PVCs that were already patched keep their request", open->go_to);
-    record(set, false, "ResizeCancelled", note);
+    CLEANUP_FREE char *note = xasprintf("%s is no longer declared; the PVCs that were already patched keep "
+                                        "their request, and a new PVC may be smaller than they are",
+                                        open->go_to);
+    record(set, true, "ResizeCancelled", note);
     end_operation(set, "cancelled", note);
     set->awaits_volumes = false;
 }
@@ -115,7 +118,7 @@ static void report_claims(struct sized_set *set, const struct sizes_progress *pr
 {
     set_state(set, progress->state);
     if (needs_attention(set, progress))
-        warn(set, progress->message, true);
+        warn(set, progress->message, progress->state != SIZES_INFEASIBLE);
     if (progress->state == SIZES_DONE && set->awaits_volumes) {
         CLEANUP_FREE char *skipped = volume_decision_skipped_text(&progress->decision);
         CLEANUP_FREE char *note = xasprintf("The PVCs of StatefulSet %s have the requested size (%s)%s%s",

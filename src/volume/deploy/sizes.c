@@ -43,7 +43,12 @@ static const char *add_entry(const cJSON *set, char *entry, cJSON *declared)
     struct quantity quantity;
     size = trimmed(size);
     if (quantity_parse(size, strlen(size), &quantity, NULL) < 0 || quantity_sign(&quantity) <= 0)
-        return "has no quantity above 0";
+        return "has no valid size, such as 500Mi or 20Gi";
+    /* The policy declares a smaller size for a rollback. A person has probably forgotten the unit. */
+    CLEANUP_JSON cJSON *node = json_new_str(size);
+    if (!kube_object_annotation(set, SIZES_BY_ANNOTATION) &&
+        volume_size_compare(node, volume_request(template)) < 0)
+        return "is below the size of its claim template";
     CLEANUP_FREE char *stored = quantity_echo(size);
     json_append_item(declared,
                      json_make("{metadata: {name: %s}, spec: {resources: {requests: {storage: %s}}}}", name,

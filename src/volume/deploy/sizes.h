@@ -34,5 +34,5 @@ char *sizes_version(const cJSON *set);
 void sizes_describe(const cJSON *set, cJSON *detail);
 /* Adds each of live's sizes that `set` raises to the earlier sizes of `set`. */
 void sizes_remember(cJSON *set, const cJSON *live);
-/* The command that withdraws the sizes, whichever tool declared them. */
+/* The command that withdraws the sizes, whichever tool declared them, until the same manifest is deployed. */
 char *sizes_withdraw_command(const char *namespace, const char *name);

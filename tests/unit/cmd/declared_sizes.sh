@@ -44,7 +44,7 @@ says 0 'data-db-0 .*1Gi -> 2Gi, by neoset-controller.*recreated later' plan -f "
 kubectl create -f - >/dev/null <<<'{"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "storage"},
     "spec": {"hard": {"requests.storage": "10Gi"}}}'
 kubectl wait --for=jsonpath='{.status.used.requests\.storage}'=2Gi quota/storage --timeout=60s >/dev/null
-says 2 'accepted, but no PVC grows: ResourceQuota storage' plan -f "$scratch/200Gi.yaml"
+says 2 'cannot be expanded: ResourceQuota storage' plan -f "$scratch/200Gi.yaml"
 deploy 200Gi
 says 3 'Refused: ResourceQuota storage.*kubectl annotate sts/db -n default apps.neo.io/volume-sizes-' why sts/db
 says 3 '"state": ?"Refused"' status sts/db -o json
@@ -61,6 +61,7 @@ says 0 'AsLargeAsDeclared: 2 of 2' status sts/db -w --timeout 2m
 says 0 'storage: "2Gi"' adopt statefulset/db --dry-run -o yaml
 
 says 0 'statefulset' apply --field-manager ci -f "$scratch/3Gi.yaml"
+says 0 AsLargeAsDeclared status sts/db -w --timeout 2m
 is "apply resizes under any field manager" "3Gi 3Gi 3Gi" "$(kubectl get pvc,sts -o \
     jsonpath='{.items[*].spec.resources.requests.storage} {.items[*].spec.volumeClaimTemplates[0].spec.resources.requests.storage}')"
 is "a rollback may return to the size that it replaced" data=1Gi \
@@ -68,6 +69,13 @@ is "a rollback may return to the size that it replaced" data=1Gi \
 
 kubectl annotate --overwrite sts/db apps.neo.io/volume-sizes=20Gi apps.neo.io/volume-sizes-by- >/dev/null
 says 3 'BadSize: entry 1 .*data=20Gi' status sts/db -w --timeout 1m
+
+kubectl delete sts/db --cascade=orphan >/dev/null
+deploy 1Gi
+says 0 'data-db-0 has 3Gi, but a new PVC gets 1Gi' why sts/db
+kubectl delete sts/db --cascade=orphan >/dev/null
+deploy 200Gi
+says 3 'NotDeclared: data-db-0 requests 3Gi.*annotate --overwrite sts/db -n default apps.neo.io/volume-sizes=data=200Gi' why sts/db
 
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -219,9 +219,10 @@ SCENARIO(a_garbled_annotation_gets_a_warning_and_no_write)
         {"data=2Gi,", "entry 2 of the annotation " SIZES_ANNOTATION " is not"},
         {"data=2Gi,logs=2Gi", "names none"},
         {"data=2Gi,data=3Gi", "names a claim template again"},
-        {"data=2GB", "has no quantity"},
-        {"data=-2Gi", "has no quantity"},
-        {"data=", "has no quantity"}};
+        {"data=2GB", "has no valid size"},
+        {"data=20", "is below the size of its claim template"},
+        {"data=-2Gi", "has no valid size"},
+        {"data=", "has no valid size"}};
     for (size_t i = 0; i < ARRAY_SIZE(garbled); i++) {
         annotate("data=1Gi");
         run_for(15);
@@ -294,6 +295,7 @@ SCENARIO(an_infeasible_size_stops_at_one_pvc_and_can_be_lowered)
     run_for(120);
     assert_resized("3Gi 3Gi / 3Gi");
     assert_string_equal(history(), "resize failed, resize completed");
+    assert_int_equal(entries("kind = 'begin' AND detail LIKE '%\"from\":\"data=1Gi %'"), 2);
 }
 
 SCENARIO(a_pvc_that_someone_expanded_further_keeps_its_request)

@@ -34,7 +34,8 @@ void plan_declared_sizes(const struct volume_input *deployed, const cJSON *live,
             forecast_add(forecast, FORECAST_PATCH, NULL,
                          "withdraws %.200s; the PVCs that were already patched keep their request", before);
     } else if (sizes_state_has_failed(progress->state)) {
-        forecast_add(forecast, FORECAST_REFUSED, NULL, "the deployment is accepted, but no PVC grows: %s",
+        forecast_add(forecast, FORECAST_REFUSED, NULL,
+                     "the API server accepts the StatefulSet, but its PVCs cannot be expanded: %s",
                      progress->message);
     } else if (progress->decision.claims.count > 0) {
         add_expansions(progress, forecast);

@@ -7,11 +7,12 @@
 #include "kube/object.h"
 #include "volume/backup.h"
 #include "volume/converge/recreate.h"
+#include "volume/decide/ownership.h"
 #include "volume/deploy/progress.h"
 #include "volume/deploy/sizes.h"
 #include "volume/expansion.h"
 
-enum { REPORT_BYTES_MAX = 1024 * 1024 };
+enum { REPORT_BYTES_MAX = 1024 * 1024, CLAIMS_MAX = 8 };
 /* The controller repeats a Warning every 30 s while its cause lasts. */
 #define WARNING_HOLDS_US (45 * US_PER_S)
 
@@ -120,13 +121,52 @@ static void find_sizes(struct report *report, const struct sizes_progress *progr
                        "Ready and it has been unchanged for --resize-quiet"
                      : "; they stay so, and each new PVC is expanded once it is Bound");
     if (declared)
-        findings_add(&report->findings, "declared", "%.200s%s%.128s", declared, by ? ", by " : "", by ?: "");
+        findings_add(&report->findings, "declared", "%.200s%s%.128s%s", declared, by ? ", by " : "", by ?: "",
+                     by && str_equal(templates, progress->goal)
+                         ? "; no template is smaller, and none can shrink"
+                         : "");
     else
         findings_add(&report->findings, "declared",
                      "nothing; to expand the PVCs, set the annotation " SIZES_ANNOTATION
-                     ", or deploy a larger size with the label apps.neo.io/resize=auto");
+                     ". A deployment can raise the size if %s has the label apps.neo.io/resize=auto",
+                     kube_object_controller(report->set) ? "the StatefulSet itself, since it has an owner,"
+                                                         : "the StatefulSet or its namespace");
     if (skipped)
         findings_add(&report->findings, "PVCs", "%s", skipped);
+}
+
+/* After a rollback or a corrected size, volumes are larger than any manifest says. */
+static void find_larger_claims(struct report *report, const struct volume_input *input)
+{
+    CLEANUP_JSON cJSON *own = volume_own_claims(input->live, input->claims, input->pods, NULL);
+    const cJSON *claim = NULL;
+    int count = 0;
+    cJSON_ArrayForEach (claim, own) {
+        const cJSON *size = volume_request(volume_template_of(input->desired, claim));
+        if (size && volume_size_compare(volume_capacity(claim), size) > 0 && ++count <= CLAIMS_MAX)
+            findings_add(&report->findings, "PVCs", "%s has %s, but a new PVC gets %s",
+                         kube_object_name(claim), volume_size_text(volume_capacity(claim)),
+                         volume_size_text(size));
+    }
+    if (count > CLAIMS_MAX)
+        findings_add(&report->findings, "PVCs", "... and %d more", count - CLAIMS_MAX);
+}
+
+/* A StatefulSet that was recreated with larger templates keeps its old PVCs, and declares nothing. */
+static void find_smaller_claims(struct report *report, const struct volume_input *input, const char *goal)
+{
+    CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
+    volume_decide(input, &decision);
+    if (report->state != SIZES_DONE || decision.lagging.count == 0)
+        return;
+    const struct volume_item *first = &decision.lagging.items[0];
+    report->state = SIZES_NOT_DECLARED;
+    free(report->message);
+    report->message = xasprintf(
+        "%s requests %s, its claim template has %s, and nothing declares that size for existing PVCs",
+        first->name, first->from ?: "nothing", first->to);
+    advise(report, xasprintf("kubectl annotate --overwrite sts/%s -n %s " SIZES_ANNOTATION "=%s",
+                             report->what->name, report->what->server->namespace, goal));
 }
 
 static void find_controller(struct report *report)
@@ -153,9 +193,11 @@ static void take_progress(struct report *report, const struct sizes_progress *pr
     report->message = xstrdup(progress->message);
     find_sizes(report, progress);
     find_refusal(report, progress);
-    if (sizes_state_has_failed(report->state) && kube_object_annotation(report->set, SIZES_ANNOTATION)) {
+    if (sizes_state_has_failed(report->state) && report->state != SIZES_INFEASIBLE &&
+        kube_object_annotation(report->set, SIZES_ANNOTATION)) {
         CLEANUP_FREE char *command = sizes_withdraw_command(namespace, name);
-        advise(report, xasprintf("%s   (withdraws the sizes; or fix the cause, and the controller retries)",
+        advise(report, xasprintf("%s   (withdraws the sizes; correct your manifest too. Or fix the cause, "
+                                 "and the controller retries)",
                                  command));
     } else if (report->state == SIZES_GROWING && !progress->survey.expanding) {
         find_controller(report);
@@ -176,11 +218,13 @@ static int read_progress(struct report *report, struct error **err)
     (void)list(report, KUBE_STATEFULSET, NULL, &sets, NULL);
     (void)list(report, KUBE_CLASS, NULL, &classes, NULL);
     (void)list(report, KUBE_QUOTA, NULL, &quotas, NULL);
-    CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(
-        &(struct volume_input){
-            .live = report->set, .claims = claims, .others = sets, .pods = pods, .classes = classes},
-        quotas, 0);
+    struct volume_input input = {
+        .live = report->set, .claims = claims, .others = sets, .pods = pods, .classes = classes};
+    CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(&input, quotas, 0);
+    input.desired = progress->desired;
     take_progress(report, progress);
+    find_larger_claims(report, &input);
+    find_smaller_claims(report, &input, progress->goal);
     return 0;
 }
 
