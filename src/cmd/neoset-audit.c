@@ -205,7 +205,10 @@ static int run_sql(struct audit *audit, const struct options *options, const str
 {
     const char *query = option_argument(options, 0), *save_path = option_text(options, "save");
     CLEANUP_BUF struct buf input = BUF_INIT(QUERY_BYTES_MAX);
-    int r = query || save_path ? 0 : read_query(&input, err);
+    bool reads_stdin = query ? str_equal(query, "-") : !save_path;
+    int r = reads_stdin ? read_query(&input, err) : 0;
+    if (reads_stdin)
+        query = NULL;
     if (strspn(buf_text(&input), " \t\r\n") < input.length)
         query = buf_text(&input);
     return r < 0 ? r : audit_sql(audit, query, save_path, filter, err);

@@ -139,6 +139,17 @@ void managed_tidy(cJSON *object)
         sort_entries(list);
 }
 
+void managed_renew(struct call *call, cJSON *object, const char *operation)
+{
+    cJSON *entry =
+        managed_find(object, call->field_manager, operation, call->subresource ? call->subresource : "");
+    char now[TIME_TEXT_SIZE];
+    sim_time_text(call->sim, now);
+    if (entry)
+        json_set_str(entry, "time", now);
+    managed_tidy(object);
+}
+
 /* False for a list that cannot be decoded: it is ignored. [{}] can. */
 static bool is_readable(const cJSON *list)
 {
@@ -215,6 +226,8 @@ void managed_record_update(struct call *call, const struct kind *kind, const cJS
         field_set_add(mine, changed);
         field_set_subtract(mine, removed);
         managed_put(call, kind, object, call->field_manager, "Update", subresource, STEAL(mine));
+        if (!field_set_is_empty(changed))
+            managed_renew(call, object, "Update");
     }
     managed_tidy(object);
 }

@@ -19,6 +19,8 @@ void managed_put(struct call *call, const struct kind *kind, cJSON *object, cons
                  const char *operation, const char *subresource, cJSON *set);
 /* Drops entries whose set is empty, and an empty list. */
 void managed_tidy(cJSON *object);
+/* Sets the time of the caller's entry, after a write that changed the object. */
+void managed_renew(struct call *call, cJSON *object, const char *operation);
 /* What the server owns by itself is nobody's: name, uid, versions, managedFields, and status or everything
  * but it. */
 void managed_strip(const struct call *call, const struct kind *kind, cJSON *set);

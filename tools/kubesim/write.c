@@ -352,7 +352,10 @@ int update_object(struct call *call, struct kind *kind, struct object *old, cJSO
         *ret = remove_object(call, kind, old, STEAL(object));
         return 0;
     }
-    if (json_equal(object, before))
+    bool is_unchanged = json_equal(object, before);
+    if (call->applied && !is_unchanged)
+        managed_renew(call, object, "Apply");
+    if (is_unchanged)
         *ret = version_ref(old->version);
     else if (call->dry_run)
         *ret = version_make_loose(STEAL(object));

@@ -50,22 +50,41 @@ int chronology_add_loose_waits(struct chronology *chronology, struct activities 
     return r;
 }
 
-static bool take_late_edit(void *events, struct model_operation *operation)
+/* An edit stands where it was made. But an export prints as it reads, and goes back only by SETTLE_US or into
+ * a time without a leader. */
+static int64_t place_of_edit(const struct chronology *chronology, const struct model_operation *operation)
 {
-    events_add_edit(events, operation);
+    int64_t edit_us = model_edit_us(operation), begun_us = operation->record.begun_us;
+    if (chronology->scope->overlaps || begun_us - edit_us < SETTLE_US)
+        return edit_us;
+    for (size_t i = chronology->next_restart; i < chronology->restarts.count; i++) {
+        const struct restart *restart = &chronology->restarts.items[i];
+        if (restart->since_us - US_PER_S > edit_us)
+            break;
+        if (begun_us < restart->until_us + SETTLE_US)
+            return edit_us;
+    }
+    return begun_us;
+}
+
+static bool take_late_edit(void *context, struct model_operation *operation)
+{
+    struct chronology *chronology = context;
+    events_add_edit(&chronology->events, operation, place_of_edit(chronology, operation));
     return true;
 }
 
 int chronology_add_late_edits(struct chronology *chronology, int64_t after_us, struct error **err)
 {
+    if (after_us == 0)
+        return 0;
     const struct restarts *restarts = &chronology->restarts;
+    int64_t takeover_us = restarts->count > 0 ? restarts->items[restarts->count - 1].until_us : 0;
     struct audit_filter later = model_operations_in(chronology->scope);
     later.overlaps = false;
     later.since_us = after_us;
-    later.until_us = restarts->count > 0 ? restarts->items[restarts->count - 1].until_us + SETTLE_US : 0;
-    if (after_us == 0 || later.until_us <= after_us)
-        return 0;
-    return model_each_operation(chronology->audit, &later, false, take_late_edit, &chronology->events, err);
+    later.until_us = MAX(after_us, takeover_us) + SETTLE_US;
+    return model_each_operation(chronology->audit, &later, false, take_late_edit, chronology, err);
 }
 
 /* The attempt's own event says more. */
@@ -109,6 +128,7 @@ int chronology_add_operation(struct chronology *chronology, struct model_operati
         hooks_add(&chronology->hooks, chronology->audit, operation, ret);
     else if (r == 0)
         r = hooks_read_operation(&chronology->hooks, chronology->audit, operation, err);
+    events_add_edit(&chronology->events, operation, place_of_edit(chronology, operation));
     events_add_operation(&chronology->events, operation);
     for (size_t i = 0; i < ret->count; i++)
         if (ret->items[i].step)
@@ -134,11 +154,16 @@ static int64_t add_hooks(struct chronology *chronology, int64_t until_us)
 /* A new leader records the trouble of a pod that is down once more. */
 static bool is_inherited(const struct model_notes *notes, const struct model_trouble *trouble)
 {
-    for (const struct model_trouble *other = trouble;
-         trouble->outage && other-- > notes->troubles && other->at_us >= trouble->outage->down_us;)
-        if (other->outage == trouble->outage && other->operation.journal != trouble->operation.journal &&
+    const struct model_outage *outage = trouble->outage;
+    if (!outage || outage->journal == trouble->operation.journal)
+        return false;
+    for (size_t i = (size_t)(trouble - notes->troubles);
+         i > 0 && notes->troubles[i - 1].at_us >= outage->down_us; i--) {
+        const struct model_trouble *other = &notes->troubles[i - 1];
+        if (other->outage == outage && other->operation.journal != trouble->operation.journal &&
             str_equal(other->reason, trouble->reason) && other->exit_code == trouble->exit_code)
             return true;
+    }
     return false;
 }
 

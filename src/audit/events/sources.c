@@ -24,7 +24,16 @@ static char *describe_edit(const struct model_operation *operation)
     return buf_take(&text);
 }
 
-void events_add_edit(struct events *events, const struct model_operation *operation)
+/* Its steps or its hook say all that it did. */
+static bool is_wrapper(const struct model_operation *operation)
+{
+    const struct journal_operation_record *record = &operation->record;
+    return str_equal(record->kind, "cleanup") || str_equal(record->kind, "settings") ||
+           (operation->is_edit && record->steps > 0) ||
+           (str_equal(record->kind, "hooks") && str_equal(record->object, "NeoSet"));
+}
+
+void events_add_edit(struct events *events, const struct model_operation *operation, int64_t at_us)
 {
     static const struct {
         const char *kind, *text;
@@ -34,11 +43,12 @@ void events_add_edit(struct events *events, const struct model_operation *operat
                  {HISTORY_KIND_UNDO, "rolled back", EVENT_UNDO},
                  {HISTORY_KIND_DELETE, "deleted", EVENT_DELETED},
                  {NULL, "edited", EVENT_EDIT}};
-    struct event event = event_of_operation(operation, EVENT_EDIT, model_edit_us(operation));
-    bool is_late = event.at_us != operation->record.begun_us;
+    struct event event = event_of_operation(operation, EVENT_EDIT, at_us);
+    int64_t delay_us = operation->record.begun_us - model_edit_us(operation);
+    bool is_late = at_us != operation->record.begun_us;
     /* A rollback has its undo, and neosetctl's edit has its step. */
-    if (operation->is_edit ? operation->record.steps > 0
-                           : !is_late || operation->is_undo || operation->request.id != 0)
+    if (is_wrapper(operation) ||
+        (!operation->is_edit && (!is_late || operation->is_undo || operation->request.id != 0)))
         return;
     size_t i = 0;
     while (edits[i].kind && !str_equal(edits[i].kind, operation->record.kind))
@@ -47,11 +57,11 @@ void events_add_edit(struct events *events, const struct model_operation *operat
     event.actor = operation->actor;
     event.request = operation->request;
     CLEANUP_FREE char *rest = describe_edit(operation);
-    CLEANUP_FREE char *delay =
-        is_late ? xasprintf(". The controller recorded that %s later",
-                            phrase_duration(operation->record.begun_us - event.at_us, BOUND_EXACT).text)
-                : NULL;
-    if (!is_late && !operation->changed_us && json_get(operation->detail, HISTORY_CHANGES))
+    CLEANUP_FREE char *delay = NULL;
+    if (delay_us > 0)
+        delay = xasprintf(is_late ? ". Its first record is %s later" : ". The edit was made %s earlier",
+                          phrase_duration(delay_us, BOUND_EXACT).text);
+    else if (!operation->changed_us && json_get(operation->detail, HISTORY_CHANGES))
         delay = xstrdup(". The controller found this edit now, and it can be older");
     events_add(events, event, "%s %s was %s%s%s%s%s", event.kind, event.name, edits[i].text,
                operation->release ? " to " : "", text_or(operation->release, ""), rest, text_or(delay, ""));
@@ -82,21 +92,11 @@ static void add_deleted_pvcs(struct events *events, const struct model_operation
     }
 }
 
-/* Its steps or its hook say all that it did. */
-static bool is_wrapper(const struct model_operation *operation)
-{
-    const struct journal_operation_record *record = &operation->record;
-    return str_equal(record->kind, "cleanup") || str_equal(record->kind, "settings") ||
-           (operation->is_edit && record->steps > 0) ||
-           (str_equal(record->kind, "hooks") && str_equal(record->object, "NeoSet"));
-}
-
 void events_add_operation(struct events *events, const struct model_operation *operation)
 {
     const struct journal_operation_record *record = &operation->record;
     if (is_wrapper(operation))
         return;
-    events_add_edit(events, operation);
     if (!operation->is_edit)
         add_start(events, operation);
     add_deleted_pvcs(events, operation);
@@ -105,6 +105,10 @@ void events_add_operation(struct events *events, const struct model_operation *o
         return;
     struct event event = event_of_operation(operation, EVENT_ENDED, record->ended_us);
     event_set_duration(&event, record->ended_us - record->begun_us, BOUND_EXACT);
+    /* Anyone can continue a resize. */
+    if (str_equal(record->outcome, "completed") &&
+        (operation->part_count == 1 || !resize_is_of_statefulset(record)))
+        event.actor = operation->actor;
     CLEANUP_FREE char *subject = phrase_subject(operation);
     const char *remark = operation->only_expanded ? RESIZE_ONLY_EXPANDED : operation->cancellation;
     events_add(events, event, "The %s was %s after %s%s%s", subject,
@@ -218,7 +222,9 @@ void events_add_outage(struct events *events, const struct model_outage *outage)
     if (outage->ready_down >= 0 && outage->replicas >= 0)
         buf_addf(&text, ". %d of %d pods were Ready", outage->ready_down, outage->replicas);
     if (outage->is_open) {
-        buf_addf(&text, ". No recovery is recorded after %s", lasted.text);
+        buf_add_text(&text, ". No recovery is recorded");
+        if (outage->up_us > outage->down_us)
+            buf_addf(&text, " after %s", lasted.text);
         event_set_duration(&event, outage->up_us - outage->down_us, outage->bound);
     }
     events_add(events, event, "Pod %s went down%s", outage->pod, buf_text(&text));

@@ -8,9 +8,9 @@
 #include "audit/model/wording.h"
 #include "control/step.h"
 
-/* The edit that it stands for, or the one that began it if the controller noticed that late. */
-void events_add_edit(struct events *events, const struct model_operation *operation);
-/* That edit, its start and its end. */
+/* The edit that it stands for, or the one that began it if at_us is before its start. */
+void events_add_edit(struct events *events, const struct model_operation *operation, int64_t at_us);
+/* Its start and its end. */
 void events_add_operation(struct events *events, const struct model_operation *operation);
 void events_add_wait(struct events *events, const struct model_operation *operation,
                      const struct activity *wait);

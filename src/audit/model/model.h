@@ -66,8 +66,8 @@ struct model_outage {
     const char *reason;  /* its first trouble, or one of HISTORY_REASON_* */
     int exit_code;
     struct model_part operation; /* first part of the operation that it counts towards */
-    bool predates;             /* the pod ran the release before that of the rollout in which it was noted */
-    struct model_run observer; /* the run that noted up_us */
+    bool predates;               /* noted during a rollout, but the pod still ran an earlier release */
+    struct model_run observer;   /* the run that noted up_us */
     /* Its first note. */
     const struct audit_journal *journal;
     int64_t seq;

@@ -11,6 +11,7 @@ struct moment {
 struct search {
     const struct audit_journal *journal; /* being read */
     struct moment deleted, recreated;
+    bool has_expanded;
 };
 
 bool resize_is_of_statefulset(const struct journal_operation_record *record)
@@ -24,6 +25,7 @@ static bool take_step(void *context, const struct journal_step_record *step)
     struct moment moment = {{search->journal, step->intent.run}, step->intent.at_us};
     if (step->has_outcome && step->outcome.kind != JOURNAL_APPLIED && step->outcome.kind != JOURNAL_OVERTAKEN)
         return true;
+    search->has_expanded |= str_equal(step->intent.action, "grow-claim");
     if (str_equal(step->intent.action, "orphan-delete") && !search->deleted.at_us)
         search->deleted = moment;
     else if (str_equal(step->intent.action, "create-statefulset") && step->has_outcome &&
@@ -46,8 +48,8 @@ int resize_find_interruption(const struct audit *audit, struct model_operation *
             return r;
     }
     const struct moment *deleted = &search.deleted, *recreated = &search.recreated;
-    operation->only_expanded =
-        !deleted->at_us && !recreated->at_us && str_equal(operation->record.outcome, "completed");
+    operation->only_expanded = search.has_expanded && !deleted->at_us && !recreated->at_us &&
+                               str_equal(operation->record.outcome, "completed");
     char absent[MODEL_OUTAGE_TEXT_SIZE];
     CLEANUP_FREE char *text = NULL;
     if (deleted->at_us && recreated->at_us) {

@@ -82,6 +82,14 @@ static int choose_cluster(const struct incident *incident, struct model_part ask
     return 0;
 }
 
+static bool is_only_in_own_journals(const struct model_operation *operation)
+{
+    for (size_t i = 0; i < operation->part_count; i++)
+        if (!operation->parts[i].journal->is_implicit)
+            return false;
+    return true;
+}
+
 int incident_keep_one_cluster(struct incident *incident, struct model_part asked, const char *known,
                               struct error **err)
 {
@@ -95,7 +103,7 @@ int incident_keep_one_cluster(struct incident *incident, struct model_part asked
         struct model_operation *operation = &incident->operations[i];
         const char *address = json_str(cluster_of(operation), "server");
         /* Before 0.6, neosetctl recorded no cluster. */
-        bool is_unproven = operation->journal->is_implicit && operation->part_count == 1 &&
+        bool is_unproven = is_only_in_own_journals(operation) &&
                            !(operation->journal == asked.journal && operation->record.id == asked.id);
         if (address ? is_same_cluster(cluster_of(operation), chosen) : !is_unproven) {
             incident->operations[kept++] = *operation;

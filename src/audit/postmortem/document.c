@@ -59,8 +59,13 @@ static void escape_markdown(struct buf *out, const char *text)
         buf_addf(out, "%.*s", (int)command, text);
         text += command;
         size_t length = strcspn(text, " |");
-        CLEANUP_FREE char *word = xstrndup(text, length);
+        /* Punctuation stays outside a code span, so that the word can be copied. */
+        size_t punctuation = length > 1 && strchr(".,;:", text[length - 1]) &&
+                             (text[length - 1] != ':' || !memchr(text, ':', length - 1)) &&
+                             strncasecmp(text, "www.", 4) != 0;
+        CLEANUP_FREE char *word = xstrndup(text, length - punctuation);
         add_markdown_word(out, word);
+        buf_add(out, text + length - punctuation, punctuation);
         text += length;
         /* A bar would end a table cell even inside a code span. */
         if (*text)

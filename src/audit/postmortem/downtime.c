@@ -121,15 +121,16 @@ static void add_shortages(struct incident *incident, struct model_outage **list,
         if (!str_equal(record->kind, "scale") || !model_is_troubled(scale) || scale->replicas <= before)
             continue;
         CLEANUP_FREE char *owner = xasprintf("%s/%s", record->object, record->name);
-        struct model_outage shortage = {.namespace = record->namespace,
-                                        .owner = arena_copy_text(&incident->arena, owner),
-                                        .down_us = record->begun_us,
-                                        .up_us = incident_end_us(incident, scale),
-                                        .bound = record->ended_us ? BOUND_EXACT : BOUND_AT_LEAST,
-                                        .is_open = !str_equal(record->outcome, "completed"),
-                                        .ready_down = MAX(before, first_replica_had_trouble(scale) ? 0 : 1),
-                                        .reason = scale->notes.trouble_count ? scale->notes.troubles[0].reason
-                                                                             : NULL};
+        struct model_outage shortage = {
+            .namespace = record->namespace,
+            .owner = arena_copy_text(&incident->arena, owner),
+            .down_us = record->begun_us,
+            .up_us = incident_end_us(incident, scale),
+            .bound = record->ended_us ? BOUND_EXACT : BOUND_AT_LEAST,
+            .tracks_primary = json_bool_or(scale->detail, HISTORY_TRACKS_PRIMARY, false),
+            .is_open = !str_equal(record->outcome, "completed"),
+            .ready_down = MAX(before, first_replica_had_trouble(scale) ? 0 : 1),
+            .reason = scale->notes.trouble_count ? scale->notes.troubles[0].reason : NULL};
         add_unstarted(incident, scale, before, &shortage);
         APPEND(*list, *count, shortage);
     }

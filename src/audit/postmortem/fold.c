@@ -11,24 +11,19 @@ static const struct tally {
     const char *noun, *verb;
     bool has_names;
 } tallies[] = {
-    {EVENT_PVC_CREATED, "PVC", "created", false},
-    {EVENT_PVC_EXPANDING, "PVC expansion", "began", false},
-    {EVENT_PVC_EXPANDED, "PVC", "expanded", false},
-    {EVENT_PVC_RETENTION, "PVC", "changed owners", false},
-    {EVENT_POD_DELETED, "pod", "deleted", true},
-    {EVENT_POD_CREATED, "pod", "created", true},
-    {EVENT_POD_UPDATED, "pod", "updated", true},
-    {EVENT_POD_UP, "planned outage", "ended", false},
-    {EVENT_HOOK_SUCCEEDED, "hook", "succeeded", false},
-    {EVENT_CREATED, "object", "created", false},
-    {EVENT_CHANGED, "object", "changed", false},
+    {EVENT_PVC_CREATED, "PVC", "created", false},     {EVENT_PVC_EXPANDING, "PVC expansion", "began", false},
+    {EVENT_PVC_EXPANDED, "PVC", "expanded", false},   {EVENT_POD_DELETED, "pod", "deleted", true},
+    {EVENT_POD_CREATED, "pod", "created", true},      {EVENT_POD_UPDATED, "pod", "updated", true},
+    {EVENT_POD_UP, "planned outage", "ended", false}, {EVENT_HOOK_SUCCEEDED, "hook", "succeeded", false},
+    {EVENT_CREATED, "object", "created", false},      {EVENT_CHANGED, "object", "changed", false},
 };
 
 /* A person's step is never routine, nor is the recreation of a StatefulSet. */
 static bool is_routine(const struct event *event)
 {
     if (event->severity != EVENT_INFO || !event->owner || event_is_of_owner(event) ||
-        (event->actor && !str_equal(event->actor, MODEL_CONTROLLER)))
+        (event->actor && !str_equal(event->actor, MODEL_CONTROLLER)) ||
+        (event->operation.journal && event->operation.journal->is_neosetctl))
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(tallies); i++)
         if (event->type == tallies[i].type)
@@ -96,7 +91,8 @@ static bool add_run(struct events *rows, const struct incident *incident, const 
     return true;
 }
 
-/* The number of routine events at the start of items. What led up to a pod's trouble is left out of them. */
+/* The number of routine events at the start of items. If a pod's trouble follows them, the run ends before
+ * that pod's last steps, so that the reader sees what was done to it. */
 static size_t run_length(const struct item *items, size_t count)
 {
     size_t length = 0;

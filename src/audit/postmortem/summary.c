@@ -261,8 +261,7 @@ static void say_worst_event(struct answer *answer, const struct incident *incide
     if (focus && !focus->is_recorded)
         say(answer, "Pod trouble not recorded");
     else if (!answer->has_headline && focus && has_others)
-        say(answer, "Nothing stopped or delayed this %s. The chronology has other warnings",
-            phrase_noun(focus));
+        say(answer, "No error recorded in this %s. The chronology has other warnings", phrase_noun(focus));
     else if (!answer->has_headline)
         say(answer, "No failure recorded");
 }
@@ -431,7 +430,10 @@ static void answer_how_long(struct answer *answer, const struct incident *incide
         say(answer, "Recorded at %s", phrase_time(incident, focus->record.begun_us).text);
     else if (focus)
         say(answer, "The %s took %s", phrase_kind(focus), phrase_took(incident, focus).text);
-    if (!has_outages && !overlap && !(focus && model_failover_of(focus)))
+    bool is_harmless = !has_outages && !overlap && !(focus && model_failover_of(focus));
+    if (is_harmless && focus && !incident->lacks_outages && incident->notes.outage_count > 0)
+        say(answer, "No pod outage is attributed to this %s", phrase_noun(focus));
+    else if (is_harmless)
         say(answer, "%s", incident->lacks_outages ? "Pod outages unknown" : "No pod outage recorded");
     say_group(answer, incident);
 }

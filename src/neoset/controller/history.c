@@ -35,6 +35,7 @@ struct set_history {
     int64_t template_generation; /* of the last edit of the template that this process saw */
     char *late_cause;            /* annotated after late_generation, and not on its revision yet */
     int64_t late_generation;
+    bool may_be_scaling; /* the status had no baseline, and the set has lacked a pod since */
 };
 
 /* Members of a running operation's detail that stay in memory. */
@@ -102,8 +103,8 @@ static void set_running(struct set_history *history, const char *kind, cJSON *de
 /* The part of a running operation's detail that is shared through the status. */
 static cJSON *shared_part(const cJSON *detail)
 {
-    static const char *const keys[] = {HISTORY_ACTOR, HISTORY_CHANGED_US, HISTORY_FROM,
-                                       "generation",  HISTORY_TO,         HISTORY_UNDO};
+    static const char *const keys[] = {HISTORY_ACTOR, HISTORY_CHANGED_US, HISTORY_FROM, "generation",
+                                       HISTORY_TO,    HISTORY_UNDO,       RELEASE_CHART};
     cJSON *part = json_new_object();
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
         if (json_get(detail, keys[i]))
@@ -143,6 +144,7 @@ static void load_baseline(struct set_history *history, const struct cached_set *
     CLEANUP_JSON cJSON *stored = parse_or_null(json_path_str(object, "status", STATUS_FIELD, NULL));
     json_delete(STEAL(history->running));
     bool is_valid = json_int64_or(stored, "generation", 0) == observed && json_get(stored, "spec");
+    history->may_be_scaling = !is_valid;
     if (observed == set->generation)
         set_baseline(history, observed, json_get(object, "spec"), set->template_digest);
     else if (is_valid)
@@ -327,6 +329,19 @@ static void take_undo(const struct recording *recording, const cJSON *rollout, c
     take_edit(recording, HISTORY_KIND_UNDO, detail);
 }
 
+/* `neosetctl undo` restores only the template. So for it, and for edits by hand after it, the label still
+ * names the chart that was undone. */
+static const char *chart_of_edit(const struct change *change, const char *actor,
+                                 const struct cached_revision *from, const struct cached_revision *restored)
+{
+    if (change_is_by_deployment(change, actor))
+        return change->chart;
+    if (restored)
+        return restored->chart;
+    bool has_one_actor = actor && !strchr(actor, ',');
+    return has_one_actor && change->chart && from && from->chart ? from->chart : change->chart;
+}
+
 /* previous: the template before this generation, if that was pending too and so may have no revision. */
 static void take_template(const struct recording *recording, const char *old_digest, const cJSON *previous,
                           const char *digest)
@@ -343,12 +358,11 @@ static void take_template(const struct recording *recording, const char *old_dig
     CLEANUP_JSON cJSON *detail = edit_describe_template(change, before);
     /* A revision that merely exists may have been created for this very edit, just before a restart. */
     bool is_undo = to && (cached_set_was_available_on(set, to->name) || (from && to->number < from->number));
-    /* neosetctl returns the template's fields to the deployment tool, so they do not show who undid it. */
+    /* After `neosetctl undo`, managedFields still list Helm as the template's owner. Its annotation has the
+     * actor. */
     if (is_undo)
         change_attribute_by_mark(change, "f:" HISTORY_UNDO_ANNOTATION, detail);
-    /* `neosetctl undo` restores only the template, so the label still names the chart that is undone. */
-    bool keeps_chart = is_undo && !change_is_by_deployment(change, json_str(detail, HISTORY_ACTOR));
-    const char *chart = keeps_chart ? to->chart : change->chart;
+    const char *chart = chart_of_edit(change, json_str(detail, HISTORY_ACTOR), from, is_undo ? to : NULL);
     if (chart)
         json_add_str(detail, RELEASE_CHART, chart);
     if (is_undo) {
@@ -493,11 +507,6 @@ int64_t history_rollout_changed_us(const struct set_history *history)
     return history ? json_int64_or(json_get(history->running, "rollout"), HISTORY_CHANGED_US, 0) : 0;
 }
 
-bool history_is_rolling_back(const struct set_history *history)
-{
-    return history && json_path(history->running, "rollout", HISTORY_UNDO, NULL);
-}
-
 static void mark_begun(cJSON *detail)
 {
     if (detail && !json_get(detail, BEGUN))
@@ -575,7 +584,8 @@ static bool is_of_earlier_release(const struct recording *recording,
     return !strstr(open->detail, identity);
 }
 
-/* The rollout ends at once, unless one of its steps is open. A later step then tries again. */
+/* The gateway refuses to end a rollout that has an open step. describe_step() then asks again for the next
+ * step. */
 static void end_earlier_release(const struct recording *recording, const struct journal_open_operation *open,
                                 const cJSON *detail)
 {
@@ -604,6 +614,8 @@ static void describe_step(const struct recording *recording, struct step_request
     step->operation_detail = journal_detail(recording->set, detail);
     if (str_equal(step->operation_kind, "rollout"))
         name_release(recording, detail, step->operation_detail);
+    if (str_equal(step->operation_kind, "scale") && recording->set->primary_text)
+        json_add_bool(step->operation_detail, HISTORY_TRACKS_PRIMARY, true);
     if (!step->come_from)
         step->come_from = xstrdup_or_null(json_str(detail, HISTORY_FROM));
 }
@@ -623,7 +635,7 @@ static void rename_repair(const struct recording *recording, const struct set_gr
 {
     if (!str_equal(step->operation_kind, "scale") || !recording->set->rollout.current_was_available ||
         json_get(recording->history->running, "scale") || find_open(recording, "scale") ||
-        has_surplus_pod(group))
+        recording->history->may_be_scaling || has_surplus_pod(group))
         return;
     str_replace(&step->operation_kind, "repair");
     free(STEAL(step->come_from));
@@ -651,6 +663,8 @@ void history_follow(struct controller *controller, struct set_group *group, stru
         return;
     const struct recording recording = {controller, group->set, history_of(group)};
     take_pending(&recording);
+    if (group->pod_count >= (size_t)group->set->spec.replicas)
+        recording.history->may_be_scaling = false;
     bool may_end_first = false;
     for (size_t i = 0; i < decision->end_count; i++) {
         may_end_first |= decision->ends[i].before_steps;

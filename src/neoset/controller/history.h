@@ -21,6 +21,4 @@ void history_continue(struct controller *controller, struct set_group *group,
                       const struct neoset_decision *decision);
 /* The time of the edit behind the unfinished rollout, or 0. history may be NULL. */
 int64_t history_rollout_changed_us(const struct set_history *history);
-/* Whether that edit returned to an earlier revision. history may be NULL. */
-bool history_is_rolling_back(const struct set_history *history);
 void history_free(struct set_history *history);

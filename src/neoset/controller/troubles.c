@@ -70,18 +70,24 @@ const struct cached_pod *tracking_find_pod(const struct set_group *group, int or
     return NULL;
 }
 
-/* A rollback or a fix is not to blame for the release that it replaces. But a pod that is resized in place
- * keeps the current revision until the end, so that revision counts only in a rollback. */
+/* A pod that is resized in place keeps its revision label until the end. Returns the revision that it is
+ * being resized to, or NULL. */
+static const char *resize_target(const struct cached_pod *pod)
+{
+    const struct in_place_state *state = pod->state;
+    return state && state->is_announcement && !str_equal(state->revision, pod->revision) ? state->revision
+                                                                                         : NULL;
+}
+
+/* A rollback or a fix is not to blame for the release that it replaces. */
 bool tracking_runs_replaced_release(const struct controller *controller, const struct set_group *group,
                                     const struct cached_pod *pod)
 {
-    const struct cached_set *set = group->set;
-    const struct set_state *state = group->state;
-    const struct cached_revision *revision =
-        set && pod && pod->ordinal >= 0 ? release_find_revision(controller, set, pod->revision, NULL) : NULL;
-    return revision && !revision_matches(revision, set) &&
-           (!str_equal(revision->name, set->rollout.current_revision) ||
-            (state && history_is_rolling_back(state->history)));
+    if (!group->set || !pod || pod->ordinal < 0)
+        return false;
+    const char *name = resize_target(pod) ? resize_target(pod) : pod->revision;
+    const struct cached_revision *revision = release_find_revision(controller, group->set, name, NULL);
+    return revision && !revision_matches(revision, group->set);
 }
 
 /* The operation that can explain the problem of a pod; ordinal is -1 for a prefetch pod. A scale explains
@@ -129,11 +135,10 @@ void tracking_record_pod_trouble(const struct controller *controller, const stru
     int64_t rollout = tracking_open_operation(controller, group, "rollout");
     bool predates = operation == rollout && tracking_runs_replaced_release(controller, group, pod);
     const struct cached_revision *revision =
-        pod->trouble->container ? release_find_revision(controller, group->set, pod->revision, NULL) : NULL;
-    bool is_between_revisions =
-        operation && operation == rollout && !predates && !revision_matches(revision, group->set);
-    CLEANUP_JSON cJSON *release =
-        revision && !is_between_revisions ? release_name(revision->number, revision->chart) : NULL;
+        pod->trouble->container && !resize_target(pod)
+            ? release_find_revision(controller, group->set, pod->revision, NULL)
+            : NULL;
+    CLEANUP_JSON cJSON *release = revision ? release_name(revision->number, revision->chart) : NULL;
     struct trouble trouble = {.operation = operation,
                               .predates = predates ? rollout : 0,
                               .release = release,

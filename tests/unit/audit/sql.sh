@@ -58,6 +58,7 @@ for table in entries operations steps; do
 done
 is "types" "integer real text null 2026" "$(rows "SELECT typeof(steps), typeof(duration_s), typeof(id), typeof(cause), strftime('%Y', begun) FROM operations LIMIT 1")"
 commented=$'-- all of them\nSELECT count(*) FROM overlaps WHERE 1 = 1'
+is "the query - is stdin" 3 "$(rows - <<<"$commented")"
 is "a query on stdin, and one that begins with a comment" "3 3" "$(rows <<<"$commented") $(rows "$commented")"
 is "empty input lists the tables" "$(audit sql)" "$(echo | audit sql)"
 fails 2 'exceeds 1 MiB' < <(yes)

@@ -787,6 +787,21 @@ static void an_edit_stands_where_it_was_made(void **state)
     EXPECT(audit_export_events, "event", "leader-changed;started;");
 }
 
+static void adjacent_exports_lose_no_late_edit(void **state)
+{
+    (void)state;
+    at(300);
+    CLEANUP_FREE char *old = xasprintf("{\"changed_us\":%lld}", time_us(100));
+    CLEANUP_FREE char *recent = xasprintf("{\"changed_us\":%lld}", time_us(280));
+    end(A, begin(A, "pause", old), "completed");
+    end(A, begin(A, "resume", recent), "completed");
+    read_journals("A");
+    world.filter = (struct audit_filter){.until_us = time_us(290)};
+    EXPECT(audit_export_events, "event", "resume;");
+    world.filter = (struct audit_filter){.since_us = time_us(290)};
+    EXPECT(audit_export_events, "event", "pause;");
+}
+
 static void a_repair_tells_of_a_missing_pvc(void **state)
 {
     (void)state;
@@ -874,6 +889,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_step_belongs_to_the_process_that_wrote_it, setup, teardown),
         cmocka_unit_test_setup_teardown(an_edit_stands_where_it_was_made, setup, teardown),
+        cmocka_unit_test_setup_teardown(adjacent_exports_lose_no_late_edit, setup, teardown),
         cmocka_unit_test_setup_teardown(a_repair_tells_of_a_missing_pvc, setup, teardown),
         cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
         cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),

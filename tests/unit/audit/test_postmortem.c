@@ -884,7 +884,7 @@ static void why_holds_neither_an_eviction_nor_a_wait_for_another_set(void **stat
     update(history, rollout, "db-0", 9);
     history_end(history, rollout, "completed", NULL);
     EXPECT(markdown(history, whole_set),
-           "**Why:** Nothing stopped or delayed this rollout. The chronology has other warnings\n- **How",
+           "**Why:** No error recorded in this rollout. The chronology has other warnings\n- **How",
            "| info | db waited 1m30s", "## Errors\n\nNone recorded");
 }
 

@@ -152,6 +152,51 @@ static void only_an_edit_of_the_replicas_is_a_scale(void **state)
     assert_string_equal(sql(scene, OPERATIONS), "scale:completed repair:completed scale:completed");
 }
 
+static void an_edit_by_hand_after_an_undo_keeps_the_restored_chart(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    deploy_chart(scene, "helm", "db-1", "a");
+    deploy_chart(scene, "helm", "db-2", "b");
+    int64_t changed_us = strtoll(sql(scene, NEWEST("rollout", "changed_us")), NULL, 10);
+    assert_true(strtoll(sql(scene, NEWEST("rollout", "seen_us")), NULL, 10) - changed_us < 2 * US_PER_S);
+    deploy_chart(scene, "neosetctl", "db-2", "a");
+    deploy_chart(scene, "kubectl-edit", "db-2", "c");
+    assert_string_equal(sql(scene, NEWEST("rollout", "release.chart")), "db-1");
+}
+
+static void a_scale_up_without_a_stored_baseline_is_no_repair(void **state)
+{
+    struct scene *scene = *state;
+    start_settled(scene);
+    kill_program(&scene->program);
+    merge(scene, SET_PATH "/status", "{\"status\":{\"observedSpec\":null}}");
+    patch_set(scene, "{\"spec\":{\"replicas\":4}}");
+    start(scene);
+    pass(scene, 60 * US_PER_S);
+    assert_string_equal(sql(scene, OPERATIONS), "scale:completed scale:completed");
+}
+
+static void a_fix_is_not_blamed_for_a_crash_on_the_current_revision(void **state)
+{
+    struct scene *scene = *state;
+    scene->with_lease = true;
+    start_settled(scene);
+    assert_true(kubelet_set_behaviour(sim_server_kubelet(scene->server), "crash"));
+    assert_int_equal(sim_server_ask(scene->server, "DELETE", PODS_PATH "/mysql-2", NULL, NULL, NULL), 200);
+    pass(scene, 50 * US_PER_S);
+    kill_program(&scene->program);
+    set_image(scene, "mysql:8.1");
+    CLEANUP_FREE char *path = xasprintf("%s-other", scene->files.path);
+    start_program(scene, &scene->program, path, "pod-1");
+    pass(scene, 400 * US_PER_S);
+    assert_string_equal(
+        journal_fixture_sql(path,
+                            "SELECT count(*) > 0 AND min(detail ->> 'predates' IS operation)"
+                            " FROM entry WHERE action = 'trouble' AND detail ->> '$.release.revision' = 1"),
+        "1");
+}
+
 static void a_new_leader_does_not_blame_a_rollback_for_the_crash(void **state)
 {
     struct scene *scene = *state;
@@ -310,6 +355,9 @@ int main(void)
         scene_test(each_template_is_a_release_with_its_chart),
         scene_test(only_an_edit_of_the_replicas_is_a_scale),
         scene_test(a_new_leader_does_not_blame_a_rollback_for_the_crash),
+        scene_test(a_fix_is_not_blamed_for_a_crash_on_the_current_revision),
+        scene_test(a_scale_up_without_a_stored_baseline_is_no_repair),
+        scene_test(an_edit_by_hand_after_an_undo_keeps_the_restored_chart),
         scene_test(the_status_has_no_hash_of_a_redacted_value),
         scene_test(a_rollback_takes_only_a_new_cause),
         scene_test(a_deletion_is_recorded_once),

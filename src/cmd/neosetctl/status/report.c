@@ -286,16 +286,16 @@ enum {
 
 static const struct sheet_column revision_columns[REVISION_COLUMNS] = {
     [REVISION_NUMBER] = {"revision", "REVISION", SHEET_NUMBER, IN_ALL, 1, 0},
-    [REVISION_NAME] = {"name", "NAME", SHEET_TEXT, IN_ALL, 2, NARROW_DROP(3)},
+    [REVISION_NAME] = {"name", "NAME", SHEET_TEXT, IN_ALL, 2, NARROW_DROP(4)},
     [REVISION_IMAGES] = {"images", "IMAGES", SHEET_TEXT, IN_ALL, 3, NARROW_CUT},
     [REVISION_IS] = {"is", "IS", SHEET_TEXT, IN_ALL, 4, 0},
     [REVISION_PODS] = {"pods", "PODS", SHEET_NUMBER, IN_ALL, 5, 0},
-    [REVISION_AGE] = {"age_s", "AGE", SHEET_DURATION, IN_ALL, 6, NARROW_DROP(2)},
-    [REVISION_CREATED] = {"created", "CREATED", SHEET_TIME, IN_WIDE | IN_DATA, 7, NARROW_DROP(4)},
+    [REVISION_AGE] = {"age_s", "AGE", SHEET_DURATION, IN_ALL, 6, NARROW_DROP(3)},
+    [REVISION_CREATED] = {"created", "CREATED", SHEET_TIME, IN_WIDE | IN_DATA, 7, NARROW_DROP(5)},
     [REVISION_ACTOR] = {"actor", "ACTOR", SHEET_TEXT, IN_ALL, 8, NARROW_CUT},
     [REVISION_CAUSE] = {"cause", "CHANGE-CAUSE", SHEET_TEXT, IN_ALL, 9, NARROW_CUT},
     [REVISION_CHANGES] = {"changes", "CHANGES", SHEET_TEXT, IN_ALL, 10, NARROW_CUT_FRONT | NARROW_DROP(1)},
-    [REVISION_CHART] = {"chart", "CHART", SHEET_TEXT, IN_ALL, 11, NARROW_CUT_FRONT},
+    [REVISION_CHART] = {"chart", "CHART", SHEET_TEXT, IN_ALL, 11, NARROW_CUT_FRONT | NARROW_DROP(2)},
 };
 
 static const cJSON *find_revision(const cJSON *objects, const char *name)
