@@ -26,9 +26,11 @@
 /* Of neosetctl: equal in the operations that one command began together, before its first write. */
 #define HISTORY_REQUEST "request"
 #define HISTORY_COMMAND "command" /* of neosetctl's `apply`: the command line that finishes it */
-/* Of a StatefulSet's resize: its metadata.generation and status.updateRevision when that was requested. */
+/* Of a StatefulSet's resize: its metadata.generation, status.updateRevision and declared sizes when that was
+ * requested. */
 #define HISTORY_SET_GENERATION "set_generation"
 #define HISTORY_SET_REVISION "set_revision"
+#define HISTORY_SET_SIZES "set_sizes"
 #define HISTORY_CHART "chart" /* the object's label helm.sh/chart after the edit */
 /* Of a NeoSet's rollout or undo, and of a container's trouble: {revision, chart?}. The number is that of the
  * time, because a rollback renumbers a revision. */

@@ -4,6 +4,7 @@
 #include "journal/history.h"
 #include "kube/object.h"
 #include "volume/converge/recreate.h"
+#include "volume/deploy/sizes.h"
 
 #include <stddef.h>
 
@@ -87,10 +88,17 @@ static const char *revision_of(const cJSON *set)
                : NULL;
 }
 
+static const char *declared_sizes_of(const cJSON *set)
+{
+    return kube_object_annotation(set, SIZES_ANNOTATION);
+}
+
 void converge_goal_note_set(cJSON *detail, const cJSON *set)
 {
     if (set)
         json_add_int64(detail, HISTORY_SET_GENERATION, kube_object_generation(set));
+    if (declared_sizes_of(set))
+        json_add_str(detail, HISTORY_SET_SIZES, declared_sizes_of(set));
     if (revision_of(set))
         json_add_str(detail, HISTORY_SET_REVISION, revision_of(set));
 }
@@ -98,7 +106,11 @@ void converge_goal_note_set(cJSON *detail, const cJSON *set)
 /* The generation also rises with a change of replicas, which an autoscaler makes at any time. */
 bool converge_goal_is_overtaken(const cJSON *detail, const cJSON *set)
 {
-    int64_t generation = kube_object_generation(set);
-    return json_int64_or(detail, HISTORY_SET_GENERATION, generation) != generation &&
-           !(revision_of(set) && str_equal(revision_of(set), json_str(detail, HISTORY_SET_REVISION)));
+    int64_t generation = 0;
+    if (!json_int64(detail, HISTORY_SET_GENERATION, &generation))
+        return false;
+    bool has_template =
+        generation == kube_object_generation(set) ||
+        (revision_of(set) && str_equal(revision_of(set), json_str(detail, HISTORY_SET_REVISION)));
+    return !has_template || !str_equal(declared_sizes_of(set), json_str(detail, HISTORY_SET_SIZES));
 }

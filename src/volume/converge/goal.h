@@ -24,8 +24,8 @@ bool converge_goal_is_met(const char *text, const cJSON *set);
 
 /* Whether the operation with this "from" (which names a uid) began on this StatefulSet. Both may be NULL. */
 bool converge_goal_is_of(const char *come_from, const cJSON *set);
-/* Records in an operation's detail which pod template the StatefulSet has, without any of its contents. */
+/* Records in an operation's detail what is deployed, without any contents of the pod template. */
 void converge_goal_note_set(cJSON *detail, const cJSON *set);
-/* Whether that StatefulSet may have got another pod template since. False if the detail has no such record,
- * as before release 0.7. */
+/* Whether that StatefulSet may have got another pod template since, or declares other sizes (deploy/sizes.h).
+ * False if the detail has no such record, as before release 0.7. */
 bool converge_goal_is_overtaken(const cJSON *detail, const cJSON *set);

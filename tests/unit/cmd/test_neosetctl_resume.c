@@ -241,7 +241,7 @@ static void stop_and_deploy(struct stage *stage)
     signal_converge(stage, SIGINT, SIG_DFL, 1, "neosetctl continue -n default --cancel db");
     stage_write(stage, "PATCH", SETS "/db", NEW_IMAGE);
     wait_until(stage, "the change is observed", is_observed);
-    expect_run(stage, "continue", 0, "its pod template has changed", NULL);
+    expect_run(stage, "continue", 0, "only by name", NULL);
     assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
 }
 
@@ -263,6 +263,18 @@ static void a_resize_that_is_requested_again_is_not_overtaken(void **state)
     expect_resize(stage, "converge", IN_TIME, 1, NULL, "interrupted");
     stage->run.cue = (struct program_cue){0};
     expect_run(stage, "continue" IN_TIME, 0, "converged to data=2Gi", NULL);
+}
+
+static void declared_sizes_overtake_a_resize_but_replicas_do_not(void **state)
+{
+    struct stage *stage = *state;
+    signal_converge(stage, SIGINT, SIG_DFL, 1, "to resume");
+    stage_write(stage, "PATCH", SETS "/db", "{'spec':{'replicas':2}}");
+    wait_until(stage, "the change is observed", is_observed);
+    expect_run(stage, "continue --dry-run", 0, "exists and owns its pods", NULL);
+    stage_write(stage, "PATCH", SETS "/db",
+                "{'metadata':{'annotations':{'apps.neo.io/volume-sizes':'data=3Gi'}}}");
+    expect_run(stage, "continue", 0, "only by name", NULL);
 }
 
 static void an_apply_of_the_old_size_ends_the_resize(void **state)
@@ -454,6 +466,7 @@ int main(int argc, char **argv)
         SCENE(another_cluster_leaves_a_resize_open, setup_restricted),
         SCENE(an_overtaken_resize_is_resumed_by_name, setup),
         SCENE(a_resize_that_is_requested_again_is_not_overtaken, setup),
+        SCENE(declared_sizes_overtake_a_resize_but_replicas_do_not, setup),
         SCENE(an_apply_of_the_old_size_ends_the_resize, setup),
         SCENE(orphans_without_their_service_are_no_proof, setup_slow_delete),
         SCENE(a_service_that_may_not_be_read_blocks_nothing, setup_service_readable_once),

@@ -268,6 +268,9 @@ static int grow_item(struct apply *apply, struct apply_item *item, struct error 
         if (r == 0)
             r = apply_converge(apply, item, OTHER_CHANGES_APPLIED, err);
     }
+    if (r == 0 && apply->wanted->server->is_interrupted)
+        r = error_set(err, ERROR_TIMED_OUT,
+                      "interrupted after its resize, so its other changes are not applied");
     if (r == 0)
         r = write_rest(apply, item, err);
     if (r == 0 && item->result != APPLY_CREATED) {
@@ -290,8 +293,7 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
     if (item->result == APPLY_UNCHANGED && !item->is_journaled)
         return 0;
     CLEANUP_ERROR struct error *own = NULL;
-    bool grows = item->result == APPLY_GROWS;
-    int r = grows                             ? grow_item(apply, item, &own)
+    int r = item->result == APPLY_GROWS       ? grow_item(apply, item, &own)
             : item->result == APPLY_UNCHANGED ? apply_use_session(apply, item, &own)
                                               : write_item(apply, item, &own);
     /* The objects of a new kind are not journaled yet, so until then their CRD stands for them. */
@@ -301,7 +303,7 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
         return 0;
     CLEANUP_FREE char *what = manifest_text(item->manifest);
     CLEANUP_FREE char *cancel =
-        r == -ERROR_TIMED_OUT && !grows
+        r == -ERROR_TIMED_OUT && !ctl_session_operation(&apply->session, CONVERGE_OPERATION)
             ? xasprintf(", or give up with `neosetctl continue -n %s --cancel %s`",
                         item->namespace ? item->namespace : apply->wanted->server->namespace, item->name)
             : xstrdup("");

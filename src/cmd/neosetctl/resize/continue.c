@@ -91,7 +91,9 @@ const char *half_resized_overtaken(struct ctl_server *server, const struct half_
     if (ctl_get(server, path, one->name, &set, NULL) < 0 || kube_object_is_deleting(set))
         return NULL;
     if (converge_goal_is_of(one->come_from, set))
-        return converge_goal_is_overtaken(one->detail, set) ? "its pod template has changed" : NULL;
+        return converge_goal_is_overtaken(one->detail, set)
+                   ? "its pod template or declared sizes have changed"
+                   : NULL;
     /* With a new UID, only a backup would start the resize over, and only beside the original pods. */
     (void)ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
                    NULL);

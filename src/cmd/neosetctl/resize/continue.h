@@ -23,7 +23,7 @@ struct half_resizes {
 /* "unfinished volume expansion to data=2Gi". The caller frees it. */
 char *half_resized_text(const struct half_resized *one);
 
-/* What was deployed after the resize was requested, such as "its pod template has changed", or NULL. Such a
+/* What was deployed after the resize was requested, as a phrase, or NULL. Such a
  * resize is resumed only by name: an expansion cannot be undone, and nobody may want it any more. */
 const char *half_resized_overtaken(struct ctl_server *server, const struct half_resized *one);
 
