@@ -25,7 +25,9 @@
 #define HISTORY_CREATES "creates"
 /* Of neosetctl: equal in the operations that one command began together, before its first write. */
 #define HISTORY_REQUEST "request"
-#define HISTORY_COMMAND "command" /* of neosetctl's `apply`: the command line that finishes it */
+#define HISTORY_REQUEST_SETS "request_sets" /* in its resizes: array of "namespace/name" of them all */
+#define HISTORY_TEMPLATES "templates"       /* of `replace`: each claim template's class and size, by name */
+#define HISTORY_COMMAND "command"           /* of neosetctl's `apply`: the command line that finishes it */
 /* Of a StatefulSet's resize: its metadata.generation, status.updateRevision and declared sizes when that was
  * requested. */
 #define HISTORY_SET_GENERATION "set_generation"

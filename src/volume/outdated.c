@@ -99,7 +99,7 @@ static char *why_uninstalled(const cJSON *backup, const struct backup_remains *r
 char *backup_why_outdated(const cJSON *backup, const struct backup_remains *remains)
 {
     char *uninstalled = why_uninstalled(backup, remains);
-    if (uninstalled)
+    if (uninstalled || remains->is_our_delete)
         return uninstalled;
     const cJSON *manifest = backup_manifest(backup), *pods = remains->pods, *revisions = remains->revisions;
     CLEANUP_JSON cJSON *recreation = backup_recreation(backup);

@@ -14,6 +14,7 @@ struct backup_remains {
     const cJSON *pods, *revisions; /* of the namespace */
     const cJSON *gone_owners;      /* array of UIDs, or NULL */
     bool lacks_service;
+    bool is_our_delete; /* the caller has just made it, so the pods and revisions need to prove nothing */
 };
 /* Why the proof fails, or NULL. The caller frees the text. */
 char *backup_why_outdated(const cJSON *backup, const struct backup_remains *remains);

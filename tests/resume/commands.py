@@ -78,12 +78,16 @@ class Resize(Command):
         return (bool(live) and self.template_size() < self.same.gibibytes
                 and (uid_of(live) != self.first_uid or image_of(live) != self.old.image))
 
+    def is_held(self, claim: str) -> bool:
+        """After a newer deployment of db. Another StatefulSet's resize may go on only if it has begun."""
+        return claim.startswith("data-db-")
+
     def resume_unnamed(self) -> Result:
         is_overtaken = self.is_overtaken()
         result = self.resume_with(["continue"], may_refuse=self.was_deleted)
         claims = self.cluster.all(PVC)
         for name, found in self.found_claims.items():
-            require(not (is_overtaken and name.startswith("data-db-") and size_of(claims[name]) > size_of(found)),
+            require(not (is_overtaken and self.is_held(name) and size_of(claims[name]) > size_of(found)),
                     f"an old request expanded PVC {name} after a newer deployment")
         return result
 
@@ -109,7 +113,7 @@ class Resize(Command):
         self.deploy(self.newer._replace(gibibytes=self.same.gibibytes if is_recreated else self.old.gibibytes))
         self.remember()
         self.resume_unnamed()
-        if self.journal.open_kinds("db"):
+        if self.journal.open_kinds():
             self.resume_with(["continue", "--cancel", "db"], may_refuse=False)
         self.journal.check_closed()
         require(not any("-kept-" in name for name in self.cluster.all("ControllerRevision")), "the manifest backup is left")
@@ -141,7 +145,7 @@ class Resize(Command):
 
 class FirstOfTwo(Resize):
     """The same command resizes the StatefulSet `cache` afterwards. Only db is changed by the person."""
-    more_changes = ("nothing", "cancel", "rerun")
+    more_changes = ("nothing", "cancel", "regroup", "rerun", "abandon")
 
     def cache(self, request: Request) -> Object:
         return json.loads(json.dumps(self.manifest(request._replace(image="db:1", replicas=1))).replace('"db"', '"cache"'))
@@ -152,6 +156,20 @@ class FirstOfTwo(Resize):
 
     def documents(self, request: Request) -> list[Object]:
         return [self.manifest(request), self.cache(request)]
+
+    def is_held(self, claim: str) -> bool:
+        return super().is_held(claim) or self.documents(self.same)[0]["metadata"]["name"] == "db"
+
+    def then_regroup(self) -> None:
+        """db is requested alone with another size, and that is killed too. Resuming it must not resize the other."""
+        self.remember()
+        file = self.cluster.folder / "alone.json"
+        file.write_text(json.dumps(self.manifest(self.old._replace(gibibytes=3))))
+        self.require_killed(self.cluster.neosetctl("resize", "converge", "-f", file, crash="outcome:grow-claim").code)
+        self.resume_with(["continue", "db"], may_refuse=False)
+        require(self.template_size("cache") == self.old.gibibytes, "the replaced request resized cache")
+        self.resume_with(["continue", "--cancel", "db"], may_refuse=False)
+        self.journal.check_closed()
 
     def then_nothing(self) -> None:
         self.remember()
@@ -175,7 +193,7 @@ class FirstOfTwo(Resize):
 
 class SecondOfTwo(FirstOfTwo):
     """The command is killed while it resizes `cache`, before it has written to db."""
-    more_changes = (*FirstOfTwo.more_changes, "abandon", "uninstall")
+    more_changes = ("nothing", "cancel", "rerun", "abandon", "uninstall")
 
     def documents(self, request: Request) -> list[Object]:
         return super().documents(request)[::-1]

@@ -75,7 +75,8 @@ rules:
     verbs: [get, list, create, patch]
   - apiGroups: [""]
     resources: [services]
-    # Such a StatefulSet is not recreated if its Service has gone too, as after `helm uninstall`. Without it, it is.
+    # Such a StatefulSet is not recreated if its Service has gone too, as after `helm uninstall`.
+    # Without this rule, the StatefulSet is recreated even then.
     verbs: [get]
   - apiGroups: [""]
     resources: [events]

@@ -55,6 +55,28 @@ static bool take_operation(void *context, const struct journal_operation_record 
     return true;
 }
 
+bool ctl_request_resizes(const cJSON *detail, const char *namespace, const char *name)
+{
+    const cJSON *sets = json_get(detail, HISTORY_REQUEST_SETS), *set = NULL;
+    CLEANUP_FREE char *key = sets ? xasprintf("%s/%s", namespace, name) : NULL;
+    cJSON_ArrayForEach (set, sets)
+        if (str_equal(cJSON_GetStringValue(set), key))
+            return true;
+    return false;
+}
+
+static bool note_lost_sibling(void *context, const struct journal_operation_record *ended)
+{
+    struct ctl_journals *journals = context;
+    for (size_t i = 0; ended->outcome && !str_equal(ended->outcome, "completed") && i < journals->count;
+         i++) {
+        struct ctl_unfinished *one = &journals->items[i];
+        one->has_lost_sibling |= ended->ended_us > one->record->begun_us &&
+                                 ctl_request_resizes(one->evidence.detail, ended->namespace, ended->name);
+    }
+    return true;
+}
+
 static int read_journal(struct ctl_journals *journals, int number, struct error **err)
 {
     CLEANUP_FREE char *path = ctl_journal_path(number);
@@ -71,13 +93,16 @@ static int read_journal(struct ctl_journals *journals, int number, struct error 
         journals->items[i].journal = number;
         r = ctl_evidence_read(reader, journals->items[i].record, &journals->items[i].evidence, &own);
     }
+    if (r == 0 && journals->count > first)
+        r = journal_read_operations(reader, &(struct journal_operation_filter){.kind = "resize"},
+                                    note_lost_sibling, journals, &own);
     if (r == 0)
         return 0;
     journals->unreadable = number;
     return ctl_journal_unusable(own, err);
 }
 
-bool ctl_unfinished_is_beside(const struct ctl_unfinished *a, const struct ctl_unfinished *b)
+bool ctl_is_same_request(const struct ctl_unfinished *a, const struct ctl_unfinished *b)
 {
     const char *request = json_str(a->evidence.detail, HISTORY_REQUEST);
     return request && str_equal(request, json_str(b->evidence.detail, HISTORY_REQUEST));
@@ -92,7 +117,7 @@ int ctl_journals_read(struct ctl_server *server, struct ctl_journals *ret, struc
     for (size_t i = 0; r >= 0 && i < ret->count; i++) {
         struct ctl_unfinished *one = &ret->items[i];
         /* A request may have thousands of objects, and all are in one cluster. */
-        bool is_known = i > 0 && ctl_unfinished_is_beside(one, one - 1) &&
+        bool is_known = i > 0 && ctl_is_same_request(one, one - 1) &&
                         (one[-1].is_here || json_get(one->evidence.cluster, "uid"));
         r = is_known ? one[-1].is_here : ctl_cluster_matches(server, &one->evidence, err);
         one->is_here = r > 0;
@@ -116,30 +141,29 @@ static bool is_in_scope(const struct ctl_unfinished *one, const struct ctl_serve
     return one->is_here && (server->all_namespaces || !*namespace || str_equal(namespace, server->namespace));
 }
 
+static bool includes(const struct ctl_unfinished *one, const struct ctl_server *server, const char *name)
+{
+    const struct journal_operation_record *record = one->record;
+    bool has_name = str_equal(record->name, name) ||
+                    (str_equal(record->kind, "replace") && str_equal(record->go_to, name));
+    return (has_name && is_in_scope(one, server)) ||
+           (one->is_here && ctl_request_resizes(one->evidence.detail, server->namespace, name));
+}
+
+/* A rerun joins the resize that an earlier request began, so that one is found by its name. */
 bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_unfinished *one,
                          const struct ctl_server *server, const char *name)
 {
-    for (size_t i = 0; name && i < journals->count; i++) {
+    const struct journal_operation_record *record = one->record;
+    for (size_t i = 0; name && one->is_here && i < journals->count; i++) {
         const struct ctl_unfinished *named = &journals->items[i];
-        if (str_equal(named->record->name, name) && is_in_scope(named, server) &&
-            (named == one || (one->is_here && ctl_unfinished_is_beside(named, one))))
+        if (includes(named, server, name) &&
+            (named == one || ctl_is_same_request(named, one) ||
+             (str_equal(record->kind, "resize") &&
+              ctl_request_resizes(named->evidence.detail, record->namespace, record->name))))
             return true;
     }
     return !name && is_in_scope(one, server);
-}
-
-int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
-                      void *context, struct error **err)
-{
-    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
-    int r = ctl_journals_read(server, &journals, err);
-    for (size_t i = 0; r == 0 && i < journals.count; i++) {
-        const struct journal_operation_record *record = journals.items[i].record;
-        if (is_in_scope(&journals.items[i], server) && str_equal(record->kind, kind) &&
-            !each(context, record))
-            break;
-    }
-    return r;
 }
 
 enum fitness { OBSTRUCTED, FREE, HAS_OWN_WORK, RESUMES };

@@ -11,7 +11,8 @@ struct ctl_unfinished {
     int journal; /* for ctl_journal_path() */
     struct journal_operation_record *record;
     struct ctl_evidence evidence;
-    bool is_here; /* proven to be this cluster's */
+    bool is_here;          /* proven to be this cluster's */
+    bool has_lost_sibling; /* another resize of its request has ended without being completed */
 };
 
 struct ctl_journals {
@@ -34,13 +35,13 @@ void ctl_journals_done(struct ctl_journals *journals);
 #define CLEANUP_CTL_JOURNALS __attribute__((cleanup(ctl_journals_done)))
 
 /* Whether one command began both. */
-bool ctl_unfinished_is_beside(const struct ctl_unfinished *a, const struct ctl_unfinished *b);
-/* Whether the operation is this cluster's, and in server->namespace unless -A. With a name: whether it is on
- * an object of that name there, or a part of the same request as such an operation. */
+bool ctl_is_same_request(const struct ctl_unfinished *a, const struct ctl_unfinished *b);
+/* Whether the request of the operation with this detail resizes that StatefulSet too. */
+bool ctl_request_resizes(const cJSON *detail, const char *namespace, const char *name);
+/* Whether the operation is this cluster's, and in server->namespace unless -A. With a name: whether it is a
+ * part of a request that includes the object of that name there, even if that object's own part is finished.
+ */
 bool ctl_journals_select(const struct ctl_journals *journals, const struct ctl_unfinished *one,
                          const struct ctl_server *server, const char *name);
-/* Passes this cluster's unfinished operations of one kind to `each`, those of server->namespace unless -A. */
-int ctl_journals_each(struct ctl_server *server, const char *kind, journal_operation_each *each,
-                      void *context, struct error **err);
 /* The number of the journal for a command on this object. */
 int ctl_journals_choose(const struct ctl_journals *journals, const struct kube_ref *object);

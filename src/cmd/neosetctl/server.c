@@ -22,6 +22,19 @@ static enum child_terminal plugin_terminal(const struct options *options)
     return isatty(STDIN_FILENO) ? CHILD_SHARES_STDIN_AND_STDERR : CHILD_SHARES_STDERR;
 }
 
+static char *cluster_flags_of(const struct options *options)
+{
+    static const char *const names[] = {"kubeconfig", "context"};
+    struct buf text = BUF_INIT(SIZE_MAX);
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        CLEANUP_FREE char *word =
+            option_is_given(options, names[i]) ? str_shell_word(option_text(options, names[i])) : NULL;
+        if (word)
+            buf_addf(&text, " --%s %s", names[i], word);
+    }
+    return buf_take(&text);
+}
+
 int ctl_server_open(const struct options *options, struct ctl_server *ret, struct error **err)
 {
     *ret = (struct ctl_server){0};
@@ -35,6 +48,7 @@ int ctl_server_open(const struct options *options, struct ctl_server *ret, struc
     if (namespace && ret->all_namespaces)
         return error_set(err, ERROR_USAGE,
                          "--namespace and --all-namespaces contradict each other: give one of them");
+    ret->cluster_flags = cluster_flags_of(options);
     ret->env = env_real_make();
     /* For `settle`, --as gives the step's outcome, not a user to impersonate. */
     bool as_user = !str_equal(option_command_name(options), "settle");
@@ -62,7 +76,17 @@ void ctl_server_close(struct ctl_server *server)
     env_free(server->env);
     warnings_done(&server->warnings);
     free(server->namespace);
+    free(server->cluster_flags);
     *server = (struct ctl_server){0};
+}
+
+char *ctl_continue_command(const struct ctl_server *server, const char *namespace, const char *name,
+                           bool cancels)
+{
+    CLEANUP_FREE char *word = str_shell_word(name);
+    return xasprintf("neosetctl continue -n %s %s%s%s",
+                     namespace && *namespace ? namespace : server->namespace, cancels ? "--cancel " : "",
+                     word, server->cluster_flags);
 }
 
 /* --- stop signals --------------------------------------------------------------------------------------- */

@@ -14,6 +14,7 @@ struct ctl_server {
     struct warnings warnings;
     char *namespace;
     bool all_namespaces;
+    char *cluster_flags; /* " --context NAME" and the like, as given, for the commands that we print */
     int64_t timeout_us;
 
     /* Stop signals. They belong to the command, which may have several sessions. */
@@ -30,6 +31,9 @@ struct ctl_server {
  * even if this fails. */
 int ctl_server_open(const struct options *options, struct ctl_server *ret, struct error **err);
 void ctl_server_close(struct ctl_server *server);
+/* The command that resumes or cancels the object's request in this cluster. The caller frees it. */
+char *ctl_continue_command(const struct ctl_server *server, const char *namespace, const char *name,
+                           bool cancels);
 /* From now on, SIGTERM, SIGINT and SIGHUP set the flags above instead of ending the process. */
 void ctl_server_catch_signals(struct ctl_server *server);
 /* Lets an interrupted command clean up. A further signal still sets must_exit. */

@@ -10,7 +10,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-enum { HOST_NAME_MAX_BYTES = 256 };
+enum { HOST_NAME_MAX_BYTES = 256, REQUEST_SETS_MAX = 200 };
 #define REFUSED_POLL_US (250 * US_PER_MS)
 #define USER_REVIEW_US (2 * US_PER_S)
 #define STOP_WAIT_US (1 * US_PER_S)
@@ -52,7 +52,7 @@ static void interrupted(void *context)
         warnings_print(
             &session->server->warnings,
             "interrupted while the pods have no owner: finishing that part first, for up to 10 s. A "
-            "second Ctrl-C exits at once");
+            "second signal exits at once");
 }
 
 static void wake(void *context, enum kube_resource resource, const char *namespace, const char *name)
@@ -318,15 +318,27 @@ void ctl_session_close(struct ctl_session *session, const char *kind, const char
 
 /* --- operations ----------------------------------------------------------------------------------------- */
 
+void ctl_session_add_resize(struct ctl_session *session, const char *namespace, const char *name)
+{
+    if (!session->request)
+        session->request = json_new_object();
+    cJSON *sets = json_get(session->request, HISTORY_REQUEST_SETS)
+                      ?: json_add_array(session->request, HISTORY_REQUEST_SETS);
+    CLEANUP_FREE char *key = xasprintf("%s/%s", namespace, name);
+    if (cJSON_GetArraySize(sets) < REQUEST_SETS_MAX)
+        json_append_str(sets, key);
+}
+
 void ctl_session_begin(struct ctl_session *session, struct step_request *request)
 {
-    if (!session->request) {
+    if (!session->request)
         session->request = json_new_object();
+    if (!json_get(session->request, HISTORY_REQUEST))
         json_add_str(session->request, HISTORY_REQUEST, journal_nonce(session->journal));
-    }
-    if (!request->operation_detail)
-        request->operation_detail = json_new_object();
-    json_set_str(request->operation_detail, HISTORY_REQUEST, json_str(session->request, HISTORY_REQUEST));
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, session->request)
+        if (str_equal(request->operation_kind, "resize") || str_equal(member->string, HISTORY_REQUEST))
+            json_set_item(request->operation_detail, member->string, json_copy(member));
     gateway_begin_operation(session->gateway, request);
     step_request_free(request);
 }

@@ -61,8 +61,11 @@ void ctl_session_open_dry(struct ctl_session *ret, struct ctl_server *server, co
 void ctl_session_close(struct ctl_session *session, const char *kind, const char *outcome,
                        const char *reason);
 
+/* Adds a StatefulSet to those that the command's request resizes. Call it for all before the first begins. */
+void ctl_session_add_resize(struct ctl_session *session, const char *namespace, const char *name);
 /* Journals the operation that `request` names as a part of the command's request, without a step. A command
- * with several objects calls this for each before its first write. Takes ownership of request. */
+ * with several objects calls this for each before its first write. Takes ownership of request, which has a
+ * detail. */
 void ctl_session_begin(struct ctl_session *session, struct step_request *request);
 /* Ends the object's operation of this kind, once its open steps are resolved. A NULL outcome leaves it open,
  * so that it can be resumed. */

@@ -83,11 +83,17 @@ static bool would_shrink(const struct set_view *set, const cJSON *claim, const c
            replacement_compare_sizes(request_of(claim), request_of(template)) > 0;
 }
 
-bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template)
+/* An autoresizer may have expanded the new PVC, and the controller expands one that is too small. Neither is
+ * a reason to delete the data a second time. */
+bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template,
+                        const char *earlier)
 {
-    bool is_only_expanded = !class_differs(claim, template) && would_shrink(set, claim, template);
-    return replacement_claim_differs(claim, template) && !is_large_enough(claim, template) &&
-           !is_only_expanded;
+    if (!json_path_str(claim, "spec", "volumeName", NULL))
+        return replacement_claim_differs(claim, template);
+    CLEANUP_FREE char *current = replacement_describe_claim(template);
+    bool is_lowered = earlier && set->spec.new_volumes_may_be_smaller &&
+                      replacement_compare_sizes(request_of(claim), request_of(template)) > 0;
+    return !str_equal(earlier, current) && (class_differs(claim, template) || is_lowered);
 }
 
 /* The end of a PVC's name, if it is that of a desired pod and the start is the template's. */

@@ -37,8 +37,10 @@ int replacement_compare_sizes(const cJSON *a, const cJSON *b);
 char *replacement_describe_claim(const cJSON *claim);
 /* The PVC has another StorageClass or storage request. A template without a class accepts any. */
 bool replacement_claim_differs(const cJSON *claim, const cJSON *template);
-/* The PVC differs, and not only because its volume is larger than the template asks for. */
-bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template);
+/* Whether a rerun replaces the new PVC of an interrupted replacement. earlier is replacement_describe_claim()
+ * of the template when that began, or NULL if it is unknown. */
+bool replacement_is_due(const struct set_view *set, const cJSON *claim, const cJSON *template,
+                        const char *earlier);
 /* The PVCs of the desired pods that differ, as an array of {name, pod, has, template}. The caller frees it.
  */
 cJSON *replacement_differences(const struct set_view *set, const cJSON *object, const cJSON *claims);

@@ -155,9 +155,9 @@ static void end_outdated(struct converge *converge)
                  xasprintf("StatefulSet %s is absent, and is not recreated from the manifest backup of an "
                            "interrupted resize: %s. To get it back, %s your current manifest, or restore the "
                            "backup with `neosetctl continue -n %s --recreate %s`. To leave it deleted, run "
-                           "`kubectl delete controllerrevision %s -n %s`",
+                           "`neosetctl continue -n %s --cancel %s`",
                            name, converge->why_outdated, awaits_apply ? "you must now apply" : "apply",
-                           namespace, name, kube_object_name(converge->backup), namespace));
+                           namespace, name, namespace, name));
 }
 
 /* Returns true if the StatefulSet must not be recreated. A caller that applies a whole manifest next needs no
@@ -166,13 +166,14 @@ static bool choose_outdated(struct converge *converge)
 {
     const struct converge_options *options = &converge->options;
     const struct converge_snapshot *snapshot = converge->snapshot;
-    if (options->trusts_backup || converge->owns_absence)
+    if (options->trusts_backup)
         return false;
     CLEANUP_FREE char *before = STEAL(converge->why_outdated);
     converge->why_outdated = backup_why_outdated(
         converge->backup, &(struct backup_remains){.pods = snapshot->pods,
                                                    .revisions = snapshot->revisions,
                                                    .gone_owners = snapshot->gone_owners,
+                                                   .is_our_delete = converge->owns_absence,
                                                    .lacks_service = snapshot->service == SERVICE_ABSENT});
     if (!converge->why_outdated)
         return false;
@@ -208,7 +209,7 @@ void choose_deleted(struct converge *converge)
     take_kept(converge);
     if (choose_outdated(converge))
         return;
-    if (converge->options.plans_only)
+    if (converge->options.plans_only || converge->options.cancels)
         converge_end(converge, ERROR_FAILED,
                      xasprintf("StatefulSet %s was deleted by an unfinished resize: run `neosetctl continue "
                                "-n %s` to recreate it",
@@ -441,7 +442,7 @@ static void choose_completing(struct converge *converge)
     const cJSON *backup = converge->backup;
     if (choose_restoring(converge) || choose_release(converge))
         return;
-    const struct volume_item *lagging = find_lagging(converge);
+    const struct volume_item *lagging = converge->options.cancels ? NULL : find_lagging(converge);
     while (lagging && yields_lagging(converge, lagging))
         lagging = find_lagging(converge);
     if (lagging && kube_object_find(converge->snapshot->claims, lagging->name)) {

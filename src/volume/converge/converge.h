@@ -77,6 +77,7 @@ struct converge_options {
     bool waits_for_file_system; /* finish only when every PVC has its capacity */
     bool recovers;              /* undo a failed expansion: requests may be lowered */
     bool never_deletes;         /* leave a StatefulSet that another client recreated with its old sizes */
+    bool cancels;               /* only clean up: neither recreate the StatefulSet nor expand a PVC */
     bool trusts_backup; /* the user asks for the recreation, so it needs no proof (volume/outdated.h) */
     bool only_claims;   /* without a manifest: expand the PVCs that are smaller than the live templates */
     bool is_unattended; /* a controller runs it: recovery skips PVCs that it cannot lower */

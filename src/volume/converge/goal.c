@@ -104,7 +104,7 @@ void converge_goal_note_set(cJSON *detail, const cJSON *set)
 }
 
 /* The generation also rises with a change of replicas, which an autoscaler makes at any time. */
-bool converge_goal_is_overtaken(const cJSON *detail, const cJSON *set)
+bool converge_goal_is_outdated(const cJSON *detail, const cJSON *set)
 {
     int64_t generation = 0;
     if (!json_int64(detail, HISTORY_SET_GENERATION, &generation))

@@ -28,4 +28,4 @@ bool converge_goal_is_of(const char *come_from, const cJSON *set);
 void converge_goal_note_set(cJSON *detail, const cJSON *set);
 /* Whether that StatefulSet may have got another pod template since, or declares other sizes (deploy/sizes.h).
  * False if the detail has no such record, as before release 0.7. */
-bool converge_goal_is_overtaken(const cJSON *detail, const cJSON *set);
+bool converge_goal_is_outdated(const cJSON *detail, const cJSON *set);

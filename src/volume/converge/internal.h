@@ -94,7 +94,7 @@ struct converge {
     bool has_given_up; /* another client restores the old sizes, so nothing is left to resume */
     char *warning;
     bool is_finishing;  /* the backup is that of an earlier StatefulSet than the live one */
-    char *why_outdated; /* the backup, in the last snapshot */
+    char *why_outdated; /* why the last snapshot did not allow the recreation, or NULL */
     bool is_discarding; /* `why` holds only once no backup remains */
     char *account;      /* the plan in one line */
     char *told;         /* notes for the final message */

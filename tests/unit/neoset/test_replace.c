@@ -103,6 +103,8 @@ static struct replacement replacement_of(const cJSON *world, struct set_view *se
     "," POD("3", "replica") "," POD("4", "replica") "]," FAILING("2") "," FAILING("3")
 #define CONFIRMED "'confirmed':true"
 #define EXPANDED "'claims.2.spec.resources.requests.storage':'50Gi'"
+#define BOUND "'claims.2.spec.volumeName':'pv'"
+#define OLD_CLASS "'claims.2.spec.storageClassName':'old'"
 #define MAY_BE_SMALLER "'set.spec.newVolumesMayBeSmaller':true"
 
 static void each_refusal_names_its_cause(void **state)
@@ -285,20 +287,26 @@ static void a_rerun_replaces_only_a_pvc_that_its_template_has_left_behind(void *
 {
     (void)state;
     static const struct {
-        const char *edits;
+        const char *edits, *earlier;
         bool is_due;
     } cases[] = {
-        {"", false},
-        {"'claims.2.spec.storageClassName':'old'", true},
-        {EXPANDED, false},
-        {EXPANDED "," MAY_BE_SMALLER, true},
+        {BOUND, "class old, 4Gi", false},
+        {OLD_CLASS, "class slow, 4Gi", true},
+        {BOUND "," OLD_CLASS, "class old, 4Gi", true},
+        {BOUND "," OLD_CLASS, NULL, true},
+        {BOUND "," OLD_CLASS, "class slow, 4Gi", false},
+        {BOUND "," EXPANDED, "class slow, 50Gi", false},
+        {BOUND "," EXPANDED "," MAY_BE_SMALLER, "class slow, 50Gi", true},
+        {BOUND "," EXPANDED "," MAY_BE_SMALLER, "class slow, 4Gi", false},
+        {BOUND ",'claims.2.spec.resources.requests.storage':'1Gi'", "class slow, 1Gi", false},
     };
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         CLEANUP_JSON cJSON *world = world_with(cases[i].edits);
         struct set_view set;
         set_view_make(json_get(world, "set"), &set);
         const cJSON *template = json_path(world, "set", "spec", "volumeClaimTemplates", NULL)->child;
-        assert_int_equal(replacement_is_due(&set, cJSON_GetArrayItem(json_get(world, "claims"), 2), template),
+        assert_int_equal(replacement_is_due(&set, cJSON_GetArrayItem(json_get(world, "claims"), 2), template,
+                                            cases[i].earlier),
                          cases[i].is_due);
     }
 }

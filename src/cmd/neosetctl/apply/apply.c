@@ -302,10 +302,12 @@ static int write_one(struct apply *apply, struct apply_item *item, struct error 
     if (r == 0)
         return 0;
     CLEANUP_FREE char *what = manifest_text(item->manifest);
+    CLEANUP_FREE char *command =
+        ctl_continue_command(apply->wanted->server, item->namespace, item->name, true);
+    /* The error of a resize names that command already. */
     CLEANUP_FREE char *cancel =
         r == -ERROR_TIMED_OUT && !ctl_session_operation(&apply->session, CONVERGE_OPERATION)
-            ? xasprintf(", or give up with `neosetctl continue -n %s --cancel %s`",
-                        item->namespace ? item->namespace : apply->wanted->server->namespace, item->name)
+            ? xasprintf(", or give up with `%s`", command)
             : xstrdup("");
     /* Never "refused", which promises that nothing was written. */
     return error_set(err, r == -ERROR_TIMED_OUT ? ERROR_TIMED_OUT : ERROR_FAILED,
@@ -417,6 +419,8 @@ static int write_everything(struct apply *apply, struct error **err)
         r = try_the_rest(apply, err);
     if (r == 0)
         r = write_all(apply, false, err);
+    if (r < 0 && r != -ERROR_TIMED_OUT && apply->session.gateway)
+        apply_give_up_resizes(apply);
     ctl_session_close(&apply->session, NULL, NULL, NULL);
     return r;
 }

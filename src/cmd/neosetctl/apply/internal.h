@@ -35,6 +35,7 @@ struct apply_item {
     char *problem;   /* the message that says why it is refused */
     char *rejection; /* for a plan: the API server's own message, which may quote values */
     struct step_request *resize; /* from the check of APPLY_GROWS, until it is journaled; or NULL */
+    bool awaits_resize;          /* that is journaled, and has written nothing */
     bool is_journaled;           /* as a part of the request */
     bool is_written;
     bool is_unchecked; /* for a plan: the user may not dry-run it, or even read it */
@@ -90,6 +91,8 @@ char *apply_rejection_summary(const struct kube_answer *answer);
 int apply_check_growth(struct apply *apply, struct error **err);
 /* Journals item->resize. */
 int apply_begin_resize(struct apply *apply, struct apply_item *item, struct error **err);
+/* After a failure: ctl_converge_give_up() for each resize that has not begun. */
+void apply_give_up_resizes(struct apply *apply);
 /* Resizes the StatefulSet. Returns as ctl_converge() does. */
 int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
                    struct error **err);

@@ -29,7 +29,6 @@ static void add_option(struct buf *text, const char *option, const char *value)
 /* The command line, for use in any directory. The caller frees it. */
 static char *command_of(const struct apply *apply)
 {
-    static const char *const valued[] = {"namespace", "context", "field-manager"};
     const struct options *options = apply->wanted->options;
     CLEANUP_FREE char *directory = getcwd(NULL, 0);
     CLEANUP_BUF struct buf text = BUF_INIT(COMMAND_MAX);
@@ -41,9 +40,17 @@ static char *command_of(const struct apply *apply)
         reads_pipe |= str_equal(file, "-") || str_starts_with(file, "/dev/");
         add_option(&text, "f", path);
     }
-    for (size_t i = 0; i < ARRAY_SIZE(valued); i++)
-        if (option_is_given(options, valued[i]))
-            add_option(&text, valued[i], option_text(options, valued[i]));
+    /* The current namespace may change. But -n is refused beside an object of another namespace. */
+    const struct ctl_server *server = apply->wanted->server;
+    bool has_one_namespace = true;
+    for (size_t i = 0; i < apply->count; i++)
+        has_one_namespace &=
+            !apply->items[i].namespace || str_equal(apply->items[i].namespace, server->namespace);
+    if (has_one_namespace)
+        add_option(&text, "n", server->namespace);
+    if (option_is_given(options, "field-manager"))
+        add_option(&text, "field-manager", apply->field_manager);
+    buf_add_text(&text, server->cluster_flags);
     buf_addf(&text, "%s%s", option_flag(options, "recursive") ? " -R" : "",
              apply->is_forced ? " --force-conflicts" : "");
     return xasprintf("%sneosetctl apply%s", reads_pipe ? FROM_PIPE : "",
@@ -129,6 +136,9 @@ int apply_journal_request(struct apply *apply, struct error **err)
 {
     CLEANUP_FREE char *command = command_of(apply);
     int r = 0;
+    for (size_t i = 0; i < apply->count; i++)
+        if (apply->items[i].result == APPLY_GROWS && !apply->items[i].is_journaled)
+            ctl_session_add_resize(&apply->session, apply->items[i].namespace, apply->items[i].name);
     for (size_t i = 0; r == 0 && i < apply->count; i++) {
         struct apply_item *item = &apply->items[i];
         /* A CRD that an interrupted run has created may not be established yet. */

@@ -92,7 +92,17 @@ int apply_check_growth(struct apply *apply, struct error **err)
 int apply_begin_resize(struct apply *apply, struct apply_item *item, struct error **err)
 {
     struct ctl_converge one = converge_of(apply, item, NULL);
+    item->awaits_resize = true;
     return ctl_converge_begin(&one, STEAL(item->resize), err);
+}
+
+void apply_give_up_resizes(struct apply *apply)
+{
+    for (size_t i = 0; i < apply->count; i++) {
+        struct ctl_converge one = converge_of(apply, &apply->items[i], NULL);
+        if (apply->items[i].awaits_resize)
+            ctl_converge_give_up(&one);
+    }
 }
 
 int apply_converge(struct apply *apply, struct apply_item *item, enum converge_other_changes other_changes,
@@ -103,6 +113,7 @@ int apply_converge(struct apply *apply, struct apply_item *item, enum converge_o
     struct ctl_converge one = converge_of(apply, item, &progress);
     one.other_changes = other_changes;
     int r = ctl_converge(&one, err);
+    item->awaits_resize &= r == -ERROR_REFUSED || r == -ERROR_INVALID || r == -ERROR_FORBIDDEN;
     (void)out_flush(&progress, NULL);
     out_done(&progress);
     /* The resize had the timeout to itself. */

@@ -20,10 +20,12 @@ struct cancellation {
 static void say_cancelled(const struct cancellation *cancellation,
                           const struct journal_operation_record *record)
 {
-    const char *rest = str_equal(record->kind, CONVERGE_OPERATION) ? "; a PVC that was expanded stays so"
-                       : str_equal(record->kind, "replace")
-                           ? "; a PVC that was deleted stays so, and `neosetctl replace` now starts anew"
-                           : "";
+    const char *rest =
+        str_equal(record->kind, CONVERGE_OPERATION)
+            ? (record->steps > 0 ? "; a PVC that was expanded stays so" : " before its first write")
+        : str_equal(record->kind, "replace")
+            ? "; a PVC that was deleted stays so, and `neosetctl replace` now starts anew"
+            : "";
     CLEANUP_FREE char *line =
         xasprintf("%s %s: the %s is cancelled%s", record->object, record->name, record->kind, rest);
     out_say(cancellation->run->out, line);
@@ -53,14 +55,14 @@ static int end_operation(struct cancellation *cancellation, const struct journal
 }
 
 static int end_operations(struct cancellation *cancellation, const struct ctl_journals *journals,
-                          const char *name, const cJSON *spared, struct error **err)
+                          const char *name, const cJSON *absent_sets, struct error **err)
 {
     int r = 0, count = 0;
     for (size_t i = journals->count; r == 0 && i-- > 0;) {
         const struct journal_operation_record *record = journals->items[i].record;
         if (!ctl_journals_select(journals, &journals->items[i], cancellation->run->server, name) ||
             (str_equal(record->kind, CONVERGE_OPERATION) &&
-             json_path(spared, record->namespace, record->name, NULL)))
+             json_path(absent_sets, record->namespace, record->name, NULL)))
             continue;
         r = end_operation(cancellation, record, err);
         count++;
@@ -95,7 +97,7 @@ static bool needs_backup(const struct cancellation *cancellation, const struct h
 {
     CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
     CLEANUP_JSON cJSON *set = NULL;
-    if (ctl_get(cancellation->run->server, path, one->name, &set, NULL) == 0)
+    if (ctl_get(cancellation->run->server, path, one->name, &set, NULL) != -ERROR_NOT_FOUND)
         return kube_object_is_deleting(set);
     struct ctl_converge converge = converge_of(cancellation, one);
     CLEANUP_FREE char *why = ctl_converge_why_outdated(&converge);
@@ -107,18 +109,18 @@ static int cancel(struct cancellation *cancellation, const char *name, const str
 {
     struct ctl_server *server = cancellation->run->server;
     CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
-    CLEANUP_JSON cJSON *spared = json_new_object(); /* by namespace and name */
+    CLEANUP_JSON cJSON *absent_sets = json_new_object(); /* by namespace and name */
     int r = ctl_journals_read(server, &journals, err);
     for (size_t i = 0; r >= 0 && i < resizes->count; i++) {
         const struct half_resized *one = &resizes->items[i];
         r = has_backup(server, one, err);
         if (r > 0 && needs_backup(cancellation, one)) {
             cancellation->absent = one;
-            json_add_bool(json_ensure_object(spared, one->namespace), one->name, true);
+            json_add_bool(json_ensure_object(absent_sets, one->namespace), one->name, true);
         }
     }
     if (r >= 0)
-        r = end_operations(cancellation, &journals, name, spared, err);
+        r = end_operations(cancellation, &journals, name, absent_sets, err);
     if (r == 0 && resizes->count == 0)
         return error_set(err, ERROR_NOT_FOUND,
                          "nothing to cancel: %s has no unfinished operation in namespace %s", name,
@@ -126,7 +128,7 @@ static int cancel(struct cancellation *cancellation, const char *name, const str
     for (size_t i = 0; r >= 0 && i < resizes->count; i++) {
         const struct half_resized *one = &resizes->items[i];
         struct ctl_converge converge = converge_of(cancellation, one);
-        r = json_path(spared, one->namespace, one->name, NULL) ? 0 : has_backup(server, one, err);
+        r = json_path(absent_sets, one->namespace, one->name, NULL) ? 0 : has_backup(server, one, err);
         if (r > 0)
             r = ctl_converge(&converge, err);
     }
@@ -150,7 +152,7 @@ int continue_cancel(const struct ctl_continue *run, const char *name, int64_t li
         r = error_set(
             err, ERROR_FAILED,
             "the resize of StatefulSet %s is not cancelled, because its PVCs are expanded and its pods "
-            "have no StatefulSet: run `neosetctl continue -n %s %s` to recreate that",
+            "have no StatefulSet: run `neosetctl continue -n %s %s` to recreate it",
             cancellation.absent->name, cancellation.absent->namespace, cancellation.absent->name);
     half_resizes_done(&resizes);
     return r;

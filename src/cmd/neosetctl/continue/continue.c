@@ -6,7 +6,7 @@
 #include "cmd/neosetctl/status/report.h"
 
 /* The options. */
-struct wish {
+struct continue_options {
     const char *name, *cancels, *recreates, *forgets;
     bool only_lists; /* with --dry-run or machine-readable output, resizes are listed instead of finished */
     int64_t limit_us;
@@ -21,13 +21,14 @@ static const char *name_in(const char *word)
     return has_kind && (resource == KUBE_STATEFULSET || resource == KUBE_NEOSET) ? name : word;
 }
 
-static int read_wish(const struct ctl_continue *run, struct wish *ret, struct error **err)
+static int read_options(const struct ctl_continue *run, struct continue_options *ret, struct error **err)
 {
-    *ret = (struct wish){.name = name_in(option_argument(run->options, 0)),
-                         .cancels = name_in(option_text(run->options, "cancel")),
-                         .recreates = name_in(option_text(run->options, "recreate")),
-                         .forgets = name_in(option_text(run->options, "forget")),
-                         .only_lists = option_flag(run->options, "dry-run") || !ctl_is_text(run->look)};
+    *ret = (struct continue_options){.name = name_in(option_argument(run->options, 0)),
+                                     .cancels = name_in(option_text(run->options, "cancel")),
+                                     .recreates = name_in(option_text(run->options, "recreate")),
+                                     .forgets = name_in(option_text(run->options, "forget")),
+                                     .only_lists =
+                                         option_flag(run->options, "dry-run") || !ctl_is_text(run->look)};
     int actions = (ret->cancels != NULL) + (ret->recreates != NULL) + (ret->forgets != NULL);
     if (actions > 0 && (ret->only_lists || run->server->all_namespaces))
         return error_set(err, ERROR_USAGE,
@@ -71,33 +72,33 @@ static int say_nothing_found(const struct ctl_continue *run, const char *name, s
 
 /* Finishes the resizes without asking, and lists the rest. A resize that begins meanwhile is still running,
  * so it is not looked for again. */
-static int finish_and_list(const struct ctl_continue *run, const struct wish *wish, bool has_named_others,
-                           struct error **err)
+static int finish_and_list(const struct ctl_continue *run, const struct continue_options *given,
+                           bool has_named_others, struct error **err)
 {
     struct half_resizes resizes = {0};
     struct continue_counts counts = {0};
-    int r = half_resizes_find(run->server, wish->name, &resizes, err);
+    int r = half_resizes_find(run->server, given->name, &resizes, err);
     size_t found = resizes.count;
-    if (r == 0 && !wish->only_lists)
+    if (r == 0 && !given->only_lists)
         r = half_resizes_end(&resizes,
                              &(struct half_resizes_end){.server = run->server,
                                                         .out = run->out,
                                                         .look = run->look,
-                                                        .name = wish->name,
-                                                        .recreates = wish->recreates,
-                                                        .limit_us = wish->limit_us,
+                                                        .name = given->name,
+                                                        .recreates = given->recreates,
+                                                        .limit_us = given->limit_us,
                                                         .say = run->say,
                                                         .context = run->context},
                              err);
     if (r == 0)
-        r = continue_list(run, wish->name, &resizes, &counts, err);
+        r = continue_list(run, given->name, &resizes, &counts, err);
     half_resizes_done(&resizes);
     bool is_empty = found + counts.all == 0;
     if (r == 0 || r == -ERROR_NOT_FOUND)
         continue_other_namespaces(run, is_empty);
     if (r == 0 && is_empty && !has_named_others)
-        return say_nothing_found(run, wish->name, err);
-    if (r == 0 && counts.adoptions > 0 && !wish->only_lists)
+        return say_nothing_found(run, given->name, err);
+    if (r == 0 && counts.adoptions > 0 && !given->only_lists)
         return error_set(err, ERROR_FAILED,
                          "%zu adoption%s unfinished: resume or undo with the commands above",
                          counts.adoptions, counts.adoptions == 1 ? " is" : "s are");
@@ -106,15 +107,15 @@ static int finish_and_list(const struct ctl_continue *run, const struct wish *wi
 
 int ctl_continue(const struct ctl_continue *run, struct error **err)
 {
-    struct wish wish;
-    int r = read_wish(run, &wish, err);
+    struct continue_options given;
+    int r = read_options(run, &given, err);
     if (r == 0)
-        r = continue_other_clusters(run, wish.forgets, err);
-    if (r < 0 || wish.forgets)
+        r = continue_other_clusters(run, given.forgets, err);
+    if (r < 0 || given.forgets)
         return MIN(r, 0);
-    if (!wish.cancels)
-        return finish_and_list(run, &wish, r > 0 && !wish.name, err);
-    r = continue_cancel(run, wish.cancels, wish.limit_us, err);
+    if (!given.cancels)
+        return finish_and_list(run, &given, r > 0 && !given.name, err);
+    r = continue_cancel(run, given.cancels, given.limit_us, err);
     if (r == -ERROR_NOT_FOUND)
         continue_other_namespaces(run, true);
     return r;

@@ -42,9 +42,9 @@ static const cJSON *find_handed_over(const struct half_done *all, const char *na
     return NULL;
 }
 
-static int read_all(struct ctl_server *server, const char *name, struct half_done *ret, struct error **err)
+static int read_all(struct ctl_server *server, const char *namespace, const char *name, struct half_done *ret,
+                    struct error **err)
 {
-    const char *namespace = server->all_namespaces ? NULL : server->namespace;
     *ret = (struct half_done){.server = server, .name = name};
     CLEANUP_ERROR struct error *own = NULL;
     int r = ctl_list(server, KUBE_NEOSET, namespace, NULL, "NeoSets", &ret->neosets, &own);
@@ -57,6 +57,13 @@ static int read_all(struct ctl_server *server, const char *name, struct half_don
     if (r == 0)
         r = ctl_list(server, KUBE_REVISION, namespace, BACKUP_LABEL, "ControllerRevisions", &ret->kept, err);
     return r;
+}
+
+static void half_done_free(struct half_done *all)
+{
+    json_delete(all->neosets);
+    json_delete(all->sets);
+    json_delete(all->kept);
 }
 
 /* --- unfinished operations ------------------------------------------------------------------------------ */
@@ -130,12 +137,6 @@ static char *back_to_set(const char *name, const cJSON *kept)
     return xasprintf("deletes NeoSet %s (cascade=orphan) and recreates StatefulSet %s, which adopts the pods "
                      "without restarting them",
                      name, name);
-}
-
-static char *cancel_command(const char *namespace, const char *name)
-{
-    CLEANUP_FREE char *word = str_shell_word(name);
-    return xasprintf("neosetctl continue%s%s --cancel %s", *namespace ? " -n " : "", namespace, word);
 }
 
 /* --- adoptions ------------------------------------------------------------------------------------------ */
@@ -314,7 +315,7 @@ static struct phase phase_of_made_again(const cJSON *set, const cJSON *kept)
 }
 
 static struct phase phase_of(const struct half_done *all, const struct half_resized *one,
-                             const char *overtaken)
+                             const char *why_held)
 {
     const cJSON *set = find(all->sets, one->namespace, one->name);
     const cJSON *kept = backup_find_for_resize(all->kept, one->namespace, one->name, set);
@@ -323,9 +324,9 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
                                     "the StatefulSet (cascade=orphan) and recreates it with these sizes"
                                   : "expands the PVCs that are too small, then, if needed, deletes the "
                                     "StatefulSet (cascade=orphan) and recreates it with the larger sizes";
-    if (overtaken)
+    if (why_held)
         return (struct phase){
-            xasprintf("%s; the request is older, so it is resumed only by name", overtaken),
+            xasprintf("%s; the request is resumed only by name", why_held),
             xasprintf("%s%s", kept ? "deletes the manifest backup and starts over: " : "", begins)};
     if (!set)
         return phase_of_gone(all, kept, recovers);
@@ -345,19 +346,25 @@ static void add_resizes(struct halves *halves, const struct half_done *all,
 {
     for (size_t i = 0; i < resizes->count; i++) {
         const struct half_resized *one = &resizes->items[i];
-        const char *overtaken = half_resized_overtaken(all->server, one);
-        struct phase phase = phase_of(all, one, overtaken);
+        const char *why_held = half_resized_why_held(all->server, resizes, one);
+        /* A named request may reach into another namespace. */
+        struct half_done other = {0};
+        bool is_read = all->server->all_namespaces || str_equal(one->namespace, all->server->namespace) ||
+                       read_all(all->server, one->namespace, NULL, &other, NULL) < 0;
+        struct phase phase = phase_of(is_read ? all : &other, one, why_held);
+        half_done_free(&other);
         CLEANUP_FREE char *half = half_resized_text(one);
-        add(halves, (struct half){.namespace = one->namespace,
-                                  .name = one->name,
-                                  .what = "the resize of StatefulSet",
-                                  .stands = xasprintf("%s: %s", half, phase.stands),
-                                  .next = phase.next,
-                                  .on = xasprintf("neosetctl continue -n %s%s%s", one->namespace,
-                                                  overtaken ? " " : "", overtaken ? one->name : ""),
-                                  .cancel = cancel_command(one->namespace, one->name),
-                                  .back_does = xstrdup(
-                                      one->goal.recovers
+        add(halves,
+            (struct half){.namespace = one->namespace,
+                          .name = one->name,
+                          .what = "the resize of StatefulSet",
+                          .stands = xasprintf("%s: %s", half, phase.stands),
+                          .next = phase.next,
+                          .on = why_held ? ctl_continue_command(all->server, one->namespace, one->name, false)
+                                         : xasprintf("neosetctl continue -n %s", one->namespace),
+                          .cancel = ctl_continue_command(all->server, one->namespace, one->name, true),
+                          .back_does =
+                              xstrdup(one->goal.recovers
                                           ? "not possible: this is already a recovery"
                                           : "not possible: a volume cannot shrink (if the expansion failed, "
                                             "`neosetctl resize recover -f FILE` requests a smaller size)")});
@@ -377,8 +384,7 @@ static bool describe_apply(const struct half_done *all, const struct ctl_journal
     size_t count = 0;
     for (size_t i = journals->count; i-- > 0;) {
         const struct ctl_unfinished *other = &journals->items[i];
-        if (!str_equal(other->record->kind, "apply") ||
-            (other != one && !ctl_unfinished_is_beside(one, other)))
+        if (!str_equal(other->record->kind, "apply") || (other != one && !ctl_is_same_request(one, other)))
             continue;
         if (other > one && ctl_journals_select(journals, other, all->server, all->name))
             return false;
@@ -391,7 +397,8 @@ static bool describe_apply(const struct half_done *all, const struct ctl_journal
     half->what = "the apply";
     half->stands = xasprintf("not applied yet, or not confirmed: %s", buf_text(&objects));
     half->on = xstrdup(command ? command : "neosetctl apply -f ...");
-    half->next = xstrdup("applies your current manifests; the journal has no copy of them");
+    half->next =
+        xstrdup("applies the files as they are now, and so overwrites anything that was deployed since");
     return true;
 }
 
@@ -409,7 +416,8 @@ static void add_commands(struct halves *halves, const struct half_done *all,
             half.what = "the replacement of a pod's PVCs";
             half.stands = xasprintf("the command ended before %s was available with new PVCs", record->go_to);
             half.on = xasprintf("neosetctl replace %s -n %s", record->go_to, record->namespace);
-            half.next = xstrdup("deletes what is left of the old PVCs, and waits for the pod");
+            half.next =
+                xstrdup("deletes what is left of the old PVCs, or starts anew if their template has changed");
         } else if (str_equal(record->kind, "hooks") && strchr(record->go_to, ' ')) {
             /* The goal reads "HOOK for POD". */
             half.what = "run-hook";
@@ -421,7 +429,7 @@ static void add_commands(struct halves *halves, const struct half_done *all,
         } else if (!str_equal(record->kind, "apply") || !describe_apply(all, journals, one, &half)) {
             continue;
         }
-        half.cancel = cancel_command(record->namespace, record->name);
+        half.cancel = ctl_continue_command(all->server, record->namespace, record->name, true);
         add(halves, half);
     }
 }
@@ -479,7 +487,8 @@ int continue_list(const struct ctl_continue *run, const char *name, const struct
     struct half_done all;
     CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
     struct halves halves = {0};
-    int r = read_all(run->server, name, &all, err);
+    int r =
+        read_all(run->server, run->server->all_namespaces ? NULL : run->server->namespace, name, &all, err);
     if (r == 0 && resizes)
         r = ctl_journals_read(run->server, &journals, err);
     if (r == 0) {
@@ -496,8 +505,6 @@ int continue_list(const struct ctl_continue *run, const char *name, const struct
             show_for_programs(run->out, run->look, &halves);
     }
     halves_done(&halves);
-    json_delete(all.neosets);
-    json_delete(all.sets);
-    json_delete(all.kept);
+    half_done_free(&all);
     return r;
 }

@@ -38,6 +38,8 @@ void replace_forget(struct replace *replace);
 /* Sets old_uids: if may_resume, those of an unfinished replacement in the user's journal, or else the
  * current ones. */
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err);
+/* What replace_find_old_uids() of a later run needs to know. The caller frees it. */
+cJSON *replace_operation_detail(const struct replace *replace);
 const cJSON *replace_templates(const struct replace *replace);
 /* The pod's PVC of this template if it is one of old_uids, else NULL. */
 const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template);

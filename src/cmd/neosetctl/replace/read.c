@@ -3,7 +3,7 @@
  * Reads the cluster and the user's journal, and says how far the replacement is. */
 #include "cmd/neosetctl/replace/internal.h"
 
-#include "journal/reader.h"
+#include "journal/history.h"
 #include "kube/object.h"
 
 enum kube_resource replace_core_resource(const char *kind, const char *plural)
@@ -112,25 +112,47 @@ const cJSON *replace_pod_to_evict(const struct replace *replace)
     return NULL;
 }
 
-static bool take_operation(void *context, const struct journal_operation_record *operation)
+static const struct ctl_unfinished *find_unfinished(const struct replace *replace,
+                                                    const struct ctl_journals *journals)
 {
-    struct replace *replace = context;
-    /* The NeoSet's UID tells it from one of the same name, as in another cluster. */
-    if (str_equal(operation->go_to, replace->pod) && operation->come_from &&
-        lists_uid(operation->come_from, replace->object))
-        str_replace(&replace->old_uids, operation->come_from);
-    return true;
+    for (size_t i = 0; i < journals->count; i++) {
+        const struct journal_operation_record *record = journals->items[i].record;
+        /* The NeoSet's UID tells it from an earlier one of the same name. */
+        if (journals->items[i].is_here && str_equal(record->kind, "replace") &&
+            str_equal(record->go_to, replace->pod) && record->come_from &&
+            lists_uid(record->come_from, replace->object))
+            return &journals->items[i];
+    }
+    return NULL;
 }
 
 /* Another run has deleted the new PVC, or the template has changed since that PVC was created. */
-static bool needs_replacing_again(const struct replace *replace, const cJSON *claim, const cJSON *template)
+static bool needs_replacing_again(const struct replace *replace, const struct ctl_unfinished *unfinished,
+                                  const cJSON *claim, const cJSON *template)
 {
-    return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template);
+    const char *earlier =
+        json_path_str(unfinished->evidence.detail, HISTORY_TEMPLATES, kube_object_name(template), NULL);
+    return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template, earlier);
+}
+
+cJSON *replace_operation_detail(const struct replace *replace)
+{
+    cJSON *detail = json_new_object(), *templates = json_add_object(detail, HISTORY_TEMPLATES);
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        CLEANUP_FREE char *text = replacement_describe_claim(template);
+        json_set_str(templates, kube_object_name(template) ?: "", text);
+    }
+    return detail;
 }
 
 int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
 {
-    int r = may_resume ? ctl_journals_each(replace->server, "replace", take_operation, replace, err) : 0;
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    int r = may_resume ? ctl_journals_read(replace->server, &journals, err) : 0;
+    const struct ctl_unfinished *unfinished = find_unfinished(replace, &journals);
+    if (unfinished)
+        str_replace(&replace->old_uids, unfinished->record->come_from);
     struct buf uids = BUF_INIT(SIZE_MAX);
     buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
     bool is_stale = false;
@@ -139,8 +161,8 @@ int replace_find_old_uids(struct replace *replace, bool may_resume, struct error
         const cJSON *claim = find_claim(replace, template);
         if (kube_object_uid(claim))
             buf_addf(&uids, " %s", kube_object_uid(claim));
-        is_stale = is_stale || (replace->old_uids && claim && !lists_uid(replace->old_uids, claim) &&
-                                needs_replacing_again(replace, claim, template));
+        is_stale = is_stale || (unfinished && claim && !lists_uid(replace->old_uids, claim) &&
+                                needs_replacing_again(replace, unfinished, claim, template));
     }
     CLEANUP_FREE char *current = buf_take(&uids);
     replace->is_resumed = replace->old_uids && !is_stale;

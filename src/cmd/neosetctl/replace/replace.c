@@ -85,6 +85,7 @@ static int submit(struct replace *replace, enum step_kind kind, enum kube_resour
     request->operation_resource = KUBE_NEOSET;
     request->operation_namespace = xstrdup(replace->server->namespace);
     request->operation_name = xstrdup(replace->set_name);
+    request->operation_detail = replace_operation_detail(replace);
     request->come_from = xstrdup(replace->old_uids);
     request->go_to = xstrdup(replace->pod);
     bool again = false;
@@ -220,7 +221,9 @@ static int carry_out(struct replace *replace, struct ctl_limit limit, struct err
     ctl_session_close(&replace->session, OPERATION, r == 0 ? "completed" : failure,
                       r == 0 ? NULL : error_text(own));
     if (r == 0) {
-        replace_say(replace, "%s is available with new PVCs", replace->pod);
+        replace_say(replace, "%s is available with %s", replace->pod,
+                    replace->is_resumed && !replace->has_written ? "the PVCs of the earlier replacement"
+                                                                 : "new PVCs");
         return 0;
     }
     if (is_refusal && is_half_done)

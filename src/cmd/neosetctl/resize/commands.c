@@ -138,18 +138,23 @@ int ctl_resize_plan(const struct ctl_resize *run, struct error **err)
 /* One StatefulSet of a command that has several. */
 struct part {
     struct ctl_converge converge;
-    bool is_unfinished;             /* it has a manifest backup */
+    bool is_unfinished;             /* an earlier run has deleted it */
     struct step_request *operation; /* from its check, until it is journaled */
-    bool is_journaled;
+    bool is_waiting;                /* it is journaled, and has written nothing */
 };
 
-/* Whether an earlier run has deleted the StatefulSet, or was about to. That run has passed the checks. */
-static bool has_backup(const struct ctl_converge *one)
+/* Whether an earlier run has deleted the StatefulSet, and not finished. That run has passed the checks. */
+static bool is_unfinished(const struct ctl_converge *one)
 {
-    CLEANUP_JSON cJSON *backups = NULL;
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
+    CLEANUP_JSON cJSON *backups = NULL, *set = NULL;
     (void)ctl_list(one->server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
                    NULL);
-    return backup_find_for_resize(backups, NULL, one->name, NULL) != NULL;
+    if (!backup_find_for_resize(backups, NULL, one->name, NULL))
+        return false;
+    (void)ctl_get(one->server, path, one->name, &set, NULL);
+    return kube_object_is_deleting(set) ||
+           !backup_is_of(backup_find_for_resize(backups, NULL, one->name, set), set);
 }
 
 /* No resize starts if one would be refused, and none before `continue` would find them all. */
@@ -158,9 +163,16 @@ static int check_and_journal(struct part *parts, size_t count, struct error **er
     int r = 0;
     for (size_t i = 0; r == 0 && i < count; i++)
         r = parts[i].is_unfinished ? 0 : ctl_converge_check(&parts[i].converge, &parts[i].operation, err);
+    bool has_work = false;
+    for (size_t i = 0; i < count; i++)
+        has_work |= parts[i].operation != NULL;
+    for (size_t i = 0; r == 0 && has_work && i < count; i++)
+        if (parts[i].operation || parts[i].is_unfinished)
+            ctl_session_add_resize(parts[i].converge.session, parts[i].converge.namespace,
+                                   parts[i].converge.name);
     for (size_t i = 0; i < count; i++) {
-        parts[i].is_journaled = r == 0 && parts[i].operation;
-        if (parts[i].is_journaled)
+        parts[i].is_waiting = r == 0 && parts[i].operation;
+        if (parts[i].is_waiting)
             r = ctl_converge_begin(&parts[i].converge, parts[i].operation, err);
         else
             step_request_free(parts[i].operation);
@@ -171,19 +183,6 @@ static int check_and_journal(struct part *parts, size_t count, struct error **er
 static bool is_refusal(int result)
 {
     return result == -ERROR_REFUSED || result == -ERROR_INVALID || result == -ERROR_FORBIDDEN;
-}
-
-/* The cluster has changed since the checks. `continue` must not carry out a request that was refused. */
-static void cancel_rest(const struct part *parts, size_t count, const char *reason)
-{
-    for (size_t i = 0; i < count; i++) {
-        const struct ctl_converge *one = &parts[i].converge;
-        if (parts[i].is_journaled &&
-            ctl_session_use(one->session, one->server,
-                            &(struct kube_ref){KUBE_STATEFULSET, one->namespace, one->name},
-                            (struct ctl_limit){one->limit_us, "--timeout"}, NULL) == 0)
-            ctl_session_end(one->session, CONVERGE_OPERATION, "cancelled", reason);
-    }
 }
 
 /* A StatefulSet that may be absent goes first, and does so even if another is refused. */
@@ -200,12 +199,14 @@ static int converge_parts(struct part *parts, size_t count, struct error **err)
         return error_set(err, has_resumed && is_refusal(checked) ? ERROR_FAILED : (enum error_code) - checked,
                          "%s", error_text(refusal));
     for (size_t i = 0; r == 0 && i < count; i++) {
-        if (parts[i].is_unfinished || (parts[i].converge.server->is_interrupted && !parts[i].is_journaled))
+        if (parts[i].is_unfinished || (parts[i].converge.server->is_interrupted && !parts[i].is_waiting))
             continue;
         r = ctl_converge(&parts[i].converge, err);
-        if (is_refusal(r))
-            cancel_rest(parts + i, count - i, error_text(*err));
+        parts[i].is_waiting &= is_refusal(r);
     }
+    for (size_t i = 0; r < 0 && r != -ERROR_TIMED_OUT && r != -ERROR_UNREACHABLE && i < count; i++)
+        if (parts[i].is_waiting)
+            ctl_converge_give_up(&parts[i].converge);
     if (r == 0 && parts->converge.server->is_interrupted)
         return error_set(err, ERROR_TIMED_OUT, "interrupted, but no StatefulSet is left to resize");
     return r;
@@ -213,16 +214,15 @@ static int converge_parts(struct part *parts, size_t count, struct error **err)
 
 static int converge_all(const struct ctl_resize *run, bool recovers, struct error **err)
 {
-    PRE(err);
     struct sets sets;
     struct ctl_session session = {0};
     int r = read_sets(run, &sets, err);
     sets.common.recovers = recovers;
-    sets.common.session = &session;
+    sets.common.session = sets.count > 1 ? &session : NULL;
     struct part *parts = xcalloc(sets.count + 1, sizeof *parts);
     for (size_t i = 0; r == 0 && i < sets.count; i++) {
         parts[i].converge = converge_of(&sets, i);
-        parts[i].is_unfinished = sets.count > 1 && has_backup(&parts[i].converge);
+        parts[i].is_unfinished = sets.count > 1 && is_unfinished(&parts[i].converge);
     }
     if (r == 0)
         r = sets.count > 1 ? converge_parts(parts, sets.count, err) : ctl_converge(&parts->converge, err);

@@ -78,25 +78,31 @@ int half_resizes_find(struct ctl_server *server, const char *name, struct half_r
             converge_goal_read(one->record->go_to, &found->goal);
             found->come_from = xstrdup(one->record->come_from);
             found->detail = one->evidence.detail ? json_copy(one->evidence.detail) : NULL;
+            found->is_unbegun = one->record->steps == 0;
+            found->has_lost_sibling = one->has_lost_sibling;
         }
     }
     return r;
 }
 
-/* A failed read counts as no change: the resize reads the same objects, and reports the cause. */
-const char *half_resized_overtaken(struct ctl_server *server, const struct half_resized *one)
+/* What was deployed since the request, or NULL. Sets *ret_is_void if resuming would only close the operation,
+ * because the StatefulSet is another one without the sizes. */
+static const char *find_deployment(struct ctl_server *server, const struct half_resized *one,
+                                   bool *ret_is_void)
 {
     CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
     CLEANUP_JSON cJSON *set = NULL, *backups = NULL, *pods = NULL;
-    if (ctl_get(server, path, one->name, &set, NULL) < 0 || kube_object_is_deleting(set))
+    int r = ctl_get(server, path, one->name, &set, NULL);
+    if (r == -ERROR_NOT_FOUND || kube_object_is_deleting(set))
         return NULL;
-    if (converge_goal_is_of(one->come_from, set))
-        return converge_goal_is_overtaken(one->detail, set)
-                   ? "its pod template or declared sizes have changed"
-                   : NULL;
+    if (r == 0 && converge_goal_is_of(one->come_from, set))
+        return converge_goal_is_outdated(one->detail, set) ? "its pod template or declared sizes have changed"
+                                                           : NULL;
+    if (r < 0 || ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions",
+                          &backups, NULL) < 0)
+        return "a failed read hides whether it was deployed again";
+    *ret_is_void = one->goal.sizes && !converge_goal_is_met(one->goal.sizes, set);
     /* With a new UID, only a backup would start the resize over, and only beside the original pods. */
-    (void)ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
-                   NULL);
     const cJSON *backup = backup_find_for_resize(backups, NULL, one->name, set);
     if (!backup || backup_is_of(backup, set) || recreate_has_sizes(set, backup_manifest(backup)))
         return NULL;
@@ -104,6 +110,27 @@ const char *half_resized_overtaken(struct ctl_server *server, const struct half_
     return pods && backup_has_lost_pods(backup, pods)
                ? NULL
                : "another client recreated the StatefulSet without the new sizes";
+}
+
+static bool is_sibling(const struct half_resized *one, const struct half_resized *other)
+{
+    return one != other && ctl_request_resizes(one->detail, other->namespace, other->name);
+}
+
+const char *half_resized_why_held(struct ctl_server *server, const struct half_resizes *resizes,
+                                  const struct half_resized *one)
+{
+    bool is_void = false;
+    const char *own = find_deployment(server, one, &is_void);
+    if (own || is_void || !one->is_unbegun)
+        return own;
+    if (one->has_lost_sibling)
+        return "another resize of the same command was given up or has failed";
+    for (size_t i = 0; i < resizes->count; i++)
+        if (is_sibling(one, &resizes->items[i]) &&
+            (find_deployment(server, &resizes->items[i], &is_void) || is_void))
+            return "another StatefulSet of the same command was deployed again";
+    return NULL;
 }
 
 /* --- finishing ------------------------------------------------------------------------------------------ */
@@ -157,11 +184,32 @@ static bool has_name(const struct half_resizes *resizes, const char *name)
     return false;
 }
 
-static bool is_wanted(const struct half_resized *one, const struct half_resizes_end *how)
+static bool is_wanted(const struct half_resizes *resizes, const struct half_resized *one,
+                      const struct half_resizes_end *how)
 {
     bool is_named = str_equal(one->namespace, how->server->namespace) &&
                     (str_equal(one->name, how->name) || str_equal(one->name, how->recreates));
-    return is_named || !half_resized_overtaken(how->server, one);
+    return is_named || !half_resized_why_held(how->server, resizes, one);
+}
+
+static void remove_one(struct half_resizes *resizes, size_t i)
+{
+    half_resized_done(&resizes->items[i]);
+    memmove(&resizes->items[i], &resizes->items[i + 1], (--resizes->count - i) * sizeof *resizes->items);
+}
+
+/* Ends the resize, and tells the others of its request if it did not succeed. The command would have stopped.
+ */
+static int end_and_remove(struct half_resizes *resizes, size_t i, const struct half_resizes_end *how,
+                          struct error **err)
+{
+    const struct half_resized *one = &resizes->items[i];
+    bool is_void = false, is_redeployed = find_deployment(how->server, one, &is_void) || is_void;
+    int r = end_one(one, how, err);
+    for (size_t k = 0; k < resizes->count; k++)
+        resizes->items[k].has_lost_sibling |= (r < 0 || is_redeployed) && is_sibling(&resizes->items[k], one);
+    remove_one(resizes, i);
+    return r;
 }
 
 int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err)
@@ -173,15 +221,13 @@ int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end
                          how->recreates, how->server->namespace);
     int result = 0;
     CLEANUP_ERROR struct error *newest = NULL;
-    size_t left = 0;
-    for (size_t i = 0; i < resizes->count; i++) {
-        if (result == -ERROR_TIMED_OUT || !is_wanted(&resizes->items[i], how)) {
-            resizes->items[left++] = resizes->items[i];
+    for (size_t i = 0; i < resizes->count && result != -ERROR_TIMED_OUT;) {
+        if (!is_wanted(resizes, &resizes->items[i], how)) {
+            i++;
             continue;
         }
         CLEANUP_ERROR struct error *own = NULL;
-        int r = end_one(&resizes->items[i], how, &own);
-        half_resized_done(&resizes->items[i]);
+        int r = end_and_remove(resizes, i, how, &own);
         if (r == 0)
             continue;
         if (newest)
@@ -189,10 +235,9 @@ int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end
         error_free(newest);
         newest = STEAL(own);
         result = r;
-        if (r == -ERROR_TIMED_OUT && i + 1 < resizes->count)
-            count_rest(resizes->count - i - 1, &newest);
+        if (r == -ERROR_TIMED_OUT && i < resizes->count)
+            count_rest(resizes->count - i, &newest);
     }
-    resizes->count = left;
     if (result < 0 && err)
         *err = STEAL(newest);
     return result;

@@ -13,7 +13,9 @@ struct half_resized {
     char *namespace, *name;
     struct converge_goal goal; /* from the user's journal; goal.sizes is NULL if that has none */
     char *come_from;
-    cJSON *detail; /* of the journal's operation, or NULL */
+    cJSON *detail;         /* of the journal's operation, or NULL */
+    bool is_unbegun;       /* that has no step */
+    bool has_lost_sibling; /* another resize of its request was given up, or has failed */
 };
 struct half_resizes {
     struct half_resized *items;
@@ -23,9 +25,11 @@ struct half_resizes {
 /* "unfinished volume expansion to data=2Gi". The caller frees it. */
 char *half_resized_text(const struct half_resized *one);
 
-/* What was deployed after the resize was requested, as a phrase, or NULL. Such a
- * resize is resumed only by name: an expansion cannot be undone, and nobody may want it any more. */
-const char *half_resized_overtaken(struct ctl_server *server, const struct half_resized *one);
+/* Why the resize is resumed only by name, as a phrase, or NULL. An expansion cannot be undone, and after a
+ * newer deployment nobody may want it any more. That goes for the unbegun resizes of the same request too,
+ * because one value of a chart may have set all their sizes. */
+const char *half_resized_why_held(struct ctl_server *server, const struct half_resizes *resizes,
+                                  const struct half_resized *one);
 
 /* Searches server->namespace, or all namespaces with -A. With a name, finds that StatefulSet's resize and the
  * others of the same request. */
@@ -43,7 +47,7 @@ struct half_resizes_end {
     void (*say)(void *context, const char *sentence);
     void *context;
 };
-/* Finishes the resizes one at a time, except the overtaken ones, and removes those from `resizes` that it has
- * started. Returns the last error, and reports earlier ones through `say`. After
- * -ERROR_TIMED_OUT, which includes an interrupt, the remaining resizes are not started. */
+/* Finishes the resizes one at a time, and leaves in `resizes` only those that are held back or were not
+ * started. Returns the last error, and reports earlier ones through `say`. After -ERROR_TIMED_OUT, which
+ * includes an interrupt, no further resize is started. */
 int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err);

@@ -5,6 +5,7 @@
 #include "kube/object.h"
 #include "volume/converge/drive.h"
 #include "volume/converge/goal.h"
+#include "volume/converge/recreate.h"
 #include "volume/decide/decide.h"
 
 /* How often a continuing wait is printed again. */
@@ -86,17 +87,18 @@ static int out_of_time(const struct run *run, struct error **err)
                        : run->waits_for ? run->waits_for
                                         : "no blocking condition was reported";
     const struct converge *converge = drive_converge(run->drive);
+    CLEANUP_FREE char *resume = ctl_continue_command(wanted->server, wanted->namespace, wanted->name, false);
+    CLEANUP_FREE char *cancel = ctl_continue_command(wanted->server, wanted->namespace, wanted->name, true);
     if (converge && converge_lacks_set(converge))
         return error_set(err, ERROR_TIMED_OUT,
                          "%s: %s; StatefulSet %s is absent or being deleted, so its pods keep running but "
-                         "are not replaced: run `neosetctl continue -n %s %s` to resume and recreate it",
-                         why, what, wanted->name, wanted->namespace, wanted->name);
+                         "are not replaced: run `%s` to resume and recreate it",
+                         why, what, wanted->name, resume);
     if (!has_written(run) && (trouble || !ctl_session_operation(run->session, CONVERGE_OPERATION)))
         return error_set(err, ERROR_TIMED_OUT, "%s, nothing was written: %s", why, what);
-    return error_set(err, ERROR_TIMED_OUT,
-                     "%s: %s; nothing is lost: run `neosetctl continue -n %s %s` to resume, or `neosetctl "
-                     "continue -n %s --cancel %s` to give up",
-                     why, what, wanted->namespace, wanted->name, wanted->namespace, wanted->name);
+    return error_set(err, ERROR_TIMED_OUT, "%s: %s; nothing is lost: run `%s` to resume, or `%s` to give up",
+                     why, trouble || run->waits_for ? what : "a PVC may already request the new size", resume,
+                     cancel);
 }
 
 /* A full disk is waited for, but a failed journal never recovers. If the journal was deleted before the
@@ -170,14 +172,14 @@ static void note_other(void *context, const struct journal_open_operation *opera
     if (str_equal(operation->action, CONVERGE_OPERATION) && is_beside &&
         !ctl_session_is_elsewhere(run->session, operation))
         say(run,
-            "note: StatefulSet %s in namespace %s has an unfinished resize: run `neosetctl continue -n %s` "
-            "to resume",
+            "note: StatefulSet %s in namespace %s has an unfinished resize: see `neosetctl continue -n %s "
+            "--dry-run`",
             operation->name, operation->namespace, operation->namespace);
 }
 
-/* A new request must not join the operation of an older one from before a deployment. `continue` would take
- * it for that older one, and not resume it. */
-static bool supersede_overtaken(struct ctl_session *session)
+/* An older request with other sizes must not be resumed in place of this one. Nor may this one join the
+ * operation of a request from before a deployment, which `continue` would hold back. */
+static bool supersede_older(struct ctl_session *session, const cJSON *desired)
 {
     const struct kube_ref *object = &session->object;
     if (!ctl_session_operation(session, CONVERGE_OPERATION))
@@ -189,11 +191,14 @@ static bool supersede_overtaken(struct ctl_session *session)
     const struct journal_open_operation *open = ctl_session_operation(session, CONVERGE_OPERATION);
     if (!open || !open->detail || json_parse(open->detail, strlen(open->detail), &detail, NULL) < 0)
         return false;
-    bool is_overtaken = converge_goal_is_of(open->come_from, set) ? converge_goal_is_overtaken(detail, set)
-                                                                  : !converge_goal_is_met(open->go_to, set);
-    if (is_overtaken)
-        ctl_session_end(session, CONVERGE_OPERATION, "superseded", "requested again after a deployment");
-    return is_overtaken;
+    CLEANUP_FREE char *sizes = recreate_sizes_text(desired),
+                      *older_sizes = xstrndup(open->go_to, strcspn(open->go_to, " "));
+    bool is_older = converge_goal_is_of(open->come_from, set)
+                        ? !str_equal(sizes, older_sizes) || converge_goal_is_outdated(detail, set)
+                        : !converge_goal_is_met(open->go_to, set);
+    if (is_older)
+        ctl_session_end(session, CONVERGE_OPERATION, "superseded", "replaced by a later request");
+    return is_older;
 }
 
 /* Returns 1 if it has ended an older operation. */
@@ -205,7 +210,7 @@ static int use_session(const struct ctl_converge *wanted, struct ctl_session *se
     if (r < 0)
         return r;
     ctl_session_extend(session, limit_us);
-    return wanted->desired && supersede_overtaken(session);
+    return wanted->desired && supersede_older(session, wanted->desired);
 }
 
 /* The journal is created just before the first write, so a refused resize creates none. */
@@ -215,7 +220,7 @@ static int open_session(struct run *run, struct error **err)
     int64_t limit_us = MAX(1, wanted->limit_us - (env_boot_us(wanted->server->env) - run->began_us));
     int r = use_session(wanted, run->session, limit_us, err);
     run->has_superseded = r > 0;
-    if (r >= 0 && !run->session->request)
+    if (r >= 0 && wanted->desired && !wanted->session)
         journal_open_operations_each(run->session->journal, note_other, run);
     return MIN(r, 0);
 }
@@ -283,6 +288,7 @@ static struct drive *start_drive(struct run *run)
                                              .recovers = wanted->recovers,
                                              .trusts_backup = wanted->trusts_backup,
                                              .never_deletes = wanted->cancels,
+                                             .cancels = wanted->cancels,
                                              .origin = run->session->request,
                                              .quotes_server = !wanted->hides_values,
                                              .plans_only = run->plans_only,
@@ -376,6 +382,20 @@ int ctl_converge_begin(const struct ctl_converge *wanted, struct step_request *o
     else
         step_request_free(operation);
     return MIN(r, 0);
+}
+
+void ctl_converge_give_up(const struct ctl_converge *wanted)
+{
+    struct kube_ref object = {KUBE_STATEFULSET, wanted->namespace, wanted->name};
+    if (ctl_session_use(wanted->session, wanted->server, &object,
+                        (struct ctl_limit){wanted->limit_us, "--timeout"}, NULL) < 0 ||
+        !ctl_session_operation(wanted->session, CONVERGE_OPERATION))
+        return;
+    ctl_session_end(wanted->session, CONVERGE_OPERATION, "cancelled", "the command failed first");
+    CLEANUP_FREE char *warning = xasprintf(
+        "StatefulSet %s is not resized, and `neosetctl continue` will not do it: rerun this command",
+        wanted->name);
+    warnings_print(&wanted->server->warnings, warning);
 }
 
 /* --- the plan ------------------------------------------------------------------------------------------- */

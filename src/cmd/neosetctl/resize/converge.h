@@ -42,6 +42,9 @@ int ctl_converge_check(const struct ctl_converge *wanted, struct step_request **
                        struct error **err);
 /* Journals the resize in wanted->session, so that `continue` knows of it. Takes ownership of operation. */
 int ctl_converge_begin(const struct ctl_converge *wanted, struct step_request *operation, struct error **err);
+/* Cancels a resize that was journaled, after the command has failed without beginning it. The cause may be
+ * the very size, so a later `continue` must not carry it out. */
+void ctl_converge_give_up(const struct ctl_converge *wanted);
 /* Why the absent StatefulSet would not be recreated from its backup, or NULL. The caller frees it. */
 char *ctl_converge_why_outdated(const struct ctl_converge *wanted);
 /* Passes what the resize would do to `print`; for JSON output, a refusal too. Writes nothing. */
