@@ -54,15 +54,13 @@ static const struct option_spec specs[] = {
      .value = "AGE,SIZE",
      .help = "how much history to keep; 0 means no limit",
      .fallback = "400d,4Gi"},
-    {.name = "journal-unsafe-fs",
-     .help = "accept a journal on a network file system, where locks may not hold"},
+    {.name = "journal-unsafe-fs", .help = "accept a journal on a network file system; locks may fail there"},
     {.name = "resize-abandoned",
      .value = "TIME",
      .help =
          "recreate a StatefulSet that an interrupted resize has left deleted for this long; 0 means never",
      .fallback = "2m"},
-    {.name = "resize-statefulsets",
-     .help = "expand a StatefulSet's PVCs to the sizes in its annotation apps.neo.io/volume-sizes"},
+    {.name = "resize-statefulsets", .help = "expand a StatefulSet's PVCs to the sizes that it declares"},
     {.name = "resize-quiet",
      .value = "TIME",
      .help = "recreate such a StatefulSet once it has been unchanged for this long (default 30s, or 15m in a "
@@ -76,8 +74,8 @@ static const struct option_spec specs[] = {
      .help = "let any GitLabCore write this cluster-scoped Kind.group",
      .repeats = true},
     {.name = "once",
-     .help = "reconcile until converged, then exit; exit 1 if an object is stalled, or if listing or "
-             "acquiring the Lease fails for 2 minutes"},
+     .help = "reconcile until converged, then exit; exit 1 if an object is stalled, or after 2 minutes "
+             "without a list or the Lease"},
     {0},
 };
 

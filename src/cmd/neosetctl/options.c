@@ -51,7 +51,7 @@ static const struct option_command commands[] = {
          .arguments_max = 1},
     [INDEX_STATUS] = {.name = "status",
                       .arguments = "NAME",
-                      .help = "show a NeoSet's rollout and pods, statefulset/NAME or gitlabcore/NAME",
+                      .help = "show a NeoSet's rollout and pods, sts/NAME or gitlabcore/NAME",
                       .more =
                           "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
                           "fails or has no more pods to wait for. It does not wait for volume "
