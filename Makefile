@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# neoset: everything is built out of tree, below build/. `make help` lists the targets.
+# neoset: everything is built out of tree, below build/. `make help` lists the main targets.
 
 ifneq ($(shell uname -s),Linux)
 $(error neoset needs Linux, and this is $(shell uname -s); use a Linux virtual machine or container)
@@ -495,10 +495,18 @@ clean: ## (develop) remove everything that was built
 
 # A target's description begins with its group.
 HELP_GROUPS := start:Getting_started test:More_tests real:Tests_on_real_Kubernetes measure:Benchmarks develop:Development install:Installation
-.PHONY: help
-help: ## (start) list the targets
+HELP_COLUMNS = awk -F'\t' '{printf "  %-14s %s\n", $$1, $$2}'
+MAIN_TARGETS := all check demo sandbox deps install image deb check-one lint format clean
+.PHONY: help help-all
+help: ## (start) list the main targets
+	@for target in $(MAIN_TARGETS); do \
+	    sed -nE "s/^$$target:.*## \([a-z]+\) /$$target\t/p" $(MAKEFILE_LIST); \
+	done | $(HELP_COLUMNS)
+	@echo '`make help-all` lists every target, including the slow tests and the benchmarks.'
+
+help-all: ## (start) list every target
 	@for group in $(HELP_GROUPS); do \
 	    echo "$${group#*:}:" | tr _ ' '; \
 	    sed -nE "s/^([a-z][a-zA-Z0-9_.-]*):.*## \($${group%%:*}\) (.*)/\1\t\2/p" $(MAKEFILE_LIST) | \
-	        awk -F'\t' '{printf "  %-14s %s\n", $$1, $$2}'; \
+	        $(HELP_COLUMNS); \
 	done
