@@ -38,7 +38,7 @@ evict() { api POST "$(path_of pod "$1" eviction)" "{\"apiVersion\":\"policy/v1\"
 primaries() { pods "$1" 'map(select(.metadata.labels.role == "primary").metadata.name) | join(" ")'; }
 primary_is() { is "$1" "$(primaries "${1%-*}")"; }
 reports() { # NAME CONDITION REASON: the condition is True for that reason
-    is "True $3" "$(get neoset "$1" ".status.conditions[]? | select(.type == \"$2\") | \"\(.status) \(.reason)\"")"
+    is "True $3" "$(observed "$1" ".conditions[]? | select(.type == \"$2\") | \"\(.status) \(.reason)\"")"
 }
 postmortem() { "$build/neoset-audit" postmortem --for "NeoSet/$1" --since 2026-01-01 --journal "$journal" -o markdown; }
 postmortem_says() { matches "$2" "$(postmortem "$1")"; }

@@ -182,20 +182,21 @@ matches() { # regular-expression actual
     [[ $2 =~ $1 ]]
 }
 status() { get neoset "$1" ".status.$2"; }
-status_is() { is "$3" "$(status "$1" "$2")"; }
+# observed NAME JQ: part of the status, once that describes the newest spec. An older status would answer for the previous edit.
+observed() {
+    get neoset "$1" "if .status.observedGeneration == .metadata.generation then .status | $2 else \"(an older generation)\" end"
+}
+status_is() { is "$3" "$(observed "$1" ".$2")"; }
 phase_is() { status_is "$1" phase "$2"; }
-message_says() { matches "$2" "$(status "$1" message)"; }
-condition_is() { is "$3" "$(get neoset "$1" ".status.conditions[]? | select(.type == \"$2\") | .status")"; }
+message_says() { matches "$2" "$(observed "$1" .message)"; }
+condition_is() { is "$3" "$(observed "$1" ".conditions[]? | select(.type == \"$2\") | .status")"; }
 # The controller has seen the last edit, and all pods are ready.
 ready_are() {
     is "$2 of $2, observed" "$(get neoset "$1" '"\(.status.readyReplicas) of \(.spec.replicas), \(
         if .status.observedGeneration == .metadata.generation then "observed" else "not observed" end)"')"
 }
 ready_are_not() { not status_is "$1" readyReplicas "$2"; }
-completed() { # the last template is on every pod, and proven
-    is "Completed, observed" "$(get neoset "$1" '"\(.status.phase), \(
-        if .status.observedGeneration == .metadata.generation then "observed" else "not observed" end)"')"
-}
+completed() { phase_is "$1" Completed; } # the last template is on every pod, and verified
 settled() { # nothing is left to do: as `completed`, or a new set that is complete for the first time
     matches "^(Completed|Idle), observed, (.*) of \2$" "$(get neoset "$1" '"\(.status.phase), \(
         if .status.observedGeneration == .metadata.generation then "observed" else "not observed" end), \(
