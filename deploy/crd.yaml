@@ -929,6 +929,9 @@ spec:
                   description: The highest spec.ordinals.start since there last was no pod to remove.
                   type: integer
                   format: int32
+                coldStart:
+                  description: Whether members start on the update revision after a scale to 0 in this rollout. Allowed until the NeoSet has stopped, then Due. Refused once the revision has failed.
+                  type: string
                 postponedUnder:
                   description: The partition and the primaries under which pods were postponed. If they change, the hook is asked again.
                   type: string

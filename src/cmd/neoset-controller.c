@@ -275,6 +275,7 @@ static int start_controller(struct program *program, struct error **err)
         .lease_name = settings->lease_name,
         .identity = program->identity,
         .once = settings->once,
+        .contains_bugs = true,
         .report = report,
         .report_operation = report_operation,
         .ended = ended,

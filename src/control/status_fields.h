@@ -29,6 +29,8 @@
     X(REVISIONS, own, "ownRevisions", true)                                                                  \
     /* The highest ordinals.start since there last was no pod to remove; -1 if absent. */                    \
     X(NUMBER, previous_start, "previousStart", true)                                                         \
+    /* Whether members may start on the update revision after a stop (plan/classify/cold_start.c). */        \
+    X(TEXT, cold_start, "coldStart", true)                                                                   \
     /* Absent while it is empty. A CRD that prunes it prunes spec.hooks too. */                              \
     X(HOOKS, hooks, "hooks", false)                                                                          \
     /* Pods that beforeUpdate sent to the end of the order. Likewise, with postponeExitCode. */              \

@@ -27,6 +27,7 @@ struct member {
 struct coupled {
     struct member members[POD_ORDINALS_MAX];
     cJSON *expired; /* images that crash */
+    cJSON *hanging; /* images that run, and fail their probe */
     struct env_timer *tick, *gate_check;
     int64_t gate_checked_us;
     bool is_undone;
@@ -52,7 +53,7 @@ static void kill_container(struct world *world, const char *pod, const char *con
 static bool can_start(const struct world *world, const char *image)
 {
     return !strstr(image, ":crash") && !strstr(image, ":unready") && !strstr(image, ":none") &&
-           !json_has_str(world->coupled->expired, image);
+           !json_has_str(world->coupled->expired, image) && !json_has_str(world->coupled->hanging, image);
 }
 
 /* --- members -------------------------------------------------------------------------------------------- */
@@ -197,13 +198,27 @@ void coupled_begin(struct world *world)
         return;
     world->coupled = xcalloc(1, sizeof(*world->coupled));
     world->coupled->expired = json_new_array();
+    world->coupled->hanging = json_new_array();
+}
+
+static const cJSON *template_of(struct world *world, const char *revision)
+{
+    return json_path(judge_find(world->judge, "apps", "controllerrevisions", revision), "data", "spec",
+                     "template", NULL);
 }
 
 static const cJSON *current_template(struct world *world)
 {
-    const char *name = seen_status_now(set_of(world))->stable;
-    return json_path(judge_find(world->judge, "apps", "controllerrevisions", name), "data", "spec",
-                     "template", NULL);
+    return template_of(world, seen_status_now(set_of(world))->stable);
+}
+
+/* Of the revision that completed before the newest one, if the history still has it. */
+static const cJSON *previous_template(struct world *world)
+{
+    const struct seen_set *set = set_of(world);
+    const cJSON *template =
+        set->stable_name_count > 1 ? template_of(world, set->stable_names[set->stable_name_count - 2]) : NULL;
+    return template ? template : current_template(world);
 }
 
 static bool works(const struct world *world, const cJSON *template)
@@ -213,12 +228,14 @@ static bool works(const struct world *world, const cJSON *template)
         if (!can_start(world, json_str(container, "image")) ||
             strstr(json_str(container, "image"), ":broken"))
             return false;
-    return true;
+    const char *init =
+        json_str(cJSON_GetArrayItem(json_path(template, "spec", "initContainers", NULL), 0), "image");
+    return !init || can_start(world, init);
 }
 
-static void undo(struct world *world)
+static void undo(struct world *world, const cJSON *to)
 {
-    cJSON *template = cJSON_Duplicate(current_template(world), true);
+    cJSON *template = cJSON_Duplicate(to, true);
     ENSURE(template);
     json_remove(template, "$patch");
     CLEANUP_JSON cJSON *patch = json_make("[{op: replace, path: /spec/template, value: %p}]", template);
@@ -237,7 +254,7 @@ bool coupled_do(struct world *world, const struct operation *operation)
 {
     switch (operation->kind) {
     case DO_UNDO:
-        undo(world);
+        undo(world, *operation->text ? previous_template(world) : current_template(world));
         return true;
     case DO_DESYNC:
         world->coupled->members[operation->a].is_out_of_sync = true;
@@ -247,7 +264,8 @@ bool coupled_do(struct world *world, const struct operation *operation)
         resync(world);
         return true;
     case DO_EXPIRE:
-        json_append_str(world->coupled->expired, judge_version_of(current_template(world)));
+        json_append_str(*operation->text ? world->coupled->hanging : world->coupled->expired,
+                        judge_version_of(current_template(world)));
         coupled_note_change(world);
         return true;
     default:
@@ -263,7 +281,7 @@ bool coupled_heal(struct world *world)
     if (!world->draw->coupled.ends_with_undo || !works(world, current_template(world)))
         return false;
     report_tell(world->report, "* a person rolls db back to its current revision");
-    undo(world);
+    undo(world, current_template(world));
     world->coupled->is_undone = true;
     return true;
 }

@@ -665,13 +665,15 @@ char *operation_tell(const struct operation *operation)
     case DO_STRANGER:
         return xasprintf("somebody makes a pod %s-+%d of kind %d", set, a, b);
     case DO_UNDO:
-        return xasprintf("a person rolls %s back to its current revision", set);
+        return xasprintf("a person rolls %s back to its %s revision", set,
+                         *operation->text ? operation->text : "current");
     case DO_DESYNC:
         return xasprintf("%s-%d falls out of sync", set, a);
     case DO_RESYNC:
         return xasprintf("every member of %s is in sync again", set);
     case DO_EXPIRE:
-        return xasprintf("the current release of %s crashes from now on", set);
+        return xasprintf("the current release of %s %s from now on", set,
+                         *operation->text ? operation->text : "crashes");
     case DO_PROMOTE:
     case DO_HOOK_IMAGE:
     case DO_EVICT_HOOKS:

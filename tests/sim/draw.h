@@ -91,10 +91,10 @@ enum operation_kind {
     /* What draw_settings.c draws. */
     DO_SETTING, /* text: a merge patch of the spec, or a JSON patch of the set */
     /* What draw_coupled.c draws. */
-    DO_UNDO,   /* the template of the current revision is applied */
+    DO_UNDO,   /* the template of the current revision is applied; with a text, that of the previous one */
     DO_DESYNC, /* ordinal a falls out of sync */
     DO_RESYNC, /* every member is in sync again */
-    DO_EXPIRE, /* the current revision's image crashes from now on */
+    DO_EXPIRE, /* the current revision's image crashes from now on; with a text, it hangs */
     OPERATION_KIND_COUNT,
 };
 

@@ -46,6 +46,21 @@ static const struct sequence_step {
     {{30, DO_IMAGE, 0, "broken"}, {90, DO_UNDO, 0, ""}},
     /* Every member crashes, and the user deploys the fix and deletes pods. */
     {{30, DO_EXPIRE, 0, ""}, {60, DO_IMAGE, 0, "v"}, {30, DO_DELETE_POD, 0, ""}, {1, DO_DELETE_POD, 1, ""}},
+    /* A release completes, then every member hangs. The user undoes it, or deploys a fix. */
+    {{30, DO_IMAGE, 0, "v"},
+     {400, DO_EXPIRE, 0, "hangs"},
+     {60, DO_UNDO, 0, "previous"},
+     {200, DO_NOISE, 0, ""}},
+    {{30, DO_EXPIRE, 0, "hangs"}, {60, DO_IMAGE, 0, "v"}, {200, DO_NOISE, 0, ""}},
+    /* A deployment meets the recovery of a lost pod. */
+    {{30, DO_DELETE_POD, 0, ""}, {1, DO_DESYNC, 0, ""}, {30, DO_IMAGE, 0, "v"}, {200, DO_RESYNC, 0, ""}},
+    /* An init container crashes. */
+    {{30, DO_INIT_IMAGE, 0, "init:crash"}, {90, DO_UNDO, 0, ""}},
+    /* All members are stopped in mid-rollout, and started again. */
+    {{30, DO_IMAGE, 0, "unready"}, {60, DO_SCALE, 0, ""}, {60, DO_SCALE, 3, ""}},
+    {{30, DO_IMAGE, 0, "crash"}, {60, DO_SCALE, 0, ""}, {60, DO_SCALE, 3, ""}},
+    /* No member is in sync. */
+    {{1, DO_SCALE, 2, ""}, {60, DO_DESYNC, 0, ""}, {1, DO_DESYNC, 1, ""}, {60, DO_RESYNC, 0, ""}},
 };
 
 static const struct kind_weight weights[] = {
@@ -129,6 +144,8 @@ void draw_coupled(struct draw *draw)
     draw->set_count = 1;
     draw->behaviour = dice_one_in(&dice, 6) ? "slow-stop" : "";
     set->claims = set->probes = true;
+    set->startup = dice_one_in(&dice, 3);
+    set->init = dice_one_in(&dice, 3);
     set->start = 0;
     set->replicas = 2 + (int)dice_below(&dice, 3);
     set->containers = 1 + (int)dice_below(&dice, 2);
@@ -148,7 +165,7 @@ void draw_coupled(struct draw *draw)
     /* The members may have to pass the gate one by one. */
     add(draw, &(struct operation){.after_us = 60 * US_PER_S, .kind = DO_NOISE}, "");
     for (int left = 1 + (int)dice_below(&dice, ROUNDS_MAX); left > 0; left--) {
-        if (dice_one_in(&dice, 4))
+        if (dice_one_in(&dice, 3))
             draw_sequence(&dice, draw);
         else
             draw_operation(&dice, draw);

@@ -37,8 +37,10 @@ struct seen_members {
     size_t version_count;
     struct volume volumes[POD_ORDINALS_MAX];
     int64_t rolled_back_us;
-    int64_t settled_us; /* when all members had last served on the template for a while */
-    bool is_warm;       /* all members have served since the NeoSet last got a template without any pod */
+    int64_t settled_us;  /* when all members had last served on the template for a while */
+    int64_t template_us; /* when the template last changed */
+    int64_t rejected_us; /* when its beforeUpdate first failed, or its container crashed; 0: never */
+    bool is_warm;        /* all members have served since the NeoSet was last stopped */
 };
 
 struct seen_members *judge_members_make(void)
@@ -77,17 +79,30 @@ static bool may_serve(const struct judge *judge, int ordinal, int64_t since_us)
            judge->members->volumes[ordinal].stale_gate_us <= coupled_gate_checked_us(judge->world);
 }
 
+/* Under OrderedReady, new members are not created before a removal that was taken back has ended. */
+static bool holds_creations(const struct judge *judge, const struct seen_spec *spec, int ordinal)
+{
+    return spec->is_ordered && wants(spec, ordinal) &&
+           judge_is_decommissioned(judge, &judge->sets[0].pods[ordinal]);
+}
+
+bool judge_members_await_removal(const struct judge *judge)
+{
+    const struct seen_spec *spec = seen_spec_now(&judge->sets[0]);
+    for (int i = 0; spec && i < POD_ORDINALS_MAX; i++)
+        if (holds_creations(judge, spec, i))
+            return true;
+    return false;
+}
+
 static int count_others_down(const struct judge *judge, const struct seen_spec *spec, int ordinal,
                              int64_t since_us)
 {
     int down = 0;
-    /* Under OrderedReady, new members are not created before a removal that was taken back has ended. */
     const struct seen_pod *pods = judge->sets[0].pods;
-    bool holds_creations =
-        spec->is_ordered && wants(spec, ordinal) && judge_is_decommissioned(judge, &pods[ordinal]);
     for (int i = spec->start; i < spec->start + spec->replicas; i++)
         down += i != ordinal && !may_serve(judge, i, since_us) &&
-                !(holds_creations && i > ordinal && !pods[i].there);
+                !(holds_creations(judge, spec, ordinal) && i > ordinal && !pods[i].there);
     return down;
 }
 
@@ -165,6 +180,26 @@ static void take_claim(struct judge *judge, const struct kubesim_change *change)
 
 /* --- versions ------------------------------------------------------------------------------------------- */
 
+bool judge_members_are_cold(const struct judge *judge)
+{
+    return !judge->members->is_warm;
+}
+
+/* A further template may be the fix for a member that was down in an unfinished rollout when it came. */
+static bool may_need_fix(const struct judge *judge, int ordinal, int64_t template_us)
+{
+    return judge->members->volumes[ordinal].given_us > judge->members->settled_us &&
+           judge->sets[0].pods[ordinal].served_us < MAX(template_us, judge->disturbed_us) + US_PER_S;
+}
+
+bool judge_members_await_fix(const struct judge *judge)
+{
+    for (int i = 0; i < POD_ORDINALS_MAX; i++)
+        if (may_need_fix(judge, i, judge->members->template_us))
+            return true;
+    return false;
+}
+
 /* We give the member a pod or a patch with another version than its volume has. */
 static void check_version(struct judge *judge, int ordinal, const struct version *to, bool is_new_pod,
                           int64_t since_us)
@@ -179,12 +214,9 @@ static void check_version(struct judge *judge, int ordinal, const struct version
                         pod->name, from->image, to->image);
         return;
     }
-    /* A lost pod may return on a version that all other members have reached, or after a cold start. */
-    if (is_new_pod && (to->was_complete || !judge->members->is_warm))
-        return;
-    /* A further template may be the fix for a member that is down in an unfinished rollout. */
-    int64_t seen_us = MAX(to->wanted_since_us, judge->disturbed_us) + US_PER_S;
-    if (is_new_pod && volume->given_us > judge->members->settled_us && pod->served_us < seen_us)
+    /* A lost pod may return on a version that all other members have reached. */
+    if (is_new_pod && (to->was_complete || judge_members_are_cold(judge) ||
+                       may_need_fix(judge, ordinal, to->wanted_since_us)))
         return;
     bool has_served = pod->up_us > volume->given_us &&
                       volume->unwell_us < (pod->serving ? since_us : judge_since_us(judge, pod->served_us));
@@ -223,6 +255,8 @@ static void take_template(struct judge *judge, const struct kubesim_change *chan
     const cJSON *after = json_path(change->after, "spec", "template", NULL);
     if (before && json_equal(before, after))
         return;
+    members->template_us = judge_now_us(judge);
+    members->rejected_us = 0;
     struct version *version = find_version(members, judge_version_of(after));
     if (version->wanted_until_us != ALWAYS_US)
         version->wanted_since_us = judge_now_us(judge);
@@ -236,6 +270,16 @@ static void take_template(struct judge *judge, const struct kubesim_change *chan
     for (int i = 0; i < POD_ORDINALS_MAX; i++)
         has_pod |= judge->sets[0].pods[i].there;
     members->is_warm &= has_pod && spec->replicas > 0;
+}
+
+/* A stop ends the protection of the members, unless a controller must have seen this template fail. */
+static void note_stop(struct judge *judge)
+{
+    struct seen_members *members = judge->members;
+    const struct seen_spec *spec = seen_spec_now(&judge->sets[0]);
+    bool is_rejected = members->rejected_us > judge->disturbed_us + SETTLED_US && !judge->fault_pending &&
+                       spec && members->rejected_us < spec->at_us - US_PER_S;
+    members->is_warm &= !spec || spec->replicas > 0 || is_rejected;
 }
 
 /* --- pods ----------------------------------------------------------------------------------------------- */
@@ -258,6 +302,28 @@ static void note_start(struct judge *judge, struct volume *volume, const struct 
     volume->version = version;
 }
 
+static void note_rejection(struct judge *judge, const struct kubesim_change *change)
+{
+    struct seen_members *members = judge->members;
+    const cJSON *status = database_status(change->after);
+    int64_t exit_code = json_int64_or(json_path(status, "state", "terminated", NULL), "exitCode", 0);
+    bool has_failed = false;
+    for (int i = 0; i < POD_ORDINALS_MAX; i++) {
+        const struct seen_pod *pod = &judge->sets[0].pods[i];
+        const struct seen_hook *hook = &pod->member.hooks[HOOK_BEFORE_UPDATE];
+        has_failed |= str_equal(hook->name, change->name) && !hook->ended_us && exit_code == 3 &&
+                      hook->decided_us > members->template_us + US_PER_S;
+        has_failed |=
+            str_equal(pod->name, change->name) && !pod->deleting &&
+            members->volumes[i].decided_us > members->template_us + US_PER_S &&
+            members->volumes[i].starts > 0 && members->volumes[i].version->wanted_until_us == ALWAYS_US &&
+            str_equal(pod->revision, seen_status_now(&judge->sets[0])->target) &&
+            str_equal(json_path_str(status, "state", "waiting", "reason", NULL), "CrashLoopBackOff");
+    }
+    if (has_failed && !members->rejected_us)
+        members->rejected_us = judge_now_us(judge);
+}
+
 static void take_write(struct judge *judge, int ordinal, const struct kubesim_change *change,
                        const struct seen_key *key)
 {
@@ -273,6 +339,7 @@ static void take_write(struct judge *judge, int ordinal, const struct kubesim_ch
         check_room(judge, ordinal, key, since_us);
     if (kind == MOVE_DELETE || (kind == MOVE_PATCH && gives_version)) {
         check_upgrade(judge, ordinal, key, since_us);
+        judge_recovery(judge, ordinal, key, since_us);
         volume->stopped_us = judge_is_always_in_range(set, ordinal, since_us) ? key->decided_us : 0;
         volume->starts = 0;
     }
@@ -294,6 +361,7 @@ static void take_write(struct judge *judge, int ordinal, const struct kubesim_ch
 static void take_pod(struct judge *judge, const struct kubesim_change *change)
 {
     struct seen_set *set = NULL;
+    note_rejection(judge, change);
     int ordinal = judge_ordinal_of(judge, change->name, &set);
     if (ordinal < 0)
         return;
@@ -310,6 +378,7 @@ static void take_pod(struct judge *judge, const struct kubesim_change *change)
 void judge_members_take_change(struct judge *judge, const struct kubesim_change *change)
 {
     note_completion(judge);
+    note_stop(judge);
     if (str_equal(change->kind, "Pod"))
         take_pod(judge, change);
     else if (str_equal(change->kind, "NeoSet"))

@@ -113,6 +113,11 @@ static bool may_be_broken(const struct move *move)
     /* Made for a target that was given up, and it never ran. */
     if (move->at && pod->up_us < pod->created_us && strcmp(pod->revision, move->at->stable) != 0)
         return true;
+    /* A rollback reaches it at once, and so does a fix once no pod has been Ready for 30 s. */
+    bool was_down = !pod->has_ready_containers || pod->ready_us > move->since_us;
+    if (was_down && ((move->at && judge_is_rollback(move->set, pod->revision, move->at->target)) ||
+                     move->set->outage_us > MIN(pod->unready_since_us, pod->ready_since_us)))
+        return true;
     struct bounds bounds = bounds_of(move->set, move->ordinal, move->since_us);
     int64_t unready_us = judge_now_us(judge) - MIN(pod->unready_since_us, judge_now_us(judge));
     bool is_down_by_us = pod->lost_by_us && pod->served_us >= pod->created_us;

@@ -46,6 +46,7 @@ struct seen_status {
     bool present;
     char stable[NAME_MAX_HERE], target[NAME_MAX_HERE];
     bool proven;
+    bool may_start_cold; /* status.coldStart lets members start on the target after a stop */
     int stage;
     uint32_t done, left, postponed, scaled_away; /* bits by ordinal */
     uint32_t uncleared; /* selected, but a lost pod still returns on the current revision */
@@ -105,9 +106,12 @@ struct seen_pod {
     int64_t error_us;       /* last time a container waited with an error; NEVER_US */
     bool error_now;
     int64_t unready_since_us;
-    int64_t starting_us; /* since when an updated container runs and is not ready; 0: none does */
-    bool unfinished;     /* patched by us, and not called done since */
-    bool stacked;        /* patched by us once more while it was that */
+    int64_t starting_us;     /* since when an updated container runs and is not ready; 0: none does */
+    int64_t probing_us;      /* since when the first container's startup probe runs; 0: it does not */
+    int64_t owed_nothing_us; /* when it last was not waiting for a rollback */
+    bool has_ready_containers, has_primary_label;
+    bool unfinished; /* patched by us, and not called done since */
+    bool stacked;    /* patched by us once more while it was that */
     int64_t gate_false_since_us;
     int64_t seen_since_us; /* the kubelet has seen its generation since; NEVER_US */
     /* Moves by us. */
@@ -163,6 +167,8 @@ struct seen_set {
     int64_t failed_since_us;
     int given_up_epoch; /* it was Failed in this one, or a pod of it had waited for so long that it may be */
     int64_t unhealthy_since_us;
+    int64_t served_us;   /* when it last had a Ready pod */
+    int64_t outage_us;   /* when it last had been without one for 30 s */
     int prefetches;      /* pods that fetch images for it */
     int64_t fetching_us; /* for so long there was one, while time counts */
 };
@@ -320,6 +326,23 @@ struct seen_members *judge_members_make(void);
 void judge_members_take_change(struct judge *judge, const struct kubesim_change *change);
 /* The image of the database's container in a pod or template. */
 const char *judge_version_of(const cJSON *pod);
+
+/* The lost pod of this member may return on a later version without its beforeUpdate, for these reasons. */
+bool judge_members_are_cold(const struct judge *judge);
+bool judge_members_await_fix(const struct judge *judge);
+/* A member that is wanted again must be removed, and new members above it are not created before that. */
+bool judge_members_await_removal(const struct judge *judge);
+
+/* judge_health.c */
+/* By the order in which the revisions first completed. */
+bool judge_is_rollback(const struct seen_set *set, const char *from, const char *to);
+void judge_take_health(struct judge *judge, struct seen_pod *pod, const cJSON *tree);
+/* Call it as time passes, before anything changes. */
+void judge_look_at_health(struct judge *judge, struct seen_set *set);
+/* Our write stops the database's container. */
+void judge_recovery(struct judge *judge, int ordinal, const struct seen_key *key, int64_t since_us);
+/* We write the counts and conditions of the status. */
+void judge_served(struct judge *judge, const struct seen_set *set, const cJSON *object, int64_t since_us);
 
 /* judge_database.c */
 bool judge_has_hook(const struct judge *judge, enum hook_kind kind);

@@ -49,10 +49,10 @@ static bool is_owned_by(const cJSON *object, const char *uid)
     return false;
 }
 
-static bool waits_with_error(const cJSON *pod)
+static bool waits_with_error(const cJSON *pod, const char *list)
 {
     const cJSON *container = NULL;
-    cJSON_ArrayForEach (container, json_path(pod, "status", "containerStatuses", NULL)) {
+    cJSON_ArrayForEach (container, json_path(pod, "status", list, NULL)) {
         const char *reason = json_path_str(container, "state", "waiting", "reason", NULL);
         if (reason && strcmp(reason, "ContainerCreating") != 0 && strcmp(reason, "PodInitializing") != 0)
             return true;
@@ -97,7 +97,8 @@ static void read_pod(const struct seen_set *set, const cJSON *tree, struct seen_
     pod->generation = json_int64_or(metadata, "generation", 0);
     pod->observed = json_int64_or(status, "observedGeneration", 0);
     pod->is_old = pod->observed == 0 && status_of(tree, "Ready") != 0;
-    pod->error_now = waits_with_error(tree);
+    pod->error_now =
+        waits_with_error(tree, "containerStatuses") || waits_with_error(tree, "initContainerStatuses");
 }
 
 /* A pod of another uid begins anew; what was done to the ordinal stays. */
@@ -259,6 +260,7 @@ void judge_take_pod(struct judge *judge, const struct kubesim_change *change)
     note_times(judge, pod, &before, key != NULL);
     note_other_gate(judge, pod, change->after);
     judge_take_data(judge, set, pod, change->after);
+    judge_take_health(judge, pod, change->after);
     judge_take_role(judge, set, ordinal, change);
     judge_take_replacement(judge, set, ordinal, &before);
     tell_pod(judge, &before, pod);

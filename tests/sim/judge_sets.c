@@ -111,6 +111,8 @@ static void read_status(const cJSON *status, struct seen_status *ret)
     copy_text(ret->target, sizeof(ret->target), target);
     copy_text(ret->stable, sizeof(ret->stable), json_str(status, "currentRevisionName"));
     ret->proven = json_bool_or(status, "currentRevisionProven", false);
+    ret->may_start_cold =
+        json_str(status, "coldStart") && !str_equal(json_str(status, "coldStart"), "Refused");
     ret->stage = (int)json_int64_or(status, "currentPartition", 0);
     ret->done = bits_of(json_get(status, "doneOrdinals"));
     ret->left = bits_of(json_get(status, "leftStableOrdinals"));
@@ -184,7 +186,7 @@ static void check_cold_start(struct judge *judge, struct seen_set *set, const st
         return;
     bool begins = strcmp(old->stable, old->target) == 0 && strcmp(old->target, now->target) != 0;
     if (now->proven) {
-        if (begins && seen_spec_now(set)->replicas == 0)
+        if (begins && seen_spec_now(set)->replicas == 0 && !now->may_start_cold)
             judge_break(judge, 10, "%s got a template at zero replicas, and would start on the old one",
                         set_name(set->index));
         return;
@@ -443,6 +445,10 @@ static void check_numbers(struct judge *judge, struct seen_set *set, const struc
     /* It counts proven ones. */
     check_number(judge, 14, set, change, "updatedReplicas", most.proven);
     check_stable_is_named(judge, set, json_get(change->after, "status"), since_us);
+    if (!json_equal(json_path(change->before, "status", "conditions", NULL),
+                    json_path(change->after, "status", "conditions", NULL)) ||
+        !step)
+        judge_served(judge, set, change->after, since_us);
     check_number(judge, 10, set, change, "observedGeneration",
                  (int)json_int64_or(json_get(change->after, "metadata"), "generation", 0));
 }

@@ -184,6 +184,7 @@ static void look_at_sets(struct judge *judge, int64_t passed_us)
         if (!set->there || !seen_spec_now(set) || !seen_spec_now(set)->there)
             continue;
         look_at_deadlines(judge, set, passed_us);
+        judge_look_at_health(judge, set);
         for (int k = 0; k < POD_ORDINALS_MAX; k++)
             look_at_gate(judge, set, &set->pods[k]);
     }

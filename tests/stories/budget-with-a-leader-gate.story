@@ -4,9 +4,15 @@ needs behaviours
 Given two pods, of which only the leader is Ready
 neoset db replicas=2 type=Recreate 'template.spec.readinessGates=[{"conditionType":"example.com/leader"}]'
 wait_until status_is db currentRevisionProven true
+And a NeoSet that is not Ready before that pod is
+check message_says db 'no pod is Ready'
+check reports db Reconciling PodsUnavailable
+check condition_is db Available False
+check status_is db availableReplicas 0
 must "the gate of db-1" PATCH "$(path_of pod db-1 status)" \
     '{"status":{"conditions":[{"type":"example.com/leader","status":"True"}]}}' application/strategic-merge-patch+json
 wait_until status_is db readyReplicas 1
+wait_until reports db Ready Complete
 When the image changes
 set_image db app:v2
 Then the only Ready pod keeps running, and the message names the way out
@@ -26,3 +32,4 @@ wait_until message_says db 'readiness to Containers'
 And that setting completes the rollout
 edit db updateStrategy.inPlaceUpdateStrategy.readiness=Containers
 wait_until completed db
+[[ $SERVER_HAS != *clock* ]] || check status_ends db

@@ -17,7 +17,7 @@ for set in db led hooked; do edit "$set" image=app:v2; done
 Then the plain pod gets it within seconds, and first
 wait_until 20 images_are db app:v2 app:v1 app:v1
 And the other two wait until a time that the status names
-wait_until message_says hooked 'still not Ready at [0-9T:-]*Z .* without beforeUpdate'
+wait_until message_says hooked 'still not Ready at [0-9T:-]*Z, .* without beforeUpdate'
 wait_until message_says led 'still not Ready at [0-9T:-]*Z'
 stays 3 images_are led app:v1 app:v1 app:v1
 check images_are hooked app:v1 app:v1 app:v1

@@ -1,26 +1,36 @@
-# Scaled to 0 in the middle of a rollout: zero pods are never "complete", so the stable image is not forgotten. StatefulSet
-# declares the rollout complete and starts everything on the unverified version (kubernetes 121534).
+# Scaled to 0 in the middle of a rollout, the members start on the template, as far as the partition and a pause allow. But a stop does
+# not spread a release that has failed. A StatefulSet calls the rollout complete, and starts every pod on it (kubernetes 121534).
+needs behaviours
 
-Given three pods fenced at 2, the highest on app:v2
-neoset db partition=2
-wait_until settled db 3
-stable=$(status db currentRevisionName)
-set_image db app:v2
-wait_until status_is db doneOrdinals '[2]'
+sets='unready held paused crashed hooked'
+Given five rollouts that do not get past their canary
+for set in unready paused crashed; do neoset "$set" podManagementPolicy=Parallel; done
+neoset held partition=2
+neoset hooked "$(hook beforeUpdate crash)"
+for set in $sets; do wait_until settled "$set"; done
+for set in unready paused; do set_image "$set" app:unready; done
+for set in held hooked; do set_image "$set" app:v2; done
+set_image crashed app:crash
+for set in unready paused; do wait_until images_are "$set" app:v1 app:v1 app:unready; done
+wait_until status_is held doneOrdinals '[2]'
+for set in crashed hooked; do wait_until status_is "$set" coldStart Refused; done
 
-When the set is scaled to 0 and back
-scale db 0
-wait_until pods_are db ""
-pause_for 1
-check status_is db currentRevisionName "$stable"
-check not phase_is db Completed
-scale db 3
-wait_until ready_are db 3
+When all are scaled to 0 and back
+for set in $sets; do scale "$set" 0; done
+for set in $sets; do wait_until pods_are "$set" ""; done
+for set in unready held paused; do wait_until status_is "$set" coldStart Due; done
+check not phase_is held Completed
+edit paused pause=true
+from_now
+for set in $sets; do scale "$set" 3; done
+for set in $sets; do wait_until pods_are "$set" "0 1 2"; done
 
-Then the pods below the fence are on the stable image
-wait_until images_are db app:v1 app:v1 app:v2
-
-When the fence goes
-edit db partition=0
-wait_until completed db
-check images_are db app:v2 app:v2 app:v2
+Then only the members that nothing holds back start on the template
+for ordinal in 0 1 2; do check images_were "unready-$ordinal" app:unready; done
+check images_were held-2 app:v2
+for set in held paused crashed hooked; do check images_were "$set-0" app:v1; done
+wait_until status_is unready coldStart Allowed
+When the partition goes
+edit held partition=0
+wait_until completed held
+check status_is held coldStart null

@@ -127,6 +127,7 @@ static void start_controller(struct story *story)
                                                             .lease_namespace = "default",
                                                             .lease_name = "neoset",
                                                             .identity = "story",
+                                                            .contains_bugs = true, /* `one` reads the log */
                                                             .report = write_log,
                                                             .ended = note_ended,
                                                             .context = story});

@@ -20,3 +20,23 @@ wait_until 120 completed db
 Then nothing has failed any more
 check status_ends db
 check neosetctl_ends_with 0 why db
+
+Given a watch of a release whose canary does not become ready
+neoset web replicas=1 podManagementPolicy=Parallel
+wait_until settled web
+watched_with() { # IMAGE CODE: the watch ends with that code after the template has got that image
+    set_image web app:unready
+    wait_until images_are web app:unready
+    neosetctl status web -w --timeout 60s >"$folder/watch" 2>&1 &
+    local watch=$! code=0
+    wait_until test -s "$folder/watch"
+    set_image web "$1"
+    wait "$watch" || code=$?
+    check is "$2" "$code"
+    wait_until completed web
+}
+Then it fails after a rollback, and follows a fix
+watched_with app:v1 3
+check grep -q 'was rolled back' "$folder/watch"
+rm "$folder/watch"
+watched_with app:v2 0

@@ -17,7 +17,9 @@
  *   slow-pull    *slow*                a pull takes slow_pull_us
  *   fail-pull    tag none*             ErrImagePull, ImagePullBackOff
  *   crash        tag crash*            exits with 3 after crash_after_us, again and again
+ *                                      (an init container crashes only by its tag)
  *   never-ready  tag unready*          the readiness probe fails
+ *   never-started                      the startup probe fails, and has no failureThreshold
  *   same-digest                        all images of a repository have one digest (also tags "X" and "Xsame")
  *   rename                             the reported image is another tag of the digest
  *   evict                              the node takes its place evict_after_us after it started
@@ -136,7 +138,8 @@ bool kubelet_kill_container(struct kubelet *kubelet, const char *namespace, cons
                             const char *container, int64_t now_us);
 
 /* Under caller_answers_probes, the readiness probe of a pod's first container has this result until the next
- * call. It fails from each start of that container. Does nothing for an unknown pod. */
+ * call, and so has a startup probe that has not passed yet. Both fail from each start of that container. Does
+ * nothing for an unknown pod. */
 void kubelet_answer_probe(struct kubelet *kubelet, const char *uid, bool passes, int64_t now_us);
 
 /* What runs, whatever was posted of it: for the judges of simulations. */

@@ -28,6 +28,7 @@ enum behaviour {
     BEHAVE_NODE_FULL = 1 << 14,
     BEHAVE_NO_RESIZE = 1 << 15,
     BEHAVE_POSTPONE = 1 << 16,
+    BEHAVE_NEVER_STARTED = 1 << 17,
 };
 
 enum { NEVER = 0 }; /* a timer that is not set */

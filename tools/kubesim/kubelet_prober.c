@@ -119,6 +119,7 @@ void kubelet_answer_probe(struct kubelet *kubelet, const char *uid, bool passes,
     container->probe_fails = !passes;
     if (passes) {
         look_at_readiness(kubelet, pod, pod->current->init_count);
+        look_at_startup(kubelet, pod, pod->current->init_count);
     } else {
         container->readiness = false;
         status_set_ready(kubelet, pod, container, false);
@@ -175,7 +176,8 @@ static void tick_startup(struct kubelet *kubelet, struct pod *pod, struct contai
 static void end_startup_probe(struct kubelet *kubelet, struct pod *pod, struct container *container)
 {
     container->startup_due_us = NEVER;
-    if (!runs_as(container, container->startup_id))
+    if (!runs_as(container, container->startup_id) || container->probe_fails ||
+        pod->current->behaviour & BEHAVE_NEVER_STARTED)
         return;
     container->startup = true;
     status_set_started(kubelet, pod, container, true);

@@ -189,10 +189,11 @@ static void plan_exit(struct kubelet *kubelet, struct pod *pod, size_t index)
     struct container *container = &pod->containers[index];
     const struct container_spec *spec = &pod->sync->containers[index];
     unsigned behaviour = behaviour_of(pod, container->now.image);
-    if (behaviour & BEHAVE_CRASH && !(spec->is_init && !spec->is_sidecar)) {
+    bool runs_once = spec->is_init && !spec->is_sidecar;
+    if ((runs_once ? container->now.image->behaviour : behaviour) & BEHAVE_CRASH) {
         container->exit_code = 3;
         container->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.crash_after_us);
-    } else if (spec->is_init && !spec->is_sidecar) {
+    } else if (runs_once) {
         container->exit_code = 0;
         container->exit_due_us = kubelet->now_us + kubelet_vary(kubelet, kubelet->options.init_us);
     } else if (behaviour & BEHAVE_DONE) {

@@ -11,6 +11,7 @@ static const struct {
     {"fail-pull", BEHAVE_FAIL_PULL},
     {"crash", BEHAVE_CRASH},
     {"never-ready", BEHAVE_NEVER_READY},
+    {"never-started", BEHAVE_NEVER_STARTED},
     {"same-digest", BEHAVE_SAME_DIGEST},
     {"rename", BEHAVE_RENAME},
     {"evict", BEHAVE_EVICT},
@@ -51,8 +52,8 @@ bool kubelet_behaviour_is_known(const char *behaviour)
 
 const char *kubelet_behaviour_words(void)
 {
-    return "ok, slow-stop, slow-pull, fail-pull, crash, never-ready, same-digest, rename, evict, node-lost, "
-           "pending, old, finish-jobs, node-full, no-resize";
+    return "ok, slow-stop, slow-pull, fail-pull, crash, never-ready, never-started, same-digest, rename, "
+           "evict, node-lost, pending, old, finish-jobs, node-full, no-resize";
 }
 
 const char *kubelet_behaviour_help(void)
@@ -69,6 +70,7 @@ const char *kubelet_behaviour_help(void)
            "  finish-jobs                      exits with 0, unless its restartPolicy is Always\n"
            "               tag switchover*     a hook that moves the label role=primary, and exits with 0\n"
            "  never-ready  tag unready*        runs, the readiness probe fails\n"
+           "  never-started                    runs, the startup probe fails and never gives up\n"
            "  same-digest  tags X and Xsame    have one digest\n"
            "  rename                           the reported image is another tag of the digest\n"
            "  evict                            the node evicts it after a while: phase Failed\n"

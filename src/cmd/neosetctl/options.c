@@ -54,8 +54,9 @@ static const struct option_command commands[] = {
                       .help = "show a NeoSet's rollout and pods, sts/NAME or gitlabcore/NAME",
                       .more =
                           "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
-                          "fails or has no more pods to wait for. It does not wait for volume "
-                          "expansion.\nWith statefulset/NAME or sts/NAME, shows whether the PVCs have the "
+                          "fails or has no more pods to wait for, and with 3 if the template that it began "
+                          "with is rolled back. It does not wait for volume expansion.\nWith "
+                          "statefulset/NAME or sts/NAME, shows whether the PVCs have the "
                           "sizes that the StatefulSet declares; -w then waits until they do, and exits with "
                           "3 if they cannot.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
                           "instead; -w then waits until it fails or runs the selected version.\nThe column "

@@ -57,6 +57,22 @@ static char *find_unavailable_pod(const struct set_view *set, const struct stand
     return needs_room && unavailable >= set->max_unavailable ? STEAL(example) : NULL;
 }
 
+static void warn_of_starting_pod(struct ctl_server *server, const struct set_view *set,
+                                 const struct standings *standings, const struct forecast *forecast)
+{
+    for (size_t i = 0; i < standings->count; i++) {
+        const struct standing *standing = &standings->items[i];
+        if (!standing->is_starting || !changes_pod(forecast, standing->pod->name))
+            continue;
+        CLEANUP_FREE char *line =
+            xasprintf("%s is still starting, and may be upgrading its data; " NEOSET_UNDO_WARNING
+                      ". Read its log: kubectl logs --all-containers %s -n %s",
+                      standing->pod->name, standing->pod->name, set->namespace);
+        warnings_print(&server->warnings, line);
+        return;
+    }
+}
+
 /* The first obstacle that the planner expects. NULL if there is none, or the pods cannot be listed. */
 static char *find_obstacle(struct ctl_server *server, const struct set_view *set, const cJSON *revisions,
                            const struct ctl_undo *undo)
@@ -82,6 +98,7 @@ static char *find_obstacle(struct ctl_server *server, const struct set_view *set
     CLEANUP_FORECAST struct forecast forecast = {0};
     forecast_neoset_pods(&input, &forecast);
     budget_free(budget);
+    warn_of_starting_pod(server, set, &standings, &forecast);
     for (size_t i = 0; i < forecast.count; i++) {
         const struct forecast_row *row = &forecast.rows[i];
         if (row->action == FORECAST_HELD || row->action == FORECAST_REFUSED || row->waits)

@@ -143,7 +143,8 @@ struct manager *manager_make(const struct manager_options *options)
                                           .client = options->client,
                                           .journal = options->journal,
                                           .namespace = options->namespace,
-                                          .own_namespace = options->own_namespace};
+                                          .own_namespace = options->own_namespace,
+                                          .contains_bugs = options->contains_bugs};
     services->unjournaled = unjournaled_make(&(struct unjournaled_options){.env = options->env,
                                                                            .client = options->client,
                                                                            .field_manager = "neoset",

@@ -24,6 +24,8 @@ struct manager_options {
     const char *lease_name;
     const char *identity; /* pod or host name */
     bool once;            /* exit when no reconciler has work left */
+    /* A failed assertion about one object stalls only that object. Tests leave this false, and abort. */
+    bool contains_bugs;
     /* A log line. object: "NeoSet/default/mysql", or NULL. */
     void (*report)(void *context, enum report_level level, const char *object, const char *sentence);
     /* A log line for a finished operation. May be NULL. */
@@ -88,6 +90,7 @@ struct manager_services {
     struct trouble_log *troubles;
     const char *namespace;     /* the namespace to reconcile; NULL: all */
     const char *own_namespace; /* where this process runs; NULL: unknown */
+    bool contains_bugs;
 };
 /* Valid from manager_make() to manager_free(). */
 const struct manager_services *manager_services(const struct manager *manager);

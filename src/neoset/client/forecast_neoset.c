@@ -27,13 +27,10 @@ static bool note_hook(const struct plan *plan, enum hook_kind kind, struct forec
 static void note_hold(struct plan *plan, const struct slot *slot, enum stop_cause cause,
                       struct forecast_row *row)
 {
-    struct hold hold = plan_check_stop(plan, slot, cause, &plan->disruptions);
-    bool lasts = hold.reason == HOLD_GATE || hold.reason == HOLD_STARTING || hold.reason == HOLD_LAST_READY ||
-                 (hold.reason == HOLD_UNAVAILABLE && slot_is_live(hold.other));
-    CLEANUP_FREE char *until = lasts ? plan_hold_text(plan, slot, hold) : NULL;
+    CLEANUP_FREE char *until = plan_lasting_hold(plan, slot, cause);
     if (until)
         forecast_note(row, "only %s", until);
-    row->waits |= lasts && cause != STOP_REMOVAL; /* an update may repair what holds a removal */
+    row->waits |= until && cause != STOP_REMOVAL; /* an update may repair what holds a removal */
 }
 
 /* --- volumes -------------------------------------------------------------------------------------------- */
@@ -405,7 +402,7 @@ static bool add_update(struct updates *updates, const struct slot *slot)
     else if (row->batch > 0 && change->leaves_service)
         note_preparation(updates, slot, row);
     if (row->batch > 0 && slot_is_live(slot))
-        note_hold(plan, slot, plan_needs_fix(plan, slot) ? STOP_FIX : STOP_UPDATE, row);
+        note_hold(plan, slot, plan_cause_of_update(plan, slot), row);
     return true;
 }
 
@@ -433,7 +430,7 @@ static void note_turn(const struct plan *plan, struct forecast *forecast, size_t
     int index = 0;
     for (const cJSON *name = group->child; !str_equal(name->valuestring, plan->set->name); name = name->next)
         index++;
-    bool goes_back = turn_goes_back(plan->set, plan->update_revision->name);
+    bool goes_back = plan_goes_back(plan, plan->update_revision);
     str_replace(&forecast->group, group->child->valuestring);
     forecast->turn = goes_back ? -1 - index : index;
     const char *ahead = cJSON_GetStringValue(cJSON_GetArrayItem(group, goes_back ? index + 1 : index - 1));

@@ -150,10 +150,15 @@ static void read_snapshot(struct rehearsal *rehearsal, const struct forecast_inp
     snapshot->pods = (const struct cached_pod *const *)rehearsal->pods;
 }
 
-void rehearsal_observe(struct rehearsal *rehearsal, const struct forecast_input *input)
+void rehearsal_observe(struct rehearsal *rehearsal, const cJSON *set, const cJSON *pods, int64_t wall_us)
 {
-    read_snapshot(rehearsal, input, false);
-    plan_begin(&rehearsal->plan, &rehearsal->snapshot, &rehearsal->decision);
+    read_snapshot(rehearsal, &(struct forecast_input){.object = set, .pods = pods, .wall_us = wall_us},
+                  false);
+    rehearsal->input = NULL;
+    struct plan *plan = &rehearsal->plan;
+    plan_begin(plan, &rehearsal->snapshot, &rehearsal->decision);
+    plan->active = plan->stored.present && plan_is_active(plan);
+    plan_member_states(plan);
 }
 
 void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input)

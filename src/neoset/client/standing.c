@@ -25,35 +25,64 @@ static const char *why_unavailable(const struct plan *plan, const struct slot *s
                                  : "has not been Ready for minReadySeconds";
 }
 
+/* The manual's states. It counts a pod that is going down for its update as Cleared. */
+static const char *member_text(const struct slot *slot)
+{
+    static const char *const texts[] = {
+        [MEMBER_IDLE] = "Waiting",        [MEMBER_WAITING] = "Waiting",  [MEMBER_PREPARING] = "Preparing",
+        [MEMBER_CLEARED] = "Cleared",     [MEMBER_STOPPING] = "Cleared", [MEMBER_RECREATING] = "Cleared",
+        [MEMBER_VERIFYING] = "Verifying", [MEMBER_DONE] = "Done"};
+    if (slot->state == MEMBER_IDLE && slot->updated)
+        return texts[slot_is_healthy(slot) ? MEMBER_DONE : MEMBER_VERIFYING];
+    return texts[slot->state];
+}
+
+static struct standing standing_of(struct plan *plan, const struct slot *slot)
+{
+    bool is_in_rollout = plan->active && slot->is_desired;
+    struct standing standing = {
+        .ordinal = slot->ordinal,
+        .pod = slot->pod,
+        .member = is_in_rollout ? member_text(slot) : NULL,
+        .health = slot_lost_node(slot) ? NEOSET_NODE_LOST
+                  : slot_is_live(slot) ? health_text(slot->health.value)
+                                       : NULL,
+        .is_broken = slot->health.value == HEALTH_BROKEN,
+        .is_starting = slot->health.value == HEALTH_STARTING,
+        .is_on_lost_node = slot_lost_node(slot),
+        .is_ready = plan->ready_pods > 0 && slot_is_healthy(slot),
+        .is_primary = slot->is_primary,
+        .is_postponed = slot->is_postponed,
+        .is_held = slot->is_desired && plan_is_held_back(plan, slot),
+        .is_queued = slot->is_desired && plan->stored.present &&
+                     !plan_partition_allows(plan, plan->stored.current_partition, slot),
+        .is_healthy = slot_is_healthy(slot),
+        .unavailable = why_unavailable(plan, slot),
+    };
+    standing.down = !standing.unavailable && plan_gate_is_closed(plan, slot)
+                        ? "is kept from being Ready by another controller's readiness gate "
+                          "(readiness: Containers ignores such gates)"
+                        : standing.unavailable;
+    if (is_in_rollout && slot_is_live(slot) && !slot->updated && !standing.is_held)
+        standing.hold = plan_lasting_hold(plan, slot, plan_cause_of_update(plan, slot));
+    return standing;
+}
+
 void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, struct standings *ret)
 {
     *ret = (struct standings){0};
     const char *name = kube_object_name(object), *namespace = kube_object_namespace(object);
     if (!kube_object_uid(object) || !name || !*name || !namespace || !*namespace)
         return;
-    const struct forecast_input input = {.object = object, .pods = pods, .wall_us = now_us};
-    CLEANUP_REHEARSAL struct rehearsal rehearsal;
-    rehearsal_observe(&rehearsal, &input);
-    const struct plan *plan = &rehearsal.plan;
+    ret->rehearsal = xmalloc(sizeof(*ret->rehearsal));
+    rehearsal_observe(ret->rehearsal, object, pods, now_us);
+    struct plan *plan = &ret->rehearsal->plan;
     ret->items = xcalloc(plan->slot_count + 1, sizeof(*ret->items));
     ret->count = plan->slot_count;
     ret->lacks_primary = plan_lacks_primary(plan);
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        ret->items[i] = (struct standing){
-            .ordinal = slot->ordinal,
-            .is_primary = slot->is_primary,
-            .is_postponed = slot->is_postponed,
-            .is_held = slot->is_desired && plan_is_held_back(plan, slot),
-            .is_queued = slot->is_desired && plan->stored.present &&
-                         !plan_partition_allows(plan, plan->stored.current_partition, slot),
-            .is_healthy = slot_is_healthy(slot),
-            .unavailable = why_unavailable(plan, slot),
-        };
-        ret->items[i].down = !ret->items[i].unavailable && plan_gate_is_closed(plan, slot)
-                                 ? "is kept from being Ready by another controller's readiness gate "
-                                   "(readiness: Containers ignores such gates)"
-                                 : ret->items[i].unavailable;
+        ret->items[i] = standing_of(plan, slot);
         ret->is_updating |= rollout_status_is_updating(&plan->stored, slot->ordinal) &&
                             (slot->updated || !slot_is_available(slot));
         ret->available += slot->is_desired && !ret->items[i].unavailable;
@@ -62,6 +91,11 @@ void standings_make(const cJSON *object, const cJSON *pods, int64_t now_us, stru
 
 void standings_done(struct standings *standings)
 {
+    for (size_t i = 0; i < standings->count; i++)
+        free(standings->items[i].hold);
+    if (standings->rehearsal)
+        rehearsal_done(standings->rehearsal);
+    free(standings->rehearsal);
     free(standings->items);
     *standings = (struct standings){0};
 }

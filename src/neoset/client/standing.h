@@ -4,10 +4,16 @@
  * stored status and the pods' own timestamps, so it lacks what only the controller has seen. No I/O. */
 #pragma once
 
-#include "base/json.h"
+#include "neoset/model/rules/health.h"
 
 struct standing {
     int ordinal;
+    const struct cached_pod *pod; /* NULL if it is missing */
+    const char *member;           /* its state in the rollout, such as "Cleared"; static; NULL outside one */
+    const char *health;           /* of a live pod: health_text(), or "NodeLost"; otherwise NULL */
+    char *hold;                   /* when a lasting hold on its update ends: "once ..."; or NULL */
+    bool is_broken, is_starting, is_on_lost_node;
+    bool is_ready; /* by the NeoSet's `readiness`, and at least one pod is Ready */
     bool is_primary;
     bool is_postponed;       /* by its beforeUpdate hook */
     bool is_held;            /* by the partition */
@@ -20,9 +26,10 @@ struct standing {
 struct standings {
     struct standing *items; /* the desired ordinals and every other pod, by ordinal */
     size_t count;
-    int available;      /* desired pods */
-    bool is_updating;   /* the update of a pod has begun, and is not done */
-    bool lacks_primary; /* the NeoSet needs a primary, and no healthy pod is one */
+    int available;               /* desired pods */
+    bool is_updating;            /* the update of a pod has begun, and is not done */
+    bool lacks_primary;          /* the NeoSet needs a primary, and no healthy pod is one */
+    struct rehearsal *rehearsal; /* owns the pods */
 };
 
 /* pods is an array, which may hold other pods too. A NeoSet without a name, namespace or UID has no

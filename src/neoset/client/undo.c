@@ -3,7 +3,9 @@
 
 #include "journal/history.h"
 #include "kube/object.h"
+#include "neoset/model/bodies/revision.h"
 #include "neoset/model/rules/change.h"
+#include "neoset/model/rules/rollback.h"
 
 #include <inttypes.h>
 
@@ -98,14 +100,6 @@ static int find_number(const struct choice *choice, int64_t number, const struct
                      set->namespace);
 }
 
-/* All pods were once available on the revision. */
-static bool was_available(const struct choice *choice, const struct cached_revision *revision)
-{
-    const struct rollout_status *rollout = &choice->set->rollout;
-    return (rollout->current_was_available && str_equal(revision->name, rollout->current_revision)) ||
-           json_has_str(choice->completed, revision->name);
-}
-
 /* The template's revision, if it has completed a rollout before and is not the current one; otherwise NULL.
  */
 static const struct cached_revision *find_repeated_rollout(const struct choice *choice)
@@ -118,7 +112,7 @@ static const struct cached_revision *find_repeated_rollout(const struct choice *
             continue;
         if (!current || str_equal(revision->name, current))
             return NULL;
-        found = was_available(choice, revision) ? revision : found;
+        found = cached_set_was_available_on(choice->set, revision->name) ? revision : found;
     }
     return found;
 }
@@ -138,7 +132,7 @@ static const struct cached_revision *find_current(const struct choice *choice, c
     for (size_t i = 0; i < choice->count; i++) {
         const struct cached_revision *revision = choice->revisions[i];
         if (str_equal(revision->name, choice->set->rollout.current_revision) &&
-            was_available(choice, revision) && revision->template_text &&
+            cached_set_was_available_on(choice->set, revision->name) && revision->template_text &&
             (differs_from_template(choice, revision) || is_rolling_out(choice, phase)))
             return revision;
     }
@@ -239,7 +233,7 @@ static int find_earlier(const struct choice *choice, const char *phase, const st
         if (!differs_from_template(choice, revision))
             continue;
         newest = newest ? newest : revision;
-        if (!was_available(choice, revision))
+        if (!cached_set_was_available_on(choice->set, revision->name))
             continue;
         *ret = revision;
         *ret_why = revision == newest ? "the previous revision" : "the newest other completed revision";
@@ -264,7 +258,7 @@ static void describe(const struct choice *choice, const struct cached_revision *
     ret->seen_digest = xstrdup(set->template_digest);
     ret->is_there = str_equal(to->template_digest, set->template_digest);
     ret->is_paused = set->spec.pause;
-    ret->is_unproven = choice->completed && !was_available(choice, to);
+    ret->is_unproven = choice->completed && !cached_set_was_available_on(set, to->name);
     for (size_t i = 0; i < choice->count; i++)
         if (choice->revisions[i]->template_text &&
             str_equal(choice->revisions[i]->template_digest, set->template_digest))
@@ -312,6 +306,31 @@ void ctl_undo_done(struct ctl_undo *undo)
     free(undo->seen_digest);
     free(undo->change);
     *undo = (struct ctl_undo){0};
+}
+
+static const char *revision_of_template(const struct choice *choice)
+{
+    const struct cached_revision *revision =
+        revision_find_equal((const struct cached_revision *const *)choice->revisions, choice->count,
+                            choice->set->template_digest);
+    const struct cached_set *set = choice->set;
+    bool status_says = choice->count == 0 && set->observed_generation == set->generation;
+    return revision ? revision->name : status_says ? set->rollout.update_revision : NULL;
+}
+
+/* It goes by the earlier status, because a fix that has completed since would look like a rollback. */
+bool ctl_is_rolled_back(const cJSON *earlier, const cJSON *set, const cJSON *revisions)
+{
+    struct choice before, now;
+    choice_make(earlier, revisions, &before);
+    choice_make(set, revisions, &now);
+    const struct revision_history history = {before.set, (const struct cached_revision *const *)now.revisions,
+                                             now.count};
+    const char *to = before.set && now.set ? revision_of_template(&now) : NULL;
+    bool is_rolled_back = to && rollback_is(&history, revision_of_template(&before), to);
+    choice_done(&before);
+    choice_done(&now);
+    return is_rolled_back;
 }
 
 static bool has_template(const cJSON *set, const char *digest)

@@ -34,5 +34,8 @@ void ctl_undo_done(struct ctl_undo *undo);
 /* Whether the NeoSet has the chosen template; whether it still has the one that the choice was based on. */
 bool ctl_undo_is_done(const struct ctl_undo *undo, const cJSON *set);
 bool ctl_undo_is_as_seen(const struct ctl_undo *undo, const cJSON *set);
+/* The template of `set` is a rollback from the one that the same NeoSet had `earlier`. Without
+ * revisions, the status names them. */
+bool ctl_is_rolled_back(const cJSON *earlier, const cJSON *set, const cJSON *revisions);
 /* A merge patch (RFC 7386) of spec.template, which also marks the edit as an undo. The caller frees it. */
 cJSON *ctl_undo_patch(const struct ctl_undo *undo, const cJSON *set);

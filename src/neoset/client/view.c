@@ -155,12 +155,6 @@ static void add_reason(struct buf *text, const cJSON *state)
     }
 }
 
-/* Any other reason for waiting is an error. */
-static bool is_starting(const char *reason)
-{
-    return !reason || str_equal(reason, "ContainerCreating") || str_equal(reason, "PodInitializing");
-}
-
 static bool container_phrase(const cJSON *status, struct buf *text, bool *ret_trouble)
 {
     const cJSON *waiting = json_path(status, "state", "waiting", NULL);
@@ -169,7 +163,6 @@ static bool container_phrase(const cJSON *status, struct buf *text, bool *ret_tr
     if (waiting) {
         buf_addf(text, "container %s: ", name);
         add_reason(text, waiting);
-        *ret_trouble = !is_starting(json_str(waiting, "reason"));
         return true;
     }
     if (terminated) {
@@ -269,45 +262,22 @@ static bool is_done(const struct set_view *set, int64_t pod_ordinal)
     return false;
 }
 
-static bool phrase_of_stopping(const cJSON *object, struct buf *text)
+static void phrase_of_new(const struct set_view *set, const struct pod_view *pod,
+                          const struct cached_pod *cached, struct buf *text)
 {
-    struct intern *pool = intern_make();
-    struct cached_pod *pod = cached_pod_make(pool, object);
-    bool is_stopping = false;
-    for (size_t i = 0; pod && !is_stopping && i < pod->container_count; i++) {
-        is_stopping = outage_container_is_stopping(pod, &pod->containers[i]);
-        if (is_stopping)
-            buf_addf(text, "its container %s is being stopped for the update", pod->containers[i].name);
-    }
-    cached_pod_free(pod);
-    intern_free(pool);
-    return is_stopping;
-}
-
-static void phrase_of_new(const struct set_view *set, const struct pod_view *pod, struct buf *text)
-{
-    if (!is_done(set, pod->ordinal) && phrase_of_stopping(pod->object, text))
+    for (size_t i = 0; cached && !is_done(set, pod->ordinal) && i < cached->container_count; i++) {
+        if (!outage_container_is_stopping(cached, &cached->containers[i]))
+            continue;
+        buf_addf(text, "its container %s is being stopped for the update", cached->containers[i].name);
         return;
+    }
     if (!is_done(set, pod->ordinal) || (!pod->is_available && set->available < set->ready))
         buf_add_text(text, "ready, but not yet for long enough to count as available");
 }
 
 /* --- states --------------------------------------------------------------------------------------------- */
 
-static enum pod_state state_of_old(const struct set_view *set, const cJSON *object,
-                                   const struct pod_view *pod)
-{
-    const cJSON *gate = kube_object_condition(object, NEOSET_GATE);
-    bool is_gate_closed = gate && str_equal(json_str(gate, "status"), "False");
-    if (!pod->is_ready)
-        return is_gate_closed ? POD_UPDATING : POD_STARTING;
-    if (!set->is_rolling)
-        return str_equal(set->update_revision, "-") ? POD_DONE : POD_WAITING;
-    return pod->is_held ? POD_HELD : POD_WAITING;
-}
-
-static enum pod_state state_of_pod(const struct set_view *set, const cJSON *object,
-                                   const struct pod_view *pod)
+static enum pod_state state_of_pod(const struct set_view *set, const struct pod_view *pod)
 {
     if (pod->is_terminating)
         return POD_TERMINATING;
@@ -315,11 +285,15 @@ static enum pod_state state_of_pod(const struct set_view *set, const cJSON *obje
         return POD_EXTRA;
     if (pod->is_trouble)
         return POD_BROKEN;
-    if (pod->version != POD_ON_UPDATE)
-        return state_of_old(set, object, pod);
-    if (!is_done(set, pod->ordinal))
-        return POD_UPDATING;
-    return pod->is_ready ? POD_DONE : POD_STARTING;
+    if (pod->version == POD_ON_UPDATE)
+        return !is_done(set, pod->ordinal) ? POD_UPDATING : pod->is_served ? POD_DONE : POD_STARTING;
+    if (!pod->is_served)
+        return str_equal(json_str(kube_object_condition(pod->object, NEOSET_GATE), "status"), "False")
+                   ? POD_UPDATING
+                   : POD_STARTING;
+    if (!set->is_rolling)
+        return str_equal(set->update_revision, "-") ? POD_DONE : POD_WAITING;
+    return pod->is_held ? POD_HELD : POD_WAITING;
 }
 
 static int64_t changed_us(const cJSON *object, const char *condition)
@@ -330,34 +304,29 @@ static int64_t changed_us(const cJSON *object, const char *condition)
 }
 
 /* Estimates the controller's deadline: it starts with the patch, or when a new pod is scheduled. */
-static void time_of_update(const struct set_view *set, const cJSON *object, struct pod_view *pod)
+static void time_of_update(const struct set_view *set, const struct cached_pod *cached, struct pod_view *pod)
 {
-    struct intern *pool = intern_make();
-    struct cached_pod *cached = cached_pod_make(pool, object);
-    int64_t start_us = 0;
-    if (cached && cached->state && str_equal(cached->state->revision, pod->revision))
-        start_us = cached->state->at_us;
-    pod->since_us = start_us > 0 ? start_us : MAX(kube_object_created_us(object), 0);
-    if (start_us <= 0 && kube_object_condition_is_true(object, "PodScheduled"))
-        start_us = changed_us(object, "PodScheduled");
-    if (cached && start_us > 0)
+    int64_t start_us =
+        cached->state && str_equal(cached->state->revision, pod->revision) ? cached->state->at_us : 0;
+    pod->since_us = start_us > 0 ? start_us : cached->created_us;
+    if (start_us <= 0 && cached->scheduled == IS_TRUE)
+        start_us = changed_us(pod->object, "PodScheduled");
+    if (start_us > 0)
         pod->until_us = start_us + wait_ready_limit_us(&set->spec, cached);
-    cached_pod_free(cached);
-    intern_free(pool);
 }
 
-static void time_of_pod(const struct set_view *set, const cJSON *object, struct pod_view *pod)
+static void time_of_pod(const struct set_view *set, const struct cached_pod *cached, struct pod_view *pod)
 {
     bool is_being_updated = set->is_rolling && pod->version == POD_ON_UPDATE && !is_done(set, pod->ordinal) &&
                             !pod->is_terminating && !pod->lost_node;
-    if (is_being_updated)
-        time_of_update(set, object, pod);
+    if (is_being_updated && cached)
+        time_of_update(set, cached, pod);
     else if (pod->state == POD_TERMINATING)
-        pod->until_us = MAX(kube_object_deleting_us(object), 0);
+        pod->until_us = MAX(kube_object_deleting_us(pod->object), 0);
     else if (pod->state == POD_UPDATING)
-        pod->since_us = changed_us(object, NEOSET_GATE);
-    else if (!pod->is_ready)
-        pod->since_us = changed_us(object, "Ready");
+        pod->since_us = changed_us(pod->object, NEOSET_GATE);
+    else if (!pod->is_served)
+        pod->since_us = changed_us(pod->object, "Ready");
 }
 
 /* --- pods ----------------------------------------------------------------------------------------------- */
@@ -391,7 +360,7 @@ static const char *starting_container(const cJSON *pod)
     return NULL;
 }
 
-static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t now_us, struct pod_view *ret)
+static void view_of_pod(const struct set_view *set, const cJSON *object, struct pod_view *ret)
 {
     size_t set_length;
     int ordinal = -1;
@@ -418,71 +387,75 @@ static void view_of_pod(const struct set_view *set, const cJSON *object, int64_t
     cJSON_ArrayForEach (container, json_path(object, "status", "containerStatuses", NULL)) {
         ret->restarts += json_int64_or(container, "restartCount", 0);
     }
-    const cJSON *gate = kube_object_condition(object, NEOSET_GATE);
-    struct gate_message message = {0};
-    if (str_equal(json_str(gate, "status"), "False") &&
-        gate_message_parse(json_str(gate, "message"), &message))
-        ret->awaits_patch = message.revision && !str_equal(message.revision, revision);
-    gate_message_done(&message);
-    struct buf text = BUF_INIT(PHRASE_MAX);
-    ret->lost_node = pod_object_lost_node(object, now_us);
-    if (ret->lost_node) {
-        buf_addf(&text, "%snode %s is not ready or does not answer",
-                 ret->is_terminating ? "terminating; " : "", ret->lost_node);
-        ret->is_trouble = true;
-        ret->crashing = ret->starting = NULL;
-    } else if (!ret->is_ready || ret->is_terminating)
-        phrase_of_pod(object, now_us, &text, &ret->is_trouble);
-    ret->waits_for = buf_take(&text);
 }
 
-static char *phrase_of_ready(const struct set_view *set, const struct pod_view *pod)
+static void add_phrase(const struct set_view *set, const struct standing *standing, int64_t now_us,
+                       struct pod_view *pod)
 {
     struct buf text = BUF_INIT(PHRASE_MAX);
-    if (pod->ordinal - set->spec.start >= set->desired)
+    if (pod->lost_node)
+        buf_addf(&text, "%snode %s is not ready or does not answer",
+                 pod->is_terminating ? "terminating; " : "", pod->lost_node);
+    else if (pod->is_terminating || !(pod->is_ready || pod->is_served))
+        phrase_of_pod(pod->object, now_us, &text, &pod->is_trouble);
+    else if (pod->ordinal - set->spec.start >= set->desired)
         buf_addf(&text, "beyond the %" PRId64 " desired replicas: to be deleted%s", set->desired,
                  set->is_invalid ? " once the spec is valid" : "");
     else if (pod->version != POD_ON_UPDATE)
         phrase_of_old(set, pod, &text);
     else
-        phrase_of_new(set, pod, &text);
-    return buf_take(&text);
+        phrase_of_new(set, pod, standing->pod, &text);
+    pod->waits_for = buf_take(&text);
 }
 
-/* What depends on the pod's place in the order, and so on the other pods. */
-static void add_progress(const struct set_view *set, struct pod_view *pod)
+/* Words what the planner makes of the pod. */
+static void add_standing(const struct set_view *set, const struct standing *standing, int64_t now_us,
+                         struct pod_view *pod)
 {
-    if (pod->is_ready && !pod->is_terminating) {
-        free(pod->waits_for);
-        pod->waits_for = phrase_of_ready(set, pod);
+    const struct cached_pod *cached = standing->pod;
+    pod->is_served = standing->is_ready;
+    pod->is_available = !standing->unavailable;
+    pod->is_held = standing->is_held;
+    pod->is_queued = standing->is_queued;
+    pod->is_primary = standing->is_primary;
+    pod->is_postponed = standing->is_postponed;
+    pod->is_trouble = standing->is_broken || standing->is_on_lost_node;
+    pod->member = standing->member;
+    pod->health = standing->health;
+    pod->hold = xstrdup_or_null(standing->hold);
+    if (pod->is_missing)
+        return;
+    pod->awaits_patch = cached && cached->gate_closed_for && !cached->gate_is_unknown &&
+                        !str_equal(cached->gate_closed_for, pod->revision);
+    if (standing->is_on_lost_node) {
+        pod->lost_node = json_path_str(pod->object, "spec", "nodeName", NULL);
+        pod->crashing = pod->starting = NULL;
     }
-    pod->state = state_of_pod(set, pod->object, pod);
-    time_of_pod(set, pod->object, pod);
+    add_phrase(set, standing, now_us, pod);
+    if (pod->state == POD_FOREIGN && !pod->is_trouble && !pod->is_terminating) {
+        free(pod->waits_for);
+        pod->waits_for = kube_object_controller(pod->object)
+                             ? xasprintf("still owned by StatefulSet %s", set->name)
+                             : xstrdup("orphaned: to be adopted");
+        return;
+    }
+    if (set->spec.has_primary && !pod->is_terminating)
+        pod->role = pod->is_primary ? "primary" : "replica";
+    pod->state = state_of_pod(set, pod);
+    time_of_pod(set, cached, pod);
 }
 
 /* During an adoption: a pod of our name that is orphaned, or still owned by the StatefulSet. */
-static bool awaits_adoption(const struct set_view *set, const cJSON *object, const cJSON **ret_owner)
+static bool awaits_adoption(const struct set_view *set, const cJSON *object)
 {
     size_t length = 0;
     int ordinal = -1;
     const char *name = text_or(kube_object_name(object), "");
-    *ret_owner = kube_object_controller(object);
-    bool is_of_set = str_equal(json_str(*ret_owner, "kind"), "StatefulSet") &&
-                     str_equal(json_str(*ret_owner, "name"), set->name);
-    return set->is_adopting && (!*ret_owner || is_of_set) && neoset_split_pod_name(name, &length, &ordinal) &&
+    const cJSON *owner = kube_object_controller(object);
+    bool is_of_set =
+        str_equal(json_str(owner, "kind"), "StatefulSet") && str_equal(json_str(owner, "name"), set->name);
+    return set->is_adopting && (!owner || is_of_set) && neoset_split_pod_name(name, &length, &ordinal) &&
            length == strlen(set->name) && str_starts_with(name, set->name);
-}
-
-static void view_of_foreign(const struct set_view *set, const cJSON *object, const cJSON *old_owner,
-                            int64_t now_us, struct pod_view *ret)
-{
-    view_of_pod(set, object, now_us, ret);
-    if (ret->is_trouble || ret->is_terminating)
-        return;
-    free(ret->waits_for);
-    ret->waits_for = old_owner ? xasprintf("still owned by StatefulSet %s", set->name)
-                               : xstrdup("orphaned: to be adopted");
-    ret->state = POD_FOREIGN;
 }
 
 static void add_missing(const struct set_view *set, struct pod_views *pods, size_t room)
@@ -517,48 +490,31 @@ static int compare_pods(const void *a, const void *b)
     return strcmp(left->name, right->name);
 }
 
-static void add_standings(const struct set_view *set, const cJSON *objects, int64_t now_us,
-                          struct pod_views *pods)
-{
-    CLEANUP_STANDINGS struct standings standings;
-    standings_make(set->object, objects, now_us, &standings);
-    for (size_t i = 0; i < pods->count; i++) {
-        struct pod_view *pod = &pods->items[i];
-        const struct standing *standing = standings_find(&standings, pod->ordinal);
-        pod->is_available = !standing->unavailable;
-        pod->is_held = standing->is_held;
-        pod->is_queued = standing->is_queued;
-        pod->is_primary = standing->is_primary;
-        pod->is_postponed = standing->is_postponed;
-        if (set->spec.has_primary && !pod->is_missing && !pod->is_terminating && pod->state != POD_FOREIGN)
-            pod->role = pod->is_primary ? "primary" : "replica";
-    }
-    pods->lacks_primary = standings.lacks_primary && set->desired > 0 && !set->is_deleting &&
-                          !set->is_invalid && cJSON_GetArraySize(set->available_revisions) > 0;
-}
-
 void pod_views_make(const struct set_view *set, const cJSON *objects, int64_t now_us, struct pod_views *ret)
 {
     int64_t desired = MIN(MAX(set->desired, 0), (int64_t)PODS_MAX);
     size_t room = (size_t)cJSON_GetArraySize(objects) + (size_t)desired;
     *ret = (struct pod_views){.items = xcalloc(room + 1, sizeof *ret->items)};
     const cJSON *object = NULL;
-    const cJSON *old_owner = NULL;
     cJSON_ArrayForEach (object, objects) {
-        if (set->uid && kube_object_is_controlled_by(object, set->uid) && !pod_object_is_helper(object))
-            view_of_pod(set, object, now_us, &ret->items[ret->count++]);
-        else if (awaits_adoption(set, object, &old_owner))
-            view_of_foreign(set, object, old_owner, now_us, &ret->items[ret->count++]);
+        bool is_ours =
+            set->uid && kube_object_is_controlled_by(object, set->uid) && !pod_object_is_helper(object);
+        if (!is_ours && !awaits_adoption(set, object))
+            continue;
+        view_of_pod(set, object, &ret->items[ret->count]);
+        ret->items[ret->count++].state = is_ours ? POD_DONE : POD_FOREIGN;
     }
     if (!set->is_deleting)
         add_missing(set, ret, room);
     qsort(ret->items, ret->count, sizeof *ret->items, compare_pods);
-    add_standings(set, objects, now_us, ret);
-    for (size_t i = 0; i < ret->count; i++)
-        if (!ret->items[i].is_missing && ret->items[i].state != POD_FOREIGN)
-            add_progress(set, &ret->items[i]);
-    for (size_t i = 0; i < ret->count; i++)
-        ret->lost_pod = ret->items[i].lost_node ? ret->items[i].object : ret->lost_pod;
+    CLEANUP_STANDINGS struct standings standings;
+    standings_make(set->object, objects, now_us, &standings);
+    for (struct pod_view *pod = ret->items; pod < ret->items + ret->count; pod++) {
+        add_standing(set, standings_find(&standings, pod->ordinal), now_us, pod);
+        ret->lost_pod = pod->lost_node ? pod->object : ret->lost_pod;
+    }
+    ret->lacks_primary = standings.lacks_primary && set->desired > 0 && !set->is_deleting &&
+                         !set->is_invalid && cJSON_GetArraySize(set->available_revisions) > 0;
     pod_views_add_database(set, objects, now_us, ret);
 }
 
@@ -569,6 +525,7 @@ void pod_views_done(struct pod_views *pods)
         free(pods->items[i].images);
         free(pods->items[i].waits_for);
         free(pods->items[i].hook_logs);
+        free(pods->items[i].hold);
     }
     free(pods->items);
     *pods = (struct pod_views){0};

@@ -100,7 +100,10 @@ struct pod_view {
     const cJSON *object; /* NULL if the pod is missing */
     int64_t ordinal;
     bool is_missing;
-    bool is_ready;
+    bool is_ready;               /* its Ready condition */
+    bool is_served;              /* it counts as ready by the NeoSet's `readiness` */
+    const char *member, *health; /* see struct standing */
+    char *hold;
     bool is_terminating;
     bool awaits_patch; /* its readiness gate is False, and it is not patched yet */
     enum pod_version version;

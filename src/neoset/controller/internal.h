@@ -71,6 +71,7 @@ struct known_wait {
 
 /* What the controller remembers about one NeoSet between reconciles. */
 struct set_state {
+    char *bug; /* the failed assertion of the last reconcile, or NULL */
     uint64_t template_hash;
     int64_t template_boot_us;
     char *set_uid; /* of the NeoSet that the other fields describe */

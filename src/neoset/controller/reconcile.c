@@ -176,6 +176,7 @@ static void plan(struct controller *controller, struct set_group *group, struct 
         .wall_us = env_wall_us(controller->env),
         .boot_us = env_boot_us(controller->env),
         .can_dry_run = true,
+        .contains_bugs = manager_services(controller->manager)->contains_bugs,
         .is_stopping = controller->is_stopping,
         .status_write_open = controller_state_of(group)->status_ask != 0,
         .set = group->set,
@@ -324,6 +325,18 @@ static bool may_plan_now(struct controller *controller, struct set_group *group)
     return true;
 }
 
+/* Logs a failed assertion of the planner once for as long as it keeps failing. */
+static void report_bug(struct controller *controller, struct set_group *group, const char *bug)
+{
+    struct set_state *state = group->state;
+    if (bug && !str_equal(bug, state->bug)) {
+        CLEANUP_FREE char *object = kube_object_ref_text(KUBE_NEOSET, group->namespace, group->name);
+        manager_report(controller->manager, REPORT_ERROR, object,
+                       "an assertion failed: %s; this is a bug, and the NeoSet is stalled", bug);
+    }
+    str_replace(&state->bug, bug);
+}
+
 static void handle_set(struct controller *controller, struct set_group *group)
 {
     struct set_state *state = controller_state_of(group);
@@ -346,6 +359,7 @@ static void handle_set(struct controller *controller, struct set_group *group)
         return;
     struct neoset_decision decision = {0};
     plan(controller, group, &decision);
+    report_bug(controller, group, decision.bug);
     if (controller->is_stopping) {
         for (size_t i = 0; i < decision.step_count && controller_may_plan(controller); i++)
             if (decision.steps[i]->kind == STEP_GATE && decision.steps[i]->restores_service)
@@ -495,5 +509,6 @@ void set_state_free(struct set_state *state)
     free(state->status_phase);
     free(state->message);
     free(state->phase);
+    free(state->bug);
     free(state);
 }

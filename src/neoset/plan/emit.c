@@ -7,6 +7,15 @@
 /* For one reconcile. The next one makes the rest. */
 enum { STEPS_MAX = 500, EVENTS_MAX = 64 };
 
+bool plan_expect(const struct plan *plan, bool holds, const char *what, const char *file, int line)
+{
+    if (!holds && !plan->snapshot->contains_bugs)
+        die_invariant(what, file, line);
+    if (!holds && !plan->out->bug)
+        plan->out->bug = xasprintf("%s (%s:%d)", what, file, line);
+    return holds;
+}
+
 /* The revision that the rollout comes from: the current one or, in a rollback, the newest other one. */
 static const struct cached_revision *rollout_origin(const struct plan *plan)
 {
@@ -144,7 +153,7 @@ static bool stops_unchecked_pod(const struct plan *plan, const struct step_reque
 static int emit(struct plan *plan, struct step_request *request, enum message_priority if_rejected)
 {
     PRE(request->fingerprint && request->reason);
-    PRE(!stops_unchecked_pod(plan, request));
+    PLAN_EXPECT(plan, !stops_unchecked_pod(plan, request));
     struct neoset_open_step open = {0};
     bool is_open =
         plan->snapshot->open_step(plan->snapshot->context, request->resource, request->name, &open);

@@ -6,6 +6,10 @@
 #include "neoset/plan/state.h"
 
 /* emit.c */
+/* An assertion about the state of a NeoSet. That state is in the cluster, so aborting would stop the standby
+ * and every other NeoSet too. If it fails, plan.c drops this reconcile's steps. Returns the condition. */
+#define PLAN_EXPECT(plan, condition) plan_expect((plan), (condition), #condition, __FILE__, __LINE__)
+bool plan_expect(const struct plan *plan, bool holds, const char *what, const char *file, int line);
 /* A step of the NeoSet's operation of that kind. uid and version are NULL for a create. */
 struct step_request *plan_request(const struct plan *plan, enum step_kind kind, enum kube_resource resource,
                                   const char *name, const char *uid, const char *version,

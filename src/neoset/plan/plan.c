@@ -4,6 +4,30 @@
  * must not keep a corrected template from a failing pod. */
 #include "neoset/plan/report/report.h"
 
+/* After a failed assertion, nothing that this reconcile has decided can be trusted. Its waits stay open. */
+static void contain_bug(struct plan *plan)
+{
+    struct neoset_decision *out = plan->out;
+    if (!out->bug)
+        return;
+    struct neoset_decision kept = {.bug = STEAL(out->bug),
+                                   .waits = STEAL(out->waits),
+                                   .wait_count = out->wait_count,
+                                   .requeue_boot_us = out->requeue_boot_us};
+    out->wait_count = 0;
+    neoset_decision_done(out);
+    *out = kept;
+    rollout_status_done(&plan->next);
+    rollout_status_copy(&plan->next, &plan->stored);
+    plan->advance = NULL;
+    plan->advance_is_near = false;
+    plan_report_as(
+        plan, MESSAGE_BUG, NEOSET_INTERNAL_ERROR,
+        "the controller has stopped changing this NeoSet, because an assertion failed: %s. This is "
+        "a bug in neoset; please report it. Pausing or reverting the last change may get past it.",
+        out->bug);
+}
+
 static const struct {
     void (*run)(struct plan *plan);
     /* Also runs while the NeoSet is terminating, invalid or adopting orphans, so that no pod stays out of
@@ -24,6 +48,7 @@ static const struct {
     {plan_deadlines, false},
     {plan_track_resizes, false},
     {plan_update_hooks, false},
+    {plan_find_pruned_config, false},
     /* Act. Of messages with one priority the first wins, so some tasks report in between. */
     {plan_recreate_overdue, false},
     {plan_retention, false},
@@ -44,6 +69,7 @@ static const struct {
     {plan_open_gates, true},
     {plan_restore_labels, false},
     {plan_follow_clearances, false},
+    {plan_follow_cold_start, false},
     {plan_trim_history, false},
     {plan_advance, false},
     {plan_protect_claims, false}, /* last, because a reconcile makes a limited number of steps */
@@ -51,6 +77,7 @@ static const struct {
     {plan_end_operations, false},
     {plan_report_edited_pods, false},
     {plan_report_terminating_claims, false},
+    {contain_bug, true},
     {plan_status, true},
 };
 
@@ -140,5 +167,6 @@ void neoset_decision_done(struct neoset_decision *decision)
     free(decision->dry_run_revision);
     admission_check_done(&decision->admission);
     free(decision->read_revision);
+    free(decision->bug);
     *decision = (struct neoset_decision){0};
 }

@@ -35,6 +35,7 @@ struct neoset_snapshot {
     const char *server_error; /* describes a write that keeps getting a 5xx, or NULL */
     const char *parked;       /* describes a step whose outcome cannot be determined, or NULL */
     const char *overlap;      /* warns of more primaries than expected, or NULL; only for the status */
+    bool contains_bugs;       /* a failed PLAN_EXPECT() stalls the NeoSet; in tests it aborts */
     bool journal_went_back;
     bool is_stopping;          /* the controller is shutting down: no update starts or continues */
     bool journal_is_full;      /* only steps that return a pod to service are made */
@@ -130,7 +131,8 @@ struct neoset_decision {
     bool read_quotas;                 /* list the ResourceQuotas, then reconcile with them */
     char *read_revision;              /* get this revision, for neoset_note_lookup(); or NULL */
     bool retention_settled;           /* for neoset_note_retention() */
-    int64_t requeue_boot_us;          /* reconcile at this time even if nothing changes; INT64_MAX: no need */
+    char *bug;               /* the PLAN_EXPECT() that has failed, or NULL; then there are no steps */
+    int64_t requeue_boot_us; /* reconcile at this time even if nothing changes; INT64_MAX: no need */
 };
 
 void neoset_plan(const struct neoset_snapshot *snapshot, struct neoset_decision *ret);

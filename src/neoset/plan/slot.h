@@ -5,6 +5,7 @@
 
 #include "neoset/model/rules/change.h"
 #include "neoset/model/rules/completion.h"
+#include "neoset/model/rules/health.h"
 #include "neoset/model/rules/resize.h"
 #include "neoset/plan/member.h"
 #include "neoset/plan/plan.h"
@@ -33,12 +34,12 @@ enum service_level {
     LEVEL_AVAILABLE, /* neither a hook nor the release of a reservation is outstanding */
 };
 
-/* What the planner makes of a pod that is not Ready. */
+/* How a rollout treats a pod that is not Ready. facts/diagnose.c has the table. */
 enum diagnosis {
     DIAGNOSIS_NONE,
     DIAGNOSIS_IN_HOOK,   /* its beforeUpdate runs, so the hook's timeout applies */
     DIAGNOSIS_HUNG,      /* a container is not ready for some seconds, and the pod predates this rollout */
-    DIAGNOSIS_FAILING,   /* with an error, for too long, or with an unverified patch */
+    DIAGNOSIS_FAILING,   /* it gets the template at once: without a hook, a canary or a prefetch */
     DIAGNOSIS_NODE_LOST, /* it is left alone (model/rules/lost_node.h) */
 };
 
@@ -78,9 +79,11 @@ struct slot {
     bool has_crashed; /* a container has restarted since the pod's creation or update, and not for that */
     bool undisturbed; /* ready for minReadySeconds, and its last update restarted nothing */
     int64_t available_boot_us; /* when it will be settled; INT64_MAX if waiting does not help */
+    struct pod_health health;
     enum diagnosis diagnosis;
     int64_t failing_boot_us; /* when it will be failing, if it stays not Ready; otherwise 0 */
-    const struct cached_container *failing_container; /* one that waits with an error, or NULL */
+    bool goes_back;          /* the pod is not Ready, and the template is a rollback for it */
+    bool failed_first;       /* it stopped being Ready before the template was first applied */
 
     bool is_primary;      /* the live pod matches updateStrategy.primary.selector */
     bool is_postponed;    /* this rollout has sent the outdated pod to the end of the order */

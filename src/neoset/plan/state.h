@@ -28,6 +28,7 @@ enum message_priority {
     MESSAGE_REFUSED,  /* the API server rejects a write */
     MESSAGE_FULL,     /* the journal's disk is full */
     MESSAGE_INVALID,
+    MESSAGE_BUG,
 };
 
 /* A pod counts as stuck this long after its grace period. */
@@ -61,6 +62,7 @@ struct plan {
     bool has_foreign_pods;
     bool pod_write_open; /* a write to one of the pods is in flight or in doubt */
     int partition;       /* spec's; lower if more pods have left the current revision (model/rules/order.h) */
+    int ready_pods;      /* with HEALTH_READY, also those that are being scaled away */
     int healthy_primaries;
     int replica_count; /* pods that are not primaries */
 
@@ -73,6 +75,7 @@ struct plan {
     bool dry_run_pending;                            /* the template revision has not passed its dry run */
     bool dry_run_incomplete;                         /* and the dry run does not complete */
     bool refused;                                    /* the API server rejects the template or its pods */
+    bool pull_fails;                                 /* a prefetch pod cannot pull its images */
     struct revision_diff *diffs;                     /* computed so far; see classify/next.c */
 
     /* The rollout. A pod write may rely only on `stored`. */

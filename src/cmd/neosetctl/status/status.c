@@ -38,6 +38,8 @@ enum {
     POD_ROLE,
     POD_HOOK,
     POD_HOOK_STATE,
+    POD_MEMBER,
+    POD_HEALTH,
     POD_COLUMNS
 };
 
@@ -57,6 +59,8 @@ static const struct sheet_column pod_columns[POD_COLUMNS] = {
     [POD_ROLE] = {"role", "ROLE", SHEET_TEXT, IN_ALL, 13, 0},
     [POD_HOOK] = {"hook", "HOOK", SHEET_TEXT, IN_WIDE | IN_DATA, 14, 0},
     [POD_HOOK_STATE] = {"hook_state", "HOOK STATE", SHEET_TEXT, IN_WIDE | IN_DATA, 15, 0},
+    [POD_MEMBER] = {"member", "MEMBER", SHEET_TEXT, IN_WIDE | IN_DATA, 16, 0},
+    [POD_HEALTH] = {"health", "HEALTH", SHEET_TEXT, IN_WIDE | IN_DATA, 17, 0},
 };
 
 /* A table leaves out what the NeoSet does not use. columns must outlive the sheet. */
@@ -140,6 +144,8 @@ static void pod_cells(const struct set_view *set, const struct pod_view *pod, st
     cells[POD_ROLE] = cell_text(pod->role);
     cells[POD_HOOK] = cell_text(pod->hook);
     cells[POD_HOOK_STATE] = cell_text(pod->hook_state);
+    cells[POD_MEMBER] = cell_text(pod->member);
+    cells[POD_HEALTH] = cell_text(pod->health);
 }
 
 /* --- marks --- */

@@ -6,6 +6,7 @@
 #include "cli/style.h"
 #include "cmd/neosetctl/status/report.h"
 #include "cmd/neosetctl/status/snapshot.h"
+#include "neoset/client/undo.h"
 
 #define LOOK_AGAIN_US (1 * US_PER_S)
 /* An active controller observes a change within a second. One that is taking over may need longer. */
@@ -18,6 +19,7 @@ struct follower {
     ctl_frame_reader *read_frame;
     bool is_stopped;
     bool is_due;
+    cJSON *first;        /* see struct ctl_frame */
     char *line;          /* the last line that was printed */
     size_t rows;         /* terminal rows of the frame, above the cursor */
     bool is_within;      /* the terminal has one row, so the cursor is still inside the frame */
@@ -282,6 +284,25 @@ static enum ctl_end end_of(const struct ctl_picture *picture)
     return ctl_is_settled(picture) ? CTL_SETTLED : CTL_NOT_OVER;
 }
 
+/* A pipeline that waits for its release must not take the rollback of that release for success. */
+static void check_rollback(const struct ctl_follow *what, const cJSON *set, struct ctl_frame *frame)
+{
+    if (!*frame->first)
+        *frame->first = json_copy(set);
+    if (json_equal(json_path(*frame->first, "spec", "template", NULL),
+                   json_path(set, "spec", "template", NULL)))
+        return;
+    CLEANUP_JSON cJSON *revisions = NULL; /* stays NULL if the user may not list them */
+    (void)ctl_list(what->server, KUBE_REVISION, what->server->namespace, NULL, "ControllerRevisions",
+                   &revisions, NULL);
+    if (!ctl_is_rolled_back(*frame->first, set, revisions))
+        return;
+    frame->end = CTL_FAILED;
+    frame->warning = xasprintf("the template that NeoSet %s had when this watch began was rolled back. To "
+                               "follow the rollback: neosetctl status %s -n %s -w",
+                               what->name, what->name, what->server->namespace);
+}
+
 int ctl_set_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err)
 {
     struct ctl_picture picture;
@@ -297,6 +318,8 @@ int ctl_set_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct
         r = unattended_text(what, &picture, &frame->unattended, err);
     if (r == 0)
         frame->end = end_of(&picture);
+    if (r == 0)
+        check_rollback(what, picture.object, frame);
     ctl_picture_done(&picture);
     return r;
 }
@@ -309,7 +332,7 @@ static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end,
         return r;
     if (look_redraws(what->look))
         look_refresh(what->look);
-    struct ctl_frame frame = {0};
+    struct ctl_frame frame = {.first = &follower->first};
     CLEANUP_ERROR struct error *problem = NULL;
     r = follower->read_frame(what, &frame, &problem);
     if (r < 0 && !is_first && !frame.was_read && r != -ERROR_NOT_FOUND && r != -ERROR_FORBIDDEN &&
@@ -323,10 +346,13 @@ static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end,
         *ret_end = frame.end;
         if (r == 0 && frame.end == CTL_NOT_OVER)
             tell_unattended(follower, frame.unattended);
+        if (r == 0 && frame.warning)
+            say_below(follower, frame.warning);
     }
     free(frame.text);
     free(frame.line);
     free(frame.unattended);
+    free(frame.warning);
     return r;
 }
 
@@ -356,6 +382,7 @@ int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, en
     }
     leave_frame(&follower);
     free(follower.line);
+    json_delete(follower.first);
     /* Also if the reader closed stdout: a script must not mistake that for the end of the rollout. */
     if (r == 0 && *ret == CTL_NOT_OVER)
         return error_set(err, ERROR_CANCELLED, "stopped watching; the rollout is not affected");

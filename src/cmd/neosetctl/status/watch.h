@@ -22,15 +22,17 @@ struct ctl_follow {
 enum ctl_end {
     CTL_NOT_OVER, /* the watch stopped before the rollout ended */
     CTL_SETTLED,  /* nothing is left to wait for; pods below the partition do not count */
-    CTL_FAILED,   /* the rollout failed */
+    CTL_FAILED,   /* the rollout failed, or was rolled back */
 };
 
 /* One reading of the object. ctl_follow frees the strings. */
 struct ctl_frame {
+    cJSON **first;    /* where the reader may keep the object of the first frame; ctl_follow frees it */
     bool was_read;    /* the API server responded, so a retry will not cure an error */
     char *text;       /* for a terminal */
     char *line;       /* for a log */
     char *unattended; /* a warning when no controller is active, else NULL */
+    char *warning;    /* why the watch ends, if the frame does not show that; else NULL */
     enum ctl_end end;
 };
 typedef int ctl_frame_reader(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err);

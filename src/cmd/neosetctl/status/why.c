@@ -159,6 +159,9 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
                 continue;
             CLEANUP_FREE char *times = ctl_times_text(set, pod, now_us);
             findings_add(findings, "pod", "%s: %s%s%s", pod->name, pod->waits_for, *times ? "; " : "", times);
+            if (pod->member && pod->health)
+                findings_add(findings, "its state", "%s, health %s%s%s", pod->member, pod->health,
+                             pod->hold ? "; it is updated " : "", pod->hold ? pod->hold : "");
             CLEANUP_FREE char *logs = pod_view_logs(set, pod);
             if (logs)
                 findings_add(findings, "its log", "%s", logs);

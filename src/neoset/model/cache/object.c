@@ -113,6 +113,17 @@ void cached_claim_free(struct cached_claim *cached)
     free(cached);
 }
 
+static uint64_t release_hash(const struct cached_revision *cached, const cJSON *template)
+{
+    if (!json_path(template, "metadata", "annotations", NEOSET_RESTARTED_AT, NULL))
+        return text_hash64(cached->template_digest);
+    CLEANUP_JSON cJSON *without = json_copy(template);
+    json_remove(json_path(without, "metadata", "annotations", NULL), NEOSET_RESTARTED_AT);
+    char digest[sizeof(cached->template_digest)];
+    defaults_digest_template(without, digest);
+    return text_hash64(digest);
+}
+
 static void read_template(struct cached_revision *cached, const cJSON *object)
 {
     const cJSON *template = json_path(object, "data", "spec", "template", NULL);
@@ -122,6 +133,7 @@ static void read_template(struct cached_revision *cached, const cJSON *object)
     json_remove(copy, "$patch");
     cached->template_text = json_print(copy);
     defaults_digest_template(copy, cached->template_digest);
+    cached->release_hash = release_hash(cached, copy);
     cached->is_v1 = !kube_object_annotation(object, NEOSET_COMPARISON_ANNOTATION);
     const cJSON *containers = json_path(copy, "spec", "containers", NULL);
     const cJSON *first = cJSON_IsArray(containers) ? containers->child : NULL;

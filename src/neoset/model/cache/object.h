@@ -32,6 +32,7 @@
 #define NEOSET_ADOPTS_GONE ",gone"
 #define NEOSET_REVISION_LABEL KUBE_REVISION_LABEL
 #define NEOSET_INDEX_LABEL "apps.kubernetes.io/pod-index"
+#define NEOSET_RESTARTED_AT "kubectl.kubernetes.io/restartedAt"
 #define NEOSET_PREFETCH_LABEL "apps.neo.io/prefetch-for"
 #define NEOSET_HOOK_LABEL "apps.neo.io/hook-for"
 /* On a hook pod, it names the container whose exit code is the result. */
@@ -50,6 +51,7 @@
 #define NEOSET_TEMPLATE_REFUSED "TemplateRefused"
 #define NEOSET_TEMPLATE_PENDING "TemplatePending"
 #define NEOSET_INVALID_SPEC "InvalidSpec"
+#define NEOSET_INTERNAL_ERROR "InternalError"
 #define NEOSET_JOURNAL_FULL "JournalFull"
 #define NEOSET_DEADLINE_EXCEEDED "DeadlineExceeded"
 #define NEOSET_HOOK_FAILED "HookFailed"
@@ -235,11 +237,12 @@ struct cached_pod {
     int64_t generation;
     int64_t observed_generation; /* 0 if the kubelet does not report it */
     int64_t created_us;
-    int64_t ready_changed_us; /* lastTransitionTime of Ready */
-    int64_t deletion_us;      /* deletionTimestamp: the end of the grace period */
-    int64_t gate_changed_us;  /* lastTransitionTime of our gate */
-    int ordinal;              /* -1 if the name has none */
-    int grace_seconds;        /* terminationGracePeriodSeconds */
+    int64_t ready_changed_us;      /* lastTransitionTime of Ready */
+    int64_t containers_changed_us; /* lastTransitionTime of ContainersReady */
+    int64_t deletion_us;           /* deletionTimestamp: the end of the grace period */
+    int64_t gate_changed_us;       /* lastTransitionTime of our gate */
+    int ordinal;                   /* -1 if the name has none */
+    int grace_seconds;             /* terminationGracePeriodSeconds */
     int deletion_grace_seconds;
     uint8_t phase;              /* enum pod_phase */
     uint8_t ready;              /* enum tristate: the Ready condition */
@@ -249,6 +252,7 @@ struct cached_pod {
     bool initialized : 1;       /* its init containers have finished */
     bool lacks_sandbox : 1;     /* PodReadyToStartContainers is False */
     bool runs_init : 1;         /* an ordinary init container is running */
+    bool lacks_sandbox : 1;     /* PodReadyToStartContainers is False */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool has_foreign_gate : 1;  /* so is another controller's */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */
@@ -268,9 +272,10 @@ struct cached_pod {
     uint8_t exit_code; /* of the default container, if it is terminated; 255 if it is out of range */
     uint8_t container_count;
     uint8_t witness_count;
-    struct in_place_state *state;         /* the annotation of the last in-place update, or NULL */
-    struct pod_trouble *trouble;          /* or NULL */
-    struct cached_container containers[]; /* spec.containers in their order, then sidecars */
+    struct in_place_state *state;          /* the annotation of the last in-place update, or NULL */
+    struct pod_trouble *trouble;           /* or NULL */
+    struct cached_container *failing_init; /* an ordinary init container that waits with an error, or NULL */
+    struct cached_container containers[];  /* spec.containers in their order, then sidecars */
 };
 
 /* status.podIP, or "". */
@@ -289,6 +294,14 @@ static inline const char *cached_pod_host_ip(const struct cached_pod *pod)
 static inline const uint64_t *cached_pod_witness(const struct cached_pod *pod)
 {
     return (const uint64_t *)(const void *)(pod->containers + pod->container_count);
+}
+
+/* When a pod with a container that is not ready stopped serving. Another controller's gate may have kept
+ * Ready False since long before. */
+static inline int64_t cached_pod_down_us(const struct cached_pod *pod)
+{
+    return pod->foreign_gate_down ? MAX(pod->containers_changed_us, pod->ready_changed_us)
+                                  : pod->ready_changed_us;
 }
 
 /* A resize has begun and the revision label is not patched yet, so the pod may match no revision. */
@@ -357,7 +370,8 @@ struct cached_revision {
     const char *labels;    /* labels_print() of an orphan's labels; pool */
     char *template_text;   /* data.spec.template as compact JSON, without "$patch" */
     char template_digest[65];
-    bool is_v1; /* it lacks NEOSET_COMPARISON_ANNOTATION */
+    uint64_t release_hash; /* equal for templates that differ at most in restartedAt; 0 without a template */
+    bool is_v1;            /* it lacks NEOSET_COMPARISON_ANNOTATION */
     char *first_image;
     cJSON *images;         /* of the template, by container name */
     char *first_container; /* its name */

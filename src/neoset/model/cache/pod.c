@@ -167,14 +167,21 @@ static void read_containers(struct cached_pod *cached, struct block *block, cons
     }
 }
 
-static bool runs_init_container(const struct cached_pod *cached, const cJSON *object)
+static void read_init_containers(struct cached_pod *cached, struct block *block, const cJSON *object)
 {
-    const cJSON *status = NULL;
-    cJSON_ArrayForEach (status, json_path(object, "status", "initContainerStatuses", NULL))
-        if (json_path(status, "state", "running", NULL) &&
-            !cached_pod_container(cached, json_str(status, "name")))
-            return true;
-    return false;
+    const cJSON *specs = json_path(object, "spec", "initContainers", NULL), *status = NULL;
+    cJSON_ArrayForEach (status, json_path(object, "status", "initContainerStatuses", NULL)) {
+        const char *name = json_str(status, "name");
+        if (cached_pod_container(cached, name))
+            continue;
+        cached->runs_init |= json_path(status, "state", "running", NULL) != NULL;
+        const cJSON *spec = name ? object_find_item(specs, "name", name) : NULL;
+        if (!spec || cached->failing_init ||
+            !kubelet_reason_is_error(json_path_str(status, "state", "waiting", "reason", NULL)))
+            continue;
+        cached->failing_init = xcalloc(1, sizeof(*cached->failing_init));
+        read_container(cached->failing_init, cached->pool, block, spec, status);
+    }
 }
 
 static const char *read_resources(struct intern *pool, const cJSON *object)
@@ -262,6 +269,10 @@ static void read_conditions(struct cached_pod *cached, const cJSON *object)
     const cJSON *gate = object_find_item(conditions, "type", NEOSET_GATE);
     cached->ready = (uint8_t)condition_status(ready);
     cached->ready_changed_us = object_read_time(json_str(ready, "lastTransitionTime"));
+    cached->containers_changed_us = object_read_time(
+        json_str(object_find_item(conditions, "type", "ContainersReady"), "lastTransitionTime"));
+    cached->lacks_sandbox =
+        condition_status(object_find_item(conditions, "type", "PodReadyToStartContainers")) == IS_FALSE;
     cached->scheduled = (uint8_t)condition_status(object_find_item(conditions, "type", "PodScheduled"));
     cached->initialized = condition_status(object_find_item(conditions, "type", "Initialized")) == IS_TRUE;
     cached->lacks_sandbox =
@@ -521,10 +532,19 @@ struct cached_pod *cached_pod_make(struct intern *pool, const cJSON *object)
     read_metadata(cached, &block, object);
     read_containers(cached, &block, object);
     read_default_container(cached, object);
-    cached->runs_init = runs_init_container(cached, object);
+    read_init_containers(cached, &block, object);
     cached->node_lost = is_marked_by_node_controller(cached, object);
     object_read_pod_trouble(cached, object);
     return cached;
+}
+
+static void release_container(struct intern *pool, const struct cached_container *container)
+{
+    intern_put(pool, container->name);
+    intern_put(pool, container->spec_image);
+    intern_put(pool, container->image);
+    intern_put(pool, container->image_id);
+    intern_put(pool, container->reason);
 }
 
 void cached_pod_free(struct cached_pod *cached)
@@ -532,13 +552,11 @@ void cached_pod_free(struct cached_pod *cached)
     if (!cached)
         return;
     struct intern *pool = cached->pool;
-    for (size_t i = 0; i < cached->container_count; i++) {
-        intern_put(pool, cached->containers[i].name);
-        intern_put(pool, cached->containers[i].spec_image);
-        intern_put(pool, cached->containers[i].image);
-        intern_put(pool, cached->containers[i].image_id);
-        intern_put(pool, cached->containers[i].reason);
-    }
+    for (size_t i = 0; i < cached->container_count; i++)
+        release_container(pool, &cached->containers[i]);
+    if (cached->failing_init)
+        release_container(pool, cached->failing_init);
+    free(cached->failing_init);
     intern_put(pool, cached->namespace);
     intern_put(pool, cached->owner_uid);
     intern_put(pool, cached->owner);

@@ -105,6 +105,8 @@ const char *rollout_status_difference(const struct rollout_status *a, const stru
         return "ownRevisions";
     if (a->previous_start >= 0 && a->previous_start != b->previous_start)
         return "previousStart";
+    if (a->cold_start && !str_equal(a->cold_start, b->cold_start))
+        return "coldStart";
     return a->scaled_away.count > b->scaled_away.count ? "scaledAwayOrdinals" : NULL;
 }
 

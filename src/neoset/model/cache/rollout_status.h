@@ -17,6 +17,11 @@
 #define ROLLOUT_TYPE_OBJECT cJSON * /* NULL if absent */
 #define ROLLOUT_TYPE_HOOKS struct hook_runs
 
+/* The values of status.coldStart. */
+#define COLD_START_ALLOWED "Allowed"
+#define COLD_START_DUE "Due"
+#define COLD_START_REFUSED "Refused"
+
 struct rollout_status {
     bool present; /* status names an update revision */
 #define X(type, member, key, is_optional) ROLLOUT_TYPE_##type member;

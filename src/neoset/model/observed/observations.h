@@ -73,6 +73,7 @@ struct pod_observation {
     int64_t seen_boot_us;           /* when this uid was first seen */
     int64_t ready_boot_us;          /* since when Ready has been True */
     int64_t probes_boot_us;         /* since when every container has been ready */
+    int64_t down_boot_us;           /* since when one has not been */
     int64_t not_ready_boot_us;      /* since when Ready has not been True */
     int64_t gate_false_boot_us;     /* since when the readiness gate has been False */
     int64_t out_of_service_boot_us; /* since when both of the last two have held */

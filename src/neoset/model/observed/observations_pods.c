@@ -219,6 +219,9 @@ static void start_pod(struct pod_observation *seen, const struct cached_pod *pod
     seen->out_of_service_boot_us =
         !ready && pod->gate == IS_FALSE ? MAX(ready_since, gate_since) : NEOSET_NEVER;
     seen->probes_boot_us = !cached_pod_probes_ready(pod) ? NEOSET_NEVER : ready ? ready_since : boot_us;
+    seen->down_boot_us = cached_pod_probes_ready(pod)
+                             ? NEOSET_NEVER
+                             : on_boot_clock(cached_pod_down_us(pod), wall_us, boot_us);
     seen->writes = (struct write_history){0};
     seen->verified_step = 0;
     seen->verified_boot_us = NEOSET_NEVER;
@@ -368,6 +371,7 @@ void neoset_observe_pod(struct observations *observed, const struct cached_pod *
     set_since(&seen->ready_boot_us, ready, boot_us);
     set_since(&seen->not_ready_boot_us, !ready, boot_us);
     set_since(&seen->probes_boot_us, cached_pod_probes_ready(pod), boot_us);
+    set_since(&seen->down_boot_us, !cached_pod_probes_ready(pod), boot_us);
     set_since(&seen->gate_false_boot_us, pod->gate == IS_FALSE, boot_us);
     set_since(&seen->out_of_service_boot_us, !ready && pod->gate == IS_FALSE, boot_us);
     observe_containers(seen, pod, boot_us);

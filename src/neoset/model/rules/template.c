@@ -98,7 +98,7 @@ static void diff_metadata(struct template_diff *diff, const cJSON *from, const c
                                      json_path(to, "metadata", "annotations", NULL));
     const cJSON *member = NULL;
     cJSON_ArrayForEach (member, diff->annotations) {
-        if (str_equal(member->string, "kubectl.kubernetes.io/restartedAt") && !diff->recreate)
+        if (str_equal(member->string, NEOSET_RESTARTED_AT) && !diff->recreate)
             diff->recreate = xasprintf("metadata.annotations[%s]", member->string);
         if (template_is_checksum(member->string) && !diff->checksum)
             diff->checksum = xasprintf("metadata.annotations[%s]", member->string);
@@ -314,6 +314,58 @@ bool template_init_may_write_config(const cJSON *template, const char *name)
             (json_get(volume, "emptyDir") || reads_config(container, volumes)))
             return true;
     }
+    return false;
+}
+
+const char *template_init_with_unwatched_config(const cJSON *template)
+{
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, json_path(template, "metadata", "annotations", NULL))
+        if (item->string && template_is_checksum(item->string))
+            return NULL;
+    cJSON_ArrayForEach (item, json_path(template, "spec", "initContainers", NULL)) {
+        const char *name = json_str(item, "name");
+        if (name && !object_is_sidecar(item) &&
+            reads_config(item, json_path(template, "spec", "volumes", NULL)) &&
+            template_init_may_write_config(template, name))
+            return name;
+    }
+    return NULL;
+}
+
+/* Adds "configMap/NAME" or "secret/NAME" for a volume or a projected source that needs one. */
+static void add_config(const cJSON *source, bool only_required, cJSON *names)
+{
+    static const char *const kinds[] = {"configMap", "secret"};
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+        const cJSON *reference = json_get(source, kinds[i]);
+        const char *name = json_str(reference, json_get(reference, "secretName") ? "secretName" : "name");
+        CLEANUP_FREE char *text = name ? xasprintf("%s/%s", kinds[i], name) : NULL;
+        if (text && !(only_required && json_bool_or(reference, "optional", false)))
+            json_append_str(names, text);
+    }
+}
+
+static cJSON *mounted_config(const char *template_text, bool only_required)
+{
+    CLEANUP_JSON cJSON *template = parse(template_text);
+    cJSON *names = json_new_array();
+    const cJSON *volume = NULL, *source = NULL;
+    cJSON_ArrayForEach (volume, json_path(template, "spec", "volumes", NULL)) {
+        add_config(volume, only_required, names);
+        cJSON_ArrayForEach (source, json_path(volume, "projected", "sources", NULL))
+            add_config(source, only_required, names);
+    }
+    return names;
+}
+
+bool template_drops_config(const char *from, const char *to)
+{
+    CLEANUP_JSON cJSON *needed = mounted_config(from, true), *kept = mounted_config(to, false);
+    const cJSON *name = NULL;
+    cJSON_ArrayForEach (name, needed)
+        if (!json_has_str(kept, name->valuestring))
+            return true;
     return false;
 }
 

@@ -72,11 +72,6 @@ static bool is_no_later(const struct cached_set *set, const char *revision, cons
     return is_earlier;
 }
 
-bool turn_goes_back(const struct cached_set *set, const char *revision)
-{
-    return is_no_later(set, revision, set->rollout.current_revision);
-}
-
 /* --- what a rollout remembers --------------------------------------------------------------------------- */
 
 void turn_note_awaited(const struct turn_input *input, cJSON *awaited)

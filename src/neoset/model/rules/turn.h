@@ -67,5 +67,3 @@ struct turn turn_check(const struct turn_input *input);
 void turn_note_awaited(const struct turn_input *input, cJSON *awaited);
 /* When the first of them began, on the wall clock; or INT64_MAX. */
 int64_t turn_release_began_us(const cJSON *awaited);
-/* The revision is the current one, or first completed a rollout before that did. */
-bool turn_goes_back(const struct cached_set *set, const char *revision);

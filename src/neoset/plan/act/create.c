@@ -146,6 +146,7 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     const char *operation = plan_operation_of(plan, slot);
     const struct cached_revision *revision = plan_revision_for(plan, slot);
     if (!ensure_claims(plan, slot, operation) || !revision || !revision->template_text ||
+        (plan_starts_on_template(plan, slot) && !plan_clear(plan, slot)) ||
         (!slot->open_step && plan_replacement_must_wait(plan, slot)))
         return;
     CLEANUP_FREE char *name = slot_name(plan, slot);
@@ -171,22 +172,23 @@ static void create_pod(struct plan *plan, const struct slot *slot)
     plan_report(plan, MESSAGE_CREATING, "%s is being created.", name);
 }
 
-/* Under OrderedReady, every lower ordinal must be available. A lost pod waits only for their minReadySeconds,
- * and not for pods that are down for their update. A pod that we deleted for its update waits neither for a
- * failing pod, whose fix waits for this one, nor for a missing pod that is itself waiting. */
+/* Under OrderedReady, a new member waits until every lower ordinal is available. A lost pod waits only for
+ * their minReadySeconds, and not for pods that are down for their update. A pod that we deleted for its
+ * update waits neither for a failing pod, whose fix waits for this one, nor for a missing pod that waits too.
+ */
 static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const bool *waiting)
 {
     bool lost = plan_had_pod_before(plan, slot);
     bool selected = is_selected(plan, slot);
     for (const struct slot *below = plan->slots; below < slot; below++) {
-        if (!below->is_desired || slot_is_available(below) || (lost && !selected && slot_is_serving(below)))
+        if (!below->is_desired || slot_is_available(below) || (lost && slot_is_serving(below)))
             continue;
         /* A removal that was taken back gets no reservation while this pod is missing. */
         if (plan->set->budget && plan_removal_began(plan, below) && slot_is_serving(below))
             continue;
-        /* Its hook may need this pod. */
-        if (lost && (is_selected(plan, below) || plan_removal_began(plan, below) ||
-                     (slot_is_serving(below) && plan_replacement_hook(plan, below))))
+        /* The lower pod may be waiting for a hook that asks all members. So a lost pod does not wait for it,
+         * or neither would ever be available. */
+        if (lost && (is_selected(plan, below) || plan_removal_began(plan, below)))
             continue;
         if (selected && (slot_is_failing(below) || slot_lost_node(below) || waiting[below - plan->slots]))
             continue;
@@ -219,6 +221,15 @@ static int64_t end_of_batch(const struct plan *plan, const struct slot *slot)
     return plan->spec->start + MIN(end, index + BATCH_MAX);
 }
 
+/* The pod waits for its previous PVC to go, or it is a lost one that the API server rejects. It must not use
+ * up the batch, or it would keep the other lost pods from returning. */
+static bool cannot_be_created(struct plan *plan, const struct slot *slot)
+{
+    CLEANUP_FREE char *claim = plan_terminating_claim(plan, slot);
+    return claim || plan_pod_owns_claim(plan, slot) ||
+           (plan_is_stuck(plan, slot) && plan_had_pod_before(plan, slot));
+}
+
 static void create_missing(struct plan *plan)
 {
     bool ordered = plan->spec->management == NEOSET_ORDERED_READY;
@@ -240,7 +251,7 @@ static void create_missing(struct plan *plan)
         }
         if (batch_end == 0 && slot->is_desired && plan_is_stuck(plan, slot))
             batch_end = end_of_batch(plan, slot);
-        if (!slot->open_step && left-- <= 0 && slot->ordinal >= batch_end)
+        if (!slot->open_step && !cannot_be_created(plan, slot) && left-- <= 0 && slot->ordinal >= batch_end)
             return;
         if (!slot->open_step || slot->open_step->in_doubt)
             create_pod(plan, slot);
@@ -333,6 +344,8 @@ void plan_create(struct plan *plan)
         else if (slot->pod->phase == POD_PENDING)
             ensure_claims(plan, slot, "repair");
     }
-    if (revisions_are_settled(plan) && !plan->set->waits_for_pods)
+    /* After a stop, the order decides which revision the members start on. It knows that in seconds. */
+    bool awaits_order = plan->turn == TURN_SETTLING && str_equal(plan->next.cold_start, COLD_START_DUE);
+    if (revisions_are_settled(plan) && !plan->set->waits_for_pods && !awaits_order)
         create_missing(plan);
 }

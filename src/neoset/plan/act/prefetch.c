@@ -104,8 +104,9 @@ static void need_for_patch(const struct plan *plan, const struct cached_pod *pod
                       : object_read_pull_policy(object_find_item(inits, "name", change->container));
         /* Admission rewrites the prefetch pod's images as it would a new pod's. */
         const cJSON *image = json_get(plan->update_revision->images, change->container);
-        PRE(image);
-        need->images[i] = (struct prefetch_image){image->string, image->valuestring, policy};
+        need->images[i] = PLAN_EXPECT(plan, image)
+                              ? (struct prefetch_image){image->string, image->valuestring, policy}
+                              : (struct prefetch_image){change->container, change->to, policy};
     }
     need->name = prefetch_name(plan->set, need->node, need->images, need->image_count);
 }
@@ -302,6 +303,7 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
             ? xasprintf("within %lld s", (long long)plan->spec->readiness_timeout_seconds)
             : xstrdup("in time");
     plan_fail(plan, FAILURE_FINAL);
+    plan->pull_fails = true;
     plan_keep_pod_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, message);
     plan_report(plan, why ? MESSAGE_REFUSED : MESSAGE_FAILED,
                 "%s was not changed: %s could not be pulled to node %s %s: %.*s. %s.%s", slot->pod->name,
@@ -320,6 +322,7 @@ static void report_waiting(struct plan *plan, const struct slot *slot, const str
                            const char *why)
 {
     CLEANUP_FREE char *images = images_text(need);
+    plan->pull_fails |= need->message != NULL;
     if (why)
         plan_report(plan, MESSAGE_REFUSED,
                     "%s is not updated: %s cannot be pulled to node %s, and prefetch is Required: %.*s.",

@@ -14,7 +14,8 @@ struct step_request *plan_update_request(const struct plan *plan, const struct s
                                            [WRITE_CLOSE_GATE] = STEP_GATE,
                                            [WRITE_PATCH] = STEP_UPDATE_IN_PLACE,
                                            [WRITE_DELETE] = STEP_DELETE};
-    PRE((slot->state == MEMBER_PREPARING && slot->next->stays_in_service) || member_may_go_down(slot->state));
+    bool only_prepares = slot->state == MEMBER_PREPARING && slot->next && slot->next->stays_in_service;
+    PLAN_EXPECT(plan, only_prepares || member_may_go_down(slot->state));
     struct step_request *request = plan_pod_request(plan, kinds[write], slot->pod, "rollout");
     request->fingerprint = plan_fingerprint(write, plan->next.update_revision);
     request->lowers_availability = true;

@@ -20,8 +20,8 @@ static struct hold hold_by(const struct plan *plan, const struct slot *other)
 
 /* --- removals ------------------------------------------------------------------------------------------- */
 
-/* The scale-down was taken back after the victim's hook began. The victim is not available until it has been
- * replaced, and new members above it are not created before that. */
+/* A scale-down was taken back after the victim's hook began, so the victim must be replaced. New members
+ * above it are not created before that, so it must not wait for them. */
 static bool waits_for_removal(const struct plan *plan, const struct slot *slot, const struct slot *victim)
 {
     bool is_new = slot > victim && !slot->pod && !plan_had_pod_before(plan, slot);
@@ -38,7 +38,8 @@ static struct hold check_scale_down(struct plan *plan, const struct slot *victim
             return (struct hold){HOLD_TERMINATING, slot};
         if (!is_ordered && slot->is_desired && !slot_is_ours(slot))
             return (struct hold){HOLD_MISSING, slot};
-        /* Two failing pods that are scaled away would wait for each other. */
+        /* Only pods that stay can hold a scale-down. Otherwise two failing pods that are both being removed
+         * would wait for each other. */
         bool counts = is_ordered && slot->is_desired && !waits_for_removal(plan, slot, victim);
         if (counts && hold_by(plan, slot).reason)
             return hold_by(plan, slot);
@@ -65,7 +66,8 @@ static struct hold check_taken_back(const struct plan *plan, const struct slot *
     return hold_if(plan_role_problem(plan), HOLD_ROLE);
 }
 
-/* Once the hook has succeeded, an unwanted pod is no member any more, and nothing is gained by waiting. */
+/* Once beforeScaleDown has succeeded, the pod has left the database. So its deletion waits for no other pod,
+ * unless the pod is wanted again. */
 static struct hold check_removal(struct plan *plan, const struct slot *slot)
 {
     struct hold hold = {0};
@@ -76,7 +78,8 @@ static struct hold check_removal(struct plan *plan, const struct slot *slot)
 
 /* --- updates -------------------------------------------------------------------------------------------- */
 
-/* A starting container has restarted less often than another one, such as an exporter that cannot connect. */
+/* A container that keeps crashing, such as an exporter that cannot connect, says nothing about a starting
+ * database. It is recognized by having restarted more often than the starting container. */
 static bool only_another_crashes(const struct cached_pod *pod)
 {
     int most = 0, of_starting = INT32_MAX;
@@ -89,21 +92,27 @@ static bool only_another_crashes(const struct cached_pod *pod)
     return of_starting < most;
 }
 
-/* The previous update has restarted a container, which may be upgrading its files. */
-static bool is_starting(struct plan *plan, const struct slot *slot)
+/* A starting database may be in crash recovery or be upgrading its files. Under OrderedReady a StatefulSet
+ * waits for it, and so do we: while a startup probe runs, and otherwise until the deadline. A rollback waits
+ * only for a recovery on a revision that has worked, and only while another pod serves. */
+static bool is_starting(struct plan *plan, const struct slot *slot, enum stop_cause cause)
 {
-    const struct cached_pod *pod = slot->pod;
-    bool is_restarted = pod->state ? !slot_is_verified(slot)
-                                   : !pod->was_ready && !slot_has_revision(slot, plan->next.current_revision);
-    if (plan->spec->management != NEOSET_ORDERED_READY || slot->state == MEMBER_WAITING || !is_restarted ||
-        (slot->has_crashed && !only_another_crashes(pod)) || !completion_is_starting(pod) ||
-        cached_set_was_available_on(plan->set, plan->next.update_revision))
+    const struct pod_health *health = &slot->health;
+    if (health->value != HEALTH_STARTING)
         return false;
-    for (size_t i = 0; i < pod->container_count; i++)
-        if (pod->containers[i].state == CONTAINER_RUNNING && pod->containers[i].startup_period_s > 0 &&
-            !pod->containers[i].started)
-            return true;
-    return !plan_has_passed(plan, slot_updated_at_us(slot) + wait_ready_limit_us(plan->spec, pod));
+    if (slot->goes_back)
+        return health->runs_startup_probe && plan->ready_pods > 0 &&
+               cached_set_was_available_on(plan->set, slot->pod->revision);
+    if (plan->spec->management != NEOSET_ORDERED_READY)
+        return false;
+    if (health->runs_startup_probe || cause == STOP_RETRY ||
+        (slot->has_crashed && !only_another_crashes(slot->pod)))
+        return health->runs_startup_probe;
+    if (!slot_is_verified(slot))
+        return !plan_has_passed(plan, slot_updated_at_us(slot) + wait_ready_limit_us(plan->spec, slot->pod));
+    int64_t until_us = health->down_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S;
+    plan_requeue_at(plan, until_us);
+    return plan->snapshot->boot_us < until_us;
 }
 
 static struct hold check_room(struct plan *plan, const struct slot *slot, const struct disruptions *down)
@@ -119,23 +128,27 @@ static struct hold check_room(struct plan *plan, const struct slot *slot, const 
 struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum stop_cause cause,
                             const struct disruptions *down)
 {
+    /* A member whose removal was taken back keeps its data, so it may finish its start like any other. */
     if (cause == STOP_REMOVAL)
-        return check_removal(plan, slot);
+        return slot->is_desired && is_starting(plan, slot, cause) ? (struct hold){.reason = HOLD_STARTING}
+                                                                  : check_removal(plan, slot);
     if (slot_lost_node(slot) || plan_holds_pod(plan, slot))
         return (struct hold){.reason = slot_lost_node(slot) ? HOLD_NODE : HOLD_SETTING};
+    if (is_starting(plan, slot, cause))
+        return (struct hold){.reason = HOLD_STARTING};
     if (cause == STOP_RETRY && !slot_is_healthy(slot)) /* retry.c limits these */
         return (struct hold){0};
     if (cause == STOP_RETRY)
         return hold_if(disruptions_besides(down, slot) >= plan->spec->max_unavailable, HOLD_ROOM);
-    if (is_starting(plan, slot))
-        return (struct hold){.reason = HOLD_STARTING};
-    if (cause == STOP_CONTINUE) /* it had its room when it left, but may have become the primary since */
+    /* The pod had room under maxUnavailable when it left service, but may have become the primary since. */
+    if (cause == STOP_CONTINUE)
         return hold_if(plan_must_switch_over(plan, slot) || plan_primary_is_early(plan, slot) ||
                            plan_primary_skipped_hook(plan, slot),
                        HOLD_ROLE);
     if (plan_awaits_turn(plan, slot))
         return (struct hold){.reason = HOLD_TURN};
-    /* A failing pod is down already, so only updates count. They do, so that a bad revision cannot spread. */
+    /* A failing pod is down already, so other failing pods do not hold its fix. Pods that are down for their
+     * update do, so that a bad revision cannot spread. */
     struct hold hold = cause == STOP_FIX
                            ? hold_if(down->began_unavailable >= plan->spec->max_unavailable, HOLD_ROOM)
                            : check_room(plan, slot, down);
@@ -159,8 +172,7 @@ char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct ho
         [HOLD_NODE] = "its node is back",
         [HOLD_ROLE] = "the primary's label allows it",
         [HOLD_TURN] = "it is the turn of this NeoSet",
-        [HOLD_STARTING] =
-            "it has started, because it may be upgrading its data. To stop it now, roll back or run ",
+        [HOLD_STARTING] = "it has started, because it may be in crash recovery or be upgrading its data",
         [HOLD_ROOM] = "the updated pods are ready",
         [HOLD_CANARY] = "a pod is available on the new template",
         [HOLD_LAST_READY] = "another pod is Ready",
@@ -170,6 +182,28 @@ char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct ho
         [HOLD_MISSING] = " is created",
     };
     CLEANUP_FREE char *other = hold.other ? slot_name(plan, hold.other) : NULL;
-    CLEANUP_FREE char *advice = hold.reason == HOLD_STARTING ? advise_deletion(plan, slot) : NULL;
-    return xasprintf("once %s%s%s", other ? other : "", ends[hold.reason], advice ? advice : "");
+    /* Deleting the pod is advised only if it would return on the template. A member that is not cleared would
+     * start again on its own revision. */
+    bool deletion_helps =
+        hold.reason == HOLD_STARTING && (rollout_status_is_cleared(&plan->stored, slot->ordinal) ||
+                                         plan_is_rolling_back(plan) || plan_removal_began(plan, slot));
+    CLEANUP_FREE char *advice = deletion_helps ? advise_deletion(plan, slot) : NULL;
+    return xasprintf("once %s%s%s%s", other ? other : "", ends[hold.reason],
+                     !advice           ? ""
+                     : slot->goes_back ? ". To stop it now, run "
+                                       : ". To stop it now, roll back or run ",
+                     advice ? advice : "");
+}
+
+char *plan_lasting_hold(struct plan *plan, const struct slot *slot, enum stop_cause cause)
+{
+    struct hold hold = plan_check_stop(plan, slot, cause, &plan->disruptions);
+    bool lasts = hold.reason == HOLD_GATE || hold.reason == HOLD_STARTING || hold.reason == HOLD_LAST_READY ||
+                 (hold.reason == HOLD_UNAVAILABLE && slot_is_live(hold.other));
+    return lasts ? plan_hold_text(plan, slot, hold) : NULL;
+}
+
+enum stop_cause plan_cause_of_update(const struct plan *plan, const struct slot *slot)
+{
+    return plan_needs_fix(plan, slot) ? STOP_FIX : STOP_UPDATE;
 }

@@ -20,8 +20,8 @@ struct hold {
         HOLD_NODE,
         HOLD_ROLE,
         HOLD_TURN,
-        HOLD_STARTING, /* after its previous update */
-        HOLD_ROOM,     /* under maxUnavailable */
+        HOLD_STARTING,
+        HOLD_ROOM, /* under maxUnavailable */
         HOLD_CANARY,
         HOLD_LAST_READY,
         HOLD_GATE, /* from here on, `other` is the pod that it waits for */
@@ -39,6 +39,15 @@ bool plan_permit_stop(struct plan *plan, const struct slot *slot, enum stop_caus
                       const struct disruptions *down);
 /* When the hold ends, and what a person can do about it: "once db-0 is available". */
 char *plan_hold_text(const struct plan *plan, const struct slot *slot, struct hold hold);
+/* The same for a hold that the rollout's own progress will not end; otherwise NULL. */
+char *plan_lasting_hold(struct plan *plan, const struct slot *slot, enum stop_cause cause);
+/* STOP_FIX or STOP_UPDATE. */
+enum stop_cause plan_cause_of_update(const struct plan *plan, const struct slot *slot);
+
+/* cold_start.c */
+/* A pod or a beforeUpdate hook has failed on the update revision, or its pods could not even start. */
+bool plan_update_has_failed(const struct plan *plan);
+void plan_follow_cold_start(struct plan *plan);
 
 /* deadlines.c */
 void plan_deadlines(struct plan *plan);
@@ -109,6 +118,8 @@ bool plan_takes_down(struct plan *plan, const struct slot *slot);
 /* members.c */
 /* Sets each slot's state, and the counts. */
 void plan_member_states(struct plan *plan);
+/* Counts a pod as Broken if its revision probably needs a pruned ConfigMap or Secret. */
+void plan_find_pruned_config(struct plan *plan);
 void plan_select(struct plan *plan, const struct slot *slot);
 /* Deselects the pods that are still untouched, so that a lost one comes back on the current revision. */
 void plan_deselect_untouched(struct plan *plan);
@@ -126,6 +137,8 @@ void plan_follow_clearances(struct plan *plan);
 /* progress.c */
 /* Computes plan->next. */
 void plan_progress(struct plan *plan);
+/* By plan->next, a rollout is in progress. */
+bool plan_is_active(const struct plan *plan);
 
 /* resize_deadlines.c */
 void plan_track_resizes(struct plan *plan);

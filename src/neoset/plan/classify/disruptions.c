@@ -45,7 +45,7 @@ bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
 bool plan_is_stuck(struct plan *plan, const struct slot *slot)
 {
     if (slot_is_live(slot))
-        return slot_lost_node(slot) || slot->pod->unschedulable || slot->failing_container ||
+        return slot_lost_node(slot) || slot->pod->unschedulable || slot->health.failing ||
                (slot_is_failing(slot) && slot_is_verified(slot));
     if (slot->pod)
         return slot->pod->deleting && plan_has_passed(plan, slot->pod->deletion_us + TERMINATING_GRACE_US);
@@ -69,7 +69,7 @@ void plan_count_disruptions(struct plan *plan)
             down->departing += is_departing(plan, slot) || is_being_removed(plan, slot);
             continue;
         }
-        plan->available += slot_is_available(slot) || slot->undisturbed;
+        plan->available += plan->ready_pods > 0 && (slot_is_available(slot) || slot->undisturbed);
         bool is_up = slot_is_available(slot) || plan_rollback_passes(plan, slot);
         down->unavailable += !is_up;
         down->gated += is_up && plan_gate_is_closed(plan, slot);
@@ -131,12 +131,7 @@ bool plan_has_room_to_scale_down(struct plan *plan)
     return down < plan->spec->max_unavailable;
 }
 
-/* Under Parallel, a StatefulSet replaces a pod that is not Ready at once. There only a primary, or a pod that
- * would miss its beforeUpdate, gets readinessTimeoutSeconds to recover. */
 bool plan_needs_fix(const struct plan *plan, const struct slot *slot)
 {
-    if (slot_is_failing(slot) || plan_skips_verification(plan, slot))
-        return true;
-    return plan->spec->management != NEOSET_ORDERED_READY && slot->diagnosis == DIAGNOSIS_HUNG &&
-           !slot->is_primary && !plan_needs_before_update(plan, slot);
+    return slot_is_failing(slot) || plan_skips_verification(plan, slot) || plan_replaces_hung_pod(plan, slot);
 }

@@ -8,7 +8,7 @@
 void plan_request_dry_run(struct plan *plan, const char *template_text, const char *revision)
 {
     if (plan->out->dry_run_pod) {
-        PRE(str_equal(plan->out->dry_run_revision, revision));
+        PLAN_EXPECT(plan, str_equal(plan->out->dry_run_revision, revision));
         return;
     }
     CLEANUP_FREE char *name = xasprintf("%s-try", plan->set->name);

@@ -13,7 +13,7 @@
 
 static void enter(const struct plan *plan, struct hook_run *run, enum hook_state state)
 {
-    PRE(hook_state_may_follow(run->state, state));
+    PLAN_EXPECT(plan, hook_state_may_follow(run->state, state));
     run->state = state;
     run->failed_generation = state == HOOK_FAILED ? plan->set->generation : 0;
     run->since_us = plan->snapshot->wall_us - plan->snapshot->wall_us % US_PER_S;

@@ -42,6 +42,21 @@ void plan_member_states(struct plan *plan)
     plan_count_disruptions(plan);
 }
 
+/* A slow volume looks the same. So this must not bring the pod a release that is held back or has failed. */
+void plan_find_pruned_config(struct plan *plan)
+{
+    for (int i = 0; plan->turn == TURN_GO && plan->failure == FAILURE_NONE && i < plan->spec->replicas; i++) {
+        struct slot *slot = plan->order[i];
+        if (!slot_is_live(slot) || slot->updated || slot_is_failing(slot) || slot_lost_node(slot))
+            continue;
+        int64_t from_us = health_config_pruned_from_us(slot->pod, slot->revision, plan->update_revision);
+        if (from_us == INT64_MAX || !plan_has_passed(plan, from_us) || plan_update_has_failed(plan))
+            continue;
+        slot->health.value = HEALTH_BROKEN;
+        slot->diagnosis = DIAGNOSIS_FAILING;
+    }
+}
+
 /* --- selecting ------------------------------------------------------------------------------------------ */
 
 void plan_select(struct plan *plan, const struct slot *slot)

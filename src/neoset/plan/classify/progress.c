@@ -199,8 +199,13 @@ static void start_if_template_changed(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++)
         if (slot_is_live(&plan->slots[i]) && plan->slots[i].pod->ready == IS_TRUE)
             ordinals_remove(&next->gated, plan->slots[i].ordinal);
-    if (is_stopped(plan))
-        next->current_was_available = false; /* it starts like a new NeoSet */
+    /* It starts like a new NeoSet, unless a pause or an order may hold its members back (cold_start.c). */
+    if (is_stopped(plan) && !plan->spec->pause && !plan->set->group)
+        next->current_was_available = false;
+    bool is_cold = plan->snapshot->pod_count == 0;
+    str_replace(&next->cold_start, !next->current_was_available ? NULL
+                                   : is_cold                    ? COLD_START_DUE
+                                                                : COLD_START_ALLOWED);
     next->current_partition = first_partition(plan, plan->template_revision->name);
     plan_withdraw_clearances(plan);
     ordinals_done(&next->done);
@@ -343,7 +348,7 @@ static void follow_postponed(struct plan *plan)
     str_replace(&next->postponed_under, next->postponed.count > 0 ? buf_text(&under) : NULL);
 }
 
-static bool is_active(const struct plan *plan)
+bool plan_is_active(const struct plan *plan)
 {
     const struct rollout_status *next = &plan->next;
     for (int i = 0; i < plan->spec->replicas; i++)
@@ -390,6 +395,6 @@ void plan_progress(struct plan *plan)
     set_image(&next->target_image, plan->update_revision);
     delay_done(plan);
     plan->complete = next->present && is_complete(plan);
-    plan->active = next->present && is_active(plan);
+    plan->active = next->present && plan_is_active(plan);
     plan->canary_due = plan_awaits_canary(plan, next);
 }

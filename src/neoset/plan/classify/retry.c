@@ -194,7 +194,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     }
     /* A crash loop keeps one message, also in the moments when its container runs. */
     bool is_starting = completion_is_starting(slot->pod);
-    if (is_starting && (slot->failing_container || !slot_has_trouble(plan, slot))) {
+    if (is_starting && (slot->health.failing || !slot_has_trouble(plan, slot))) {
         explain_slow_start(plan, slot, failure);
         return;
     }

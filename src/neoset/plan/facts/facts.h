@@ -3,6 +3,7 @@
  * The slots, and questions about them. Nothing here makes a step or changes plan->next. */
 #pragma once
 
+#include "neoset/model/rules/rollback.h"
 #include "neoset/plan/emit.h"
 
 /* admission.c */
@@ -60,6 +61,14 @@ void explain_slow_start(struct plan *plan, const struct slot *slot, const char *
 /* What an updated pod waits for, without a full stop. */
 char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
 
+/* diagnose.c */
+void plan_diagnose(struct plan *plan);
+/* The template's revision, which may be NULL, is a rollback for a pod on the revision `from`. */
+bool plan_goes_back_from(const struct plan *plan, const struct cached_revision *template, const char *from);
+/* Under Parallel, a StatefulSet replaces a pod that is not Ready at once. So does a NeoSet, except that a
+ * primary, or a pod that would miss its beforeUpdate, first gets time to recover. */
+bool plan_replaces_hung_pod(const struct plan *plan, const struct slot *slot);
+
 /* hook_pods.c */
 const struct cached_pod *plan_find_hook_pod(const struct plan *plan, const char *name);
 /* The stored run that names this hook pod, or NULL. */
@@ -98,6 +107,9 @@ bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 
 /* peer.c */
 void plan_as_peer(const struct plan *plan, struct peer *peer);
+/* The NeoSet returns to its current revision or rolls back, so it goes before the earlier ones of its group.
+ */
+bool plan_goes_back(const struct plan *plan, const struct cached_revision *template);
 /* updateStrategy.order keeps the update of this pod from starting. */
 bool plan_awaits_turn(const struct plan *plan, const struct slot *slot);
 
@@ -160,6 +172,8 @@ const struct cached_revision *plan_find_template_revision(const struct plan *pla
 bool plan_is_rolling_back(const struct plan *plan);
 /* The member was selected, but has not left the current revision. */
 bool plan_was_never_cleared(const struct plan *plan, const struct slot *slot);
+/* The NeoSet was stopped in this rollout, and nothing keeps this member from starting on the template. */
+bool plan_starts_on_template(const struct plan *plan, const struct slot *slot);
 /* The revision that a missing pod is created with. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot);
 

@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Builds the slots: which pods exist, and whether each is verified, ready, available or failing. Reads only
+ * Builds the slots: which pods exist, and whether each is verified, ready and available. Reads only
  * the stored status, and decides nothing. */
 #include "neoset/plan/facts/facts.h"
 
-#include "neoset/model/rules/kubelet_reason.h"
 #include "neoset/model/rules/lost_node.h"
 
 enum { CANARY_WINDOW_S = 10, RESTART_WINDOW_S = 10, RESTART_WINDOW_MAX_S = 300 };
 /* The kubelet, too, forgets the crashes of a container that has run this long. */
 #define CRASHES_FORGOTTEN_US (600 * US_PER_S)
-/* A pod that is Ready again within this time keeps its place in a rollout. */
-#define HUNG_AFTER_US (5 * US_PER_S)
 
 /* --- verified ------------------------------------------------------------------------------------------- */
 
@@ -151,73 +148,6 @@ static void observe_availability(struct plan *plan, struct slot *slot)
     plan_requeue_at(plan, slot_is_serving(slot) ? slot->available_boot_us : serving_us);
 }
 
-/* --- failing -------------------------------------------------------------------------------------------- */
-
-/* The pod has a former update revision, and never became ready on it. */
-static bool has_abandoned_revision(const struct plan *plan, const struct slot *slot)
-{
-    const struct rollout_status *stored = &plan->stored;
-    bool started_without_pods = !stored->current_was_available && plan_current_was_ever_available(plan);
-    if (!stored->present || !(started_without_pods || ordinals_has(&stored->selected, slot->ordinal)) ||
-        str_equal(slot->revision_name, stored->update_revision) ||
-        str_equal(slot->revision_name, stored->current_revision) ||
-        own_revision_of(&stored->own, slot->ordinal))
-        return false;
-    if (plan_awaits_foreign_gate(plan, slot) && slot->pod->gate != IS_FALSE)
-        return !slot->pod->was_ready || slot->pod->ready_changed_us <= slot_updated_at_us(slot) + US_PER_S;
-    bool was_ready = slot->seen && slot->seen->not_ready_boot_us > slot->seen->seen_boot_us;
-    return !was_ready && !cached_pod_probes_ready(slot->pod);
-}
-
-/* The hook's timeout applies only once its pod exists. */
-static bool is_before_update_running(const struct plan *plan, const struct slot *slot)
-{
-    const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
-    return run && run->state == HOOK_RUNNING && plan_find_hook_pod(plan, run->pod);
-}
-
-static void observe_hang(struct plan *plan, struct slot *slot)
-{
-    const struct cached_pod *pod = slot->pod;
-    /* An undo reuses an old ControllerRevision, whose age does not tell when this rollout began. */
-    const struct cached_revision *update = plan->update_revision;
-    bool is_new = !pod->was_ready && update && pod->created_us >= update->created_us &&
-                  !(slot->revision && slot->revision->created_us > update->created_us);
-    if (is_new || cached_pod_probes_ready(pod))
-        return;
-    int64_t at_us = slot->seen->not_ready_boot_us + HUNG_AFTER_US;
-    if (plan->snapshot->boot_us >= at_us)
-        slot->diagnosis = DIAGNOSIS_HUNG;
-    plan_requeue_at(plan, at_us);
-}
-
-/* A pod that is not Ready is failing if a container waits with an error, if its update is unfinished or
- * abandoned, or after readinessTimeoutSeconds. */
-static void observe_failure(struct plan *plan, struct slot *slot)
-{
-    if (!slot_is_live(slot) || slot->pod->ready == IS_TRUE || slot_lost_node(slot))
-        return;
-    for (size_t i = 0; i < slot->pod->container_count; i++) {
-        const struct cached_container *container = &slot->pod->containers[i];
-        if (container->state == CONTAINER_WAITING && kubelet_reason_is_error(container->reason))
-            slot->failing_container = container;
-    }
-    bool has_time = !slot_is_healthy(slot) && slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER;
-    int64_t at_us = has_time
-                        ? slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S
-                        : INT64_MAX;
-    if (!slot->failing_container && is_before_update_running(plan, slot)) {
-        slot->diagnosis = DIAGNOSIS_IN_HOOK;
-    } else if (slot->failing_container || !slot_is_verified(slot) || has_abandoned_revision(plan, slot) ||
-               plan->snapshot->boot_us >= at_us) {
-        slot->diagnosis = DIAGNOSIS_FAILING;
-    } else if (has_time) {
-        slot->failing_boot_us = at_us;
-        plan_requeue_at(plan, at_us);
-        observe_hang(plan, slot);
-    }
-}
-
 /* --- slots ---------------------------------------------------------------------------------------------- */
 
 static enum presence presence_of(const struct plan *plan, const struct cached_pod *pod)
@@ -276,7 +206,11 @@ static void observe_pod(struct plan *plan, struct slot *slot)
         slot->verification = VERIFICATION_TIMED_OUT;
     slot->has_crashed = count_crashes(pod) > 0;
     observe_availability(plan, slot);
-    observe_failure(plan, slot);
+    if (!pod->deleting && slot->presence != PRESENCE_ENDED && !slot_lost_node(slot)) {
+        slot->health = health_of(pod, slot->seen, plan->spec->readiness, plan->snapshot->boot_us);
+        plan_requeue_at(plan, slot->health.again_boot_us);
+    }
+    plan->ready_pods += slot_is_live(slot) && slot->health.value == HEALTH_READY;
     slot->is_reserved = plan_may_be_reserved(plan, slot);
 }
 
@@ -364,6 +298,7 @@ void plan_observe(struct plan *plan)
     }
     plan->partition = plan->spec->partition;
     plan_observe_roles(plan);
+    plan_diagnose(plan);
     plan_order(plan);
     plan_withhold_availability(plan);
 }

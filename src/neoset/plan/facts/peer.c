@@ -3,6 +3,23 @@
  * What a NeoSet looks like to the others of its group, and which of its pods wait for its turn. */
 #include "neoset/plan/facts/facts.h"
 
+bool plan_goes_back(const struct plan *plan, const struct cached_revision *template)
+{
+    const char *checked = plan->stored.current_revision;
+    if (str_equal(template->name, checked) || plan_goes_back_from(plan, template, checked))
+        return true;
+    /* After a restart, the way back from a failed release leads to a new revision. */
+    for (int i = 0; i < plan->spec->replicas; i++) {
+        const struct slot *slot = plan->order[i];
+        if (!slot_is_ours(slot) || str_equal(slot->pod->revision, checked))
+            continue;
+        checked = slot->pod->revision;
+        if (plan_goes_back_from(plan, template, checked))
+            return true;
+    }
+    return false;
+}
+
 void plan_as_peer(const struct plan *plan, struct peer *peer)
 {
     const struct rollout_status *stored = &plan->stored;
@@ -27,17 +44,19 @@ void plan_as_peer(const struct plan *plan, struct peer *peer)
         if (is_updated && (!peer->began_us || slot_updated_at_us(slot) < peer->began_us))
             peer->began_us = slot_updated_at_us(slot);
     }
-    peer->goes_back = peer->is_pending && revision && turn_goes_back(plan->set, revision);
+    peer->goes_back = peer->is_pending && revision && plan_goes_back(plan, peer->revision);
     peer->is_held = plan->spec->pause || (plan->spec->partition > 0 && !has_work);
 }
 
-/* Repairs do not wait, unless the release may have caused the failure. */
+/* A pod that would get the template at once without an order gets it with one. But if it began to fail after
+ * an earlier NeoSet started this same release, the release may be the cause, and must not spread. */
 bool plan_awaits_turn(const struct plan *plan, const struct slot *slot)
 {
     if (plan->turn == TURN_GO || !slot_is_live(slot))
         return false;
     if (slot_is_healthy(slot))
         return true;
-    bool is_repair = slot_is_failing(slot) && slot->pod->ready_changed_us < plan->release_began_us;
+    bool is_repair = (slot_is_failing(slot) || plan_replaces_hung_pod(plan, slot)) &&
+                     (slot->failed_first || cached_pod_down_us(slot->pod) < plan->release_began_us);
     return !is_repair && !plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
 }

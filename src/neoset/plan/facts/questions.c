@@ -102,10 +102,18 @@ bool plan_is_rolling_out(const struct plan *plan)
     return plan->active && plan->update_revision && plan->template_revision == plan->update_revision;
 }
 
+/* That another NeoSet of the group has unavailable pods is no reason to hold back, as all are starting. */
+bool plan_starts_on_template(const struct plan *plan, const struct slot *slot)
+{
+    return str_equal(plan->next.cold_start, COLD_START_DUE) && plan_is_rolling_out(plan) &&
+           slot->is_desired && !slot_is_live(slot) && !plan_is_held_back(plan, slot) && !plan->spec->pause &&
+           !plan->set->bad_setting && (plan->turn == TURN_GO || plan->turn == TURN_UNAVAILABLE);
+}
+
 /* member.h has the table. A current revision that was never fully available is nobody's own. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot)
 {
-    if (plan->spec->strategy == NEOSET_ON_DELETE)
+    if (plan->spec->strategy == NEOSET_ON_DELETE || plan_starts_on_template(plan, slot))
         return plan->update_revision;
     if (str_equal(own_revision_of(&plan->stored.own, slot->ordinal), plan->next.current_revision))
         return plan->current_revision; /* which may be an orphan */

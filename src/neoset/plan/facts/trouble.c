@@ -57,7 +57,7 @@ static const struct cached_container *find_between_crashes(struct plan *plan, co
 bool slot_has_trouble(struct plan *plan, const struct slot *slot)
 {
     const char *trouble = NULL;
-    return slot->pod->unschedulable || slot->failing_container || find_between_crashes(plan, slot, &trouble);
+    return slot->pod->unschedulable || slot->health.failing || find_between_crashes(plan, slot, &trouble);
 }
 
 static char *describe_between_crashes(struct plan *plan, const struct slot *slot)
@@ -73,7 +73,7 @@ char *slot_trouble(struct plan *plan, const struct slot *slot)
     if (scheduler)
         return xasprintf("it cannot be scheduled%s%.*s", *scheduler ? ": " : "",
                          (int)strlen(scheduler) - str_ends_with(scheduler, "."), scheduler);
-    const struct cached_container *container = slot->failing_container;
+    const struct cached_container *container = slot->health.failing;
     if (!container)
         return describe_between_crashes(plan, slot);
     CLEANUP_FREE char *image = redact_image(container->spec_image ? container->spec_image : "its image");

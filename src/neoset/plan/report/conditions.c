@@ -112,6 +112,7 @@ static struct wanted_condition stalled(const struct plan *plan)
         wanted.reason = cached_set_invalid(plan->set) ? NEOSET_INVALID_SPEC : "Deleting";
         break;
     case MESSAGE_BLOCKED:
+    case MESSAGE_BUG:
         break;
     case MESSAGE_NOTHING:
     case MESSAGE_STEADY:
@@ -154,6 +155,9 @@ static const char *pending_reason(const struct plan *plan)
         else if (!slot->is_desired && (slot_is_ours(slot) || !slot->pod) && !reason)
             reason = "ScalingDown";
     }
+    /* Under `readiness: Probe`, pods behind another controller's closed gate count as available. */
+    if (!reason && plan->spec->replicas > 0 && plan->ready_pods == 0)
+        return "PodsUnavailable";
     if (!reason && plan->retention_pending)
         return "UpdatingClaims";
     if (!reason && (str_equal(plan->volumes, "Growing") || str_equal(plan->volumes, "Resizing")))

@@ -100,14 +100,15 @@ void explain_end_of_wait(struct plan *plan)
     for (int i = 0; plan->may_update && plan->message && i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         if (slot->failing_boot_us == 0 || slot->updated || slot->diagnosis != DIAGNOSIS_HUNG ||
-            plan_needs_fix(plan, slot) || plan_is_held_back(plan, slot) || plan->priority > MESSAGE_BLOCKED)
+            slot->health.runs_startup_probe || plan_needs_fix(plan, slot) || plan_is_held_back(plan, slot) ||
+            plan->priority > MESSAGE_BLOCKED)
             continue;
         char at[TIME_TEXT_SIZE];
         time_format_seconds(plan->snapshot->wall_us + slot->failing_boot_us - plan->snapshot->boot_us, at);
         CLEANUP_FREE char *before = plan->message;
-        plan->message = xasprintf(
-            "%s If %s is still not Ready at %s (readinessTimeoutSeconds), it is updated first%s.", before,
-            slot->pod->name, at, plan_needs_before_update(plan, slot) ? ", without beforeUpdate" : "");
+        plan->message =
+            xasprintf("%s If %s is still not Ready at %s, it is updated first%s.", before, slot->pod->name,
+                      at, plan_needs_before_update(plan, slot) ? ", without beforeUpdate" : "");
         return;
     }
 }
@@ -115,8 +116,7 @@ void explain_end_of_wait(struct plan *plan)
 /* What holds the next update, unless it passes by itself or has its own message; or NULL. */
 static char *describe_hold(struct plan *plan, const struct slot *slot, enum message_priority *ret_priority)
 {
-    struct hold hold =
-        plan_check_stop(plan, slot, plan_needs_fix(plan, slot) ? STOP_FIX : STOP_UPDATE, &plan->disruptions);
+    struct hold hold = plan_check_stop(plan, slot, plan_cause_of_update(plan, slot), &plan->disruptions);
     if (hold.reason == HOLD_GATE &&
         plan_has_passed(plan,
                         hold.other->pod->ready_changed_us + plan->spec->readiness_timeout_seconds * US_PER_S))
@@ -174,7 +174,7 @@ void explain_failing_pods(struct plan *plan)
         if (!*trouble && slot->pod->foreign_gate_down && cached_pod_probes_ready(slot->pod))
             plan_report(plan, MESSAGE_BLOCKED, "%s is not ready: " GATE_ADVICE ".", slot->pod->name);
         /* The message stays the same in the ready moments between two crashes. */
-        const struct cached_container *container = slot->failing_container;
+        const struct cached_container *container = slot->health.failing;
         bool crashes = *trouble && !slot->pod->unschedulable &&
                        (!container || str_equal(container->reason, "CrashLoopBackOff"));
         /* A new pod may crash until a dependency is up. It has until its deadline. */

@@ -128,6 +128,8 @@ static void report_overall_state(struct plan *plan)
         plan_report(
             plan, MESSAGE_STEADY,
             "the template changed: creating its revision and checking it with a server-side dry run.");
+    else if (plan->ready_pods == 0 && plan->order[0]->health.value == HEALTH_GATED)
+        plan_report(plan, MESSAGE_CREATING, "no pod is Ready: " GATE_ADVICE ".");
     else if (plan->complete && !plan->active)
         plan_report(plan, MESSAGE_STEADY, "all %d pods run %s.", plan->spec->replicas, version);
     else

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A pod's health, read from the pod as it is now and never from how it came to be so. The planner, the order
+ * between NeoSets and the commands share this one answer. plan/facts/diagnose.c says what a template may do
+ * to a pod of each health. No I/O. */
+#pragma once
+
+#include "neoset/model/observed/observations.h"
+
+/* A container that is ready again within this time has only missed a probe. */
+#define HEALTH_UNREADY_AFTER_US (5 * US_PER_S)
+
+/* X(NAME, text). */
+#define HEALTHS(X)                                                                                           \
+    /* None of the others: nothing runs yet, our own gate is closed, or a probe has only just failed. */     \
+    X(PENDING, "Pending")                                                                                    \
+    X(READY, "Ready")                                                                                        \
+    /* Its containers are ready, and another controller's readiness gate is closed. */                       \
+    X(GATED, "Gated")                                                                                        \
+    /* It runs an init container, or a container that has not been ready since it started. */                \
+    X(STARTING, "Starting")                                                                                  \
+    /* A running container was ready, and has not been for HEALTH_UNREADY_AFTER_US. */                       \
+    X(UNREADY, "Unready")                                                                                    \
+    /* A container, sidecar or init container waits with an error. */                                        \
+    X(BROKEN, "Broken")
+enum health {
+#define X(name, text) HEALTH_##name,
+    HEALTHS(X)
+#undef X
+};
+const char *health_text(enum health health);
+
+struct pod_health {
+    enum health value;
+    bool runs_startup_probe; /* only a Starting pod does */
+    /* A container that waits with an error, or NULL. A Starting pod can have one, such as an exporter. */
+    const struct cached_container *failing;
+    int64_t down_boot_us;  /* since when a container has not been ready; INT64_MAX if all are */
+    int64_t again_boot_us; /* when the value changes although the pod does not; INT64_MAX: never */
+};
+
+/* For a pod that is not terminating and has not ended. seen may be NULL. The result borrows from the pod. */
+struct pod_health health_of(const struct cached_pod *pod, const struct pod_observation *seen,
+                            enum neoset_readiness readiness, int64_t boot_us);
+
+/* The kubelet creates no sandbox while a volume's ConfigMap or Secret is missing, and reports that only in
+ * Events. If `own`, the pod's revision, mounts one that `template` no longer names, the deployment has
+ * probably pruned it. Returns the wall time from which to assume so, or INT64_MAX. Either revision may be
+ * NULL. */
+int64_t health_config_pruned_from_us(const struct cached_pod *pod, const struct cached_revision *own,
+                                     const struct cached_revision *template);

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A NeoSet that was scaled to 0 has no serving pod for a canary to protect, so its members start on the
+ * template. But a nightly stop must not spread a release that has failed, and the stop removes the pod that
+ * showed the failure. So status.coldStart remembers both. progress.c sets it for each new template.
+ *
+ *   Allowed <-> Due   from the stop until the members have started
+ *   Refused           from the first failure on; it also stands for a status without the field */
+#include "neoset/plan/classify/classify.h"
+
+#include "neoset/model/rules/kubelet_reason.h"
+
+bool plan_update_has_failed(const struct plan *plan)
+{
+    bool has_failed =
+        str_equal(plan->next.cold_start, COLD_START_REFUSED) || plan->refused || plan->pull_fails;
+    for (size_t i = 0; i < plan->next.hooks.count; i++) {
+        const struct hook_run *run = &plan->next.hooks.items[i];
+        has_failed |= run->kind == HOOK_BEFORE_UPDATE && hook_run_failures(run) > 0 &&
+                      str_equal(run->revision, plan->next.update_revision);
+    }
+    /* A patched pod still shows the previous image's error for a while. `trouble` leaves that out. */
+    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
+        has_failed |= slot->updated && slot->health.failing && slot->pod->trouble &&
+                      kubelet_reason_is_error(slot->pod->trouble->reason);
+    return has_failed;
+}
+
+/* All members have a pod again, or one runs that a canary must protect. */
+static bool has_started(const struct plan *plan)
+{
+    int live = 0;
+    for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++) {
+        if (slot_is_live(slot) && !slot->updated && !(slot->is_desired && plan_is_held_back(plan, slot)))
+            return true;
+        live += slot_is_live(slot);
+    }
+    return plan->spec->replicas == 0 ? live > 0 : live >= plan->spec->replicas;
+}
+
+void plan_follow_cold_start(struct plan *plan)
+{
+    char **state = &plan->next.cold_start;
+    if (!*state || plan->snapshot->journal_is_full)
+        return;
+    if (str_equal(plan->next.current_revision, plan->next.update_revision))
+        str_replace(state, NULL);
+    else if (plan_is_rolling_out(plan) && plan_update_has_failed(plan))
+        str_replace(state, COLD_START_REFUSED);
+    else if (str_equal(*state, COLD_START_DUE) ||
+             (str_equal(*state, COLD_START_ALLOWED) && plan->spec->replicas == 0))
+        str_replace(state, has_started(plan) ? COLD_START_ALLOWED : COLD_START_DUE);
+}

@@ -1,0 +1,32 @@
+# A pod is Broken if its init container crashes, or if it waits for a ConfigMap that the template no longer names. The template reaches
+# it at once. But a slow volume looks like that ConfigMap, so the second rule must not spread a release that has failed.
+needs behaviours
+
+Given a new NeoSet whose init container crashes
+neoset init replicas=1 timeout=300 'template.spec.initContainers=[{"name":"prepare","image":"init:crash"}]'
+wait_until message_says init 'container prepare keeps exiting \(exit code 3'
+When the image is corrected
+edit init template.spec.initContainers.0.image=init:v2
+Then the pod gets it without waiting for its deadline
+wait_until 45 settled init
+
+Given two NeoSets whose release renames a ConfigMap, and whose canary starts slowly or crashes
+for set in slow bad; do
+    neoset "$set" replicas=2 maxUnavailable=2 timeout=300 'template.spec.volumes=[{"name":"conf","configMap":{"name":"conf-1"}}]'
+    wait_until settled "$set"
+done
+edit slow template.spec.volumes.0.configMap.name=conf-2 image=app:unready
+edit bad template.spec.volumes.0.configMap.name=conf-2 image=app:crash
+wait_until images_are slow app:v1 app:unready
+wait_until status_is bad coldStart Refused
+When the other pod of each gets no sandbox
+for set in slow bad; do
+    behave "$set-0" node-lost
+    pause_for 2
+    patch pod "$set-0" '{"status":{"containerStatuses":[{"name":"app","image":"app:v1","imageID":"","ready":false,"restartCount":0,
+        "state":{"waiting":{"reason":"ContainerCreating"}}}],"conditions":[{"type":"PodReadyToStartContainers","status":"False"},
+        {"type":"Ready","status":"False","reason":"ContainersNotReady","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}' status
+done
+Then it is recreated on the release that has not failed
+wait_until 20 terminating pod slow-0
+stays 5 not terminating pod bad-0
