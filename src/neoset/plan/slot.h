@@ -179,7 +179,7 @@ static inline bool slot_is_resizing(const struct slot *slot)
     return slot_is_live(slot) && slot->resize.state != RESIZE_NONE;
 }
 
-/* It goes before other healthy pods. */
+/* The pod's update has begun with a hook or a resize, so it goes before other healthy pods. */
 static inline bool slot_is_under_way(const struct slot *slot)
 {
     return slot->has_update_hook || slot_is_resizing(slot);

@@ -179,7 +179,8 @@ static const char *operation_of(const struct plan *plan)
     return has_replacement(&stored->hooks) || has_replacement(&plan->next.hooks) ? "repair" : "scale";
 }
 
-/* The same decision is the same step, whatever the time and the summary that status.c adds later. */
+/* The fingerprint leaves out the time and the summary that status.c adds, so that a repeated decision counts
+ * as the same step. */
 static char *fingerprint_of(const cJSON *status)
 {
     CLEANUP_JSON cJSON *decision = json_copy(status);

@@ -36,7 +36,8 @@ static char *describe_labels(const struct plan *plan, const char *reason)
         set->primary_text, set->namespace);
 }
 
-/* Labels lag behind the database, so this is normal for a while. */
+/* The role labels name no primary, or too many. They lag behind the database, so this is normal for a
+ * while. */
 static void await_labels(struct plan *plan, const struct slot *next)
 {
     const char *reason = plan_role_problem(plan);
@@ -57,7 +58,7 @@ static void await_labels(struct plan *plan, const struct slot *next)
     plan_event(plan, -1, true, reason, NULL, "%s is not updated: %s", next->pod->name, text);
 }
 
-/* By now the pod that was waited for may not be the next one, or there may be none. */
+/* Ends the waits for a role. The pod that a wait names may no longer be the next one, so all are checked. */
 static void end_waits(struct plan *plan)
 {
     if (!plan->snapshot->has_waits || !plan->spec->has_primary)

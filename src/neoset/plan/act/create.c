@@ -132,7 +132,8 @@ static void clear_if_rejected(struct plan *plan, const struct slot *slot, const 
             plan, MESSAGE_REFUSED,
             "the API server rejected %s on the current revision: %s. If the new template fixes that, %s.",
             request->name, refusal->message, remedy);
-    /* Without room, a passing rejection, as by a quota, must not spread a bad release. */
+    /* A rejection may pass, as when a quota is full, and must not spread a bad release then. So the member
+     * needs room under maxUnavailable, or a repeated rejection for another reason. */
     bool is_confirmed = refusal->count > 1 && !strstr(refusal->message, QUOTA_EXCEEDED);
     bool has_room = plan->disruptions.began_unavailable < spec->max_unavailable && plan->turn == TURN_GO;
     if (remedy || !(has_room || is_confirmed) || !plan_new_pod_fits(plan))
@@ -183,7 +184,8 @@ static bool lower_pods_allow(struct plan *plan, const struct slot *slot, const b
     for (const struct slot *below = plan->slots; below < slot; below++) {
         if (!below->is_desired || slot_is_available(below) || (lost && slot_is_serving(below)))
             continue;
-        /* A removal that was taken back gets no reservation while this pod is missing. */
+        /* The lower pod's removal was taken back, and it must be replaced. The PodDisruptionBudget allows
+         * that only once this pod is back, so this pod does not wait for it. */
         if (plan->set->budget && plan_removal_began(plan, below) && slot_is_serving(below))
             continue;
         /* The lower pod may be waiting for a hook that asks all members. So a lost pod does not wait for it,
@@ -260,7 +262,8 @@ static void create_missing(struct plan *plan)
 
 /* --- repairing ------------------------------------------------------------------------------------------ */
 
-/* After an eviction or a node restart. The back-off limits a pod that is evicted again and again. */
+/* Deletes a pod that has ended, as after an eviction or a node restart, so that it is created again. The
+ * back-off limits a pod that is evicted again and again. */
 static void replace_ended(struct plan *plan, struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
@@ -344,7 +347,8 @@ void plan_create(struct plan *plan)
         else if (slot->pod->phase == POD_PENDING)
             ensure_claims(plan, slot, "repair");
     }
-    /* After a stop, the order decides which revision the members start on. It knows that in seconds. */
+    /* After a scale to 0, the order decides which revision the members start on. It needs a few seconds to
+     * see the other NeoSets' templates, and the pods wait for that. */
     bool awaits_order = plan->turn == TURN_SETTLING && str_equal(plan->next.cold_start, COLD_START_DUE);
     if (revisions_are_settled(plan) && !plan->set->waits_for_pods && !awaits_order)
         create_missing(plan);

@@ -73,7 +73,8 @@ static bool needs_acknowledgement(const struct slot *slot)
 
 static void request_acknowledgement(struct plan *plan, const struct cached_pod *pod)
 {
-    /* Wait until the kubelet no longer quotes an "Unknown" of an earlier update. */
+    /* The kubelet acknowledges a patch by quoting the gate's "Unknown". While it still quotes that of an
+     * earlier update, a new one would prove nothing. */
     if (pod->gate_is_unknown || pod->kubelet_saw_unknown)
         return;
     struct step_request *request = plan_pod_request(plan, STEP_GATE, pod, "rollout");

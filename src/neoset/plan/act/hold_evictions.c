@@ -4,8 +4,8 @@
  * Kubernetes then counts it as unhealthy, so a drain waits. reservations.c renews and releases the entry. */
 #include "neoset/plan/act/act.h"
 
-/* Kubernetes drops the entry of a pod that it has not seen yet. Its disruption controller has done so within
- * this time. */
+/* The disruption controller drops the entry of a pod that it has not seen yet. It sees a new pod within this
+ * time, so an entry that is still there afterwards will stay. */
 #define KEPT_AFTER_US (1 * US_PER_S)
 #define GATE_WAITS_US (10 * US_PER_S)
 
@@ -39,7 +39,8 @@ void plan_hold_evictions(struct plan *plan)
     }
 }
 
-/* The entry was read back. Its time is rounded down to a second. */
+/* Whether a read shows that the disruption controller has kept the pod's entry. The entry's time is rounded
+ * down to a second. */
 static bool is_kept(struct plan *plan, const struct slot *slot)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
@@ -48,7 +49,8 @@ static bool is_kept(struct plan *plan, const struct slot *slot)
         return false;
     int64_t written_us = snapshot->boot_us + at_us + US_PER_S - snapshot->wall_us;
     int64_t kept_us = MAX(written_us, slot->seen ? slot->seen->seen_boot_us : written_us) + KEPT_AFTER_US;
-    /* An update in place keeps the pod that Kubernetes knows. */
+    /* A pod that was updated in place is not new to the disruption controller, so its entry is safe at
+     * once. */
     if (slot->pod->state || plan_budget(plan)->read_boot_us >= kept_us)
         return true;
     plan->out->read_budget |= snapshot->boot_us >= kept_us;
@@ -73,7 +75,8 @@ bool plan_gate_may_open(struct plan *plan, const struct slot *slot)
     (void)plan_find_wait(plan, WAIT_BUDGET, KUBE_POD, name, GATE_WAITS_US, &view);
     plan_keep_pod_wait(plan, WAIT_BUDGET, name, GATE_WAITS_US,
                        "until the PodDisruptionBudget holds evictions");
-    /* Not view.expired, which gives a controller that has just started another minute. */
+    /* view.expired would give a controller that has just started another minute, during which the pod is out
+     * of service. */
     bool is_late = view.spent_us >= GATE_WAITS_US;
     if (is_late)
         warn(plan, slot, "the PodDisruptionBudget could not be written in time.");

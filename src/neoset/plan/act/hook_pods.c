@@ -95,7 +95,8 @@ void plan_hook_pods(struct plan *plan)
         return;
     for (size_t i = 0; i < plan->stored.hooks.count; i++) {
         const struct hook_run *run = &plan->stored.hooks.items[i];
-        /* A status write in doubt may hold this attempt's result, or call it off. */
+        /* A status write that is in flight or in doubt may store this attempt's result, or call it off. So no
+         * pod is created until that write has settled. */
         if (run->state != HOOK_RUNNING || plan_find_hook_pod(plan, run->pod) || plan_is_advancing(plan) ||
             !hook_run_equal(run, hook_runs_find(&plan->next.hooks, run->ordinal, run->kind)))
             continue;

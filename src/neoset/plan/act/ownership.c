@@ -143,7 +143,8 @@ static void release_pod(struct plan *plan, const struct slot *slot)
                "%s no longer matches the selector and was released.", pod->name);
 }
 
-/* If status names a revision that is about to be adopted, it must not be taken for deleted. */
+/* A revision that status names may be an orphan that is about to be adopted. It must not be taken for
+ * deleted. */
 static bool is_orphan(const struct plan *plan, const char *name)
 {
     return revision_find(plan->snapshot->orphans, plan->snapshot->orphan_count, name) != NULL;

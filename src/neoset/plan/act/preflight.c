@@ -27,7 +27,8 @@ static bool changes_usage(const struct plan *plan, const struct slot *slot)
     return !str_equal(old, new);
 }
 
-/* No quota charges for that replacement yet, so a dry run would count its share as free. */
+/* A pod that we deleted has no replacement yet. The quota does not count that pod, so a dry run for the next
+ * one would take its share for free. */
 static bool is_replacement_pending(const struct plan *plan)
 {
     for (int i = 0; i < plan->spec->replicas; i++)
@@ -121,8 +122,8 @@ static bool check_pod(struct plan *plan, const struct slot *slot)
            plan_check_patch(plan, slot, change);
 }
 
-/* A rollout cannot finish without afterUpdate. A rejected beforeUpdate stops it in time by itself,
- * unless it runs only for the primary. */
+/* A rollout cannot finish without afterUpdate, so that hook's pod is checked before any pod is down. A
+ * rejected beforeUpdate stops the rollout in time by itself, unless it runs only for the primary. */
 bool plan_check_admission(struct plan *plan, const struct slot *slot)
 {
     if (!check_pod(plan, slot))

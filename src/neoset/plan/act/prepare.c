@@ -6,7 +6,8 @@
  * after a long hook, in the reconcile that takes the pod down. */
 #include "neoset/plan/act/act.h"
 
-/* afterUpdate is stored as due before anything happens that it may have to undo. */
+/* afterUpdate may have to undo what beforeUpdate did. So the status records it as due before that hook
+ * starts. */
 static bool owe_after_update(struct plan *plan, const struct slot *slot)
 {
     if (!plan_has_hook(plan, HOOK_AFTER_UPDATE))
@@ -20,7 +21,8 @@ bool plan_prepare(struct plan *plan, struct slot *slot)
 {
     if (!plan_is_downtime_next(plan, slot))
         return true;
-    if (!slot_is_healthy(slot)) /* nothing else may keep a fix from it */
+    /* A pod that is down has no service to protect, so its fix needs no reservation and no beforeUpdate. */
+    if (!slot_is_healthy(slot))
         return slot->diagnosis != DIAGNOSIS_IN_HOOK && owe_after_update(plan, slot);
     const struct hook_run *after = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
     if ((after && after->state != HOOK_DUE) || plan_hook_backs_off(plan, slot, HOOK_BEFORE_UPDATE) ||

@@ -8,7 +8,8 @@
 
 #define FRESH_US (2 * US_PER_S)
 #define POLL_FIRST_US (100 * US_PER_MS)
-/* A younger entry of a pod that we have not touched may be that of an eviction under way. */
+/* An entry for a pod that we have not touched may belong to an eviction that is under way. So it is released
+ * only once it is this old. */
 #define EVICTION_US (5 * US_PER_S)
 
 /* --- writing -------------------------------------------------------------------------------------------- */
@@ -83,7 +84,8 @@ void plan_write_entry(struct plan *plan, const struct slot *slot, enum step_kind
 
 /* --- reservations that exist ---------------------------------------------------------------------------- */
 
-/* A pod keeps its reservation while it is not Ready: the disruption controller may not have seen that yet. */
+/* A pod keeps its reservation while it is down, because the disruption controller may not have counted it
+ * yet. */
 static bool is_needed(struct plan *plan, const struct slot *slot)
 {
     if (slot->wants_reservation || slot->state == MEMBER_STOPPING || plan_holds_evictions(plan, slot))
@@ -106,8 +108,9 @@ static bool is_needed(struct plan *plan, const struct slot *slot)
     return plan_awaits_catch_up(plan, slot);
 }
 
-/* A postponed pod that is early, and owes nothing, is selected only because beforeUpdate has just run under
- * our reservation. */
+/* Whether the entry is certainly ours, and not an eviction's, so that it can be released at once. That
+ * includes a postponed pod, which is selected only because beforeUpdate has just run under our
+ * reservation. */
 static bool is_ours(const struct plan *plan, const struct slot *slot)
 {
     if (plan_replacement_hook(plan, slot))
@@ -119,7 +122,8 @@ static bool is_ours(const struct plan *plan, const struct slot *slot)
 static void keep_or_release(struct plan *plan, const struct slot *slot)
 {
     int64_t at_us = 0;
-    /* If our writes fail, the entry expires. */
+    /* An entry expires if it is not renewed. That would let a drain through, so an entry that holds one is
+     * read more often. */
     bool is_urgent = budget_is_unknown(plan_budget(plan)) || plan_holds_evictions(plan, slot);
     plan_poll_budget(plan, is_urgent ? RESERVATION_POLL_US : RESERVATION_TRUSTED_US);
     if (!budget_lists(plan_budget(plan), slot->pod->name, &at_us))
@@ -135,7 +139,8 @@ static void keep_or_release(struct plan *plan, const struct slot *slot)
 
 /* --- new reservations ----------------------------------------------------------------------------------- */
 
-/* The pod that needs one. A wait outlasts the reconciles in which rollout.c chooses no pod. */
+/* The pod that needs a reservation, or NULL. A pod that already waits for one keeps waiting in a reconcile in
+ * which rollout.c chooses no pod, so that its timeout does not start again. */
 static const struct slot *find_waiting(const struct plan *plan)
 {
     bool is_waiting =
@@ -171,15 +176,16 @@ static void wait_for_budget(struct plan *plan, const struct slot *slot, const ch
     plan_poll_budget(plan, MIN(MAX(view.spent_us / 2, POLL_FIRST_US), RESERVATION_POLL_US));
 }
 
-/* While the PodDisruptionBudget is being read. */
+/* Keeps an open wait while the PodDisruptionBudget is being read, so that its timeout does not start
+ * again. */
 static void keep_waiting(struct plan *plan)
 {
     if (plan_find_wait(plan, WAIT_BUDGET, KUBE_NEOSET, plan->set->name, 0, NULL))
         (void)plan_await(plan, WAIT_BUDGET, plan->spec->readiness_timeout_seconds * US_PER_S, NULL);
 }
 
-/* A read says nothing about a pod that has gone down since, or just before: Kubernetes needs a moment to
- * count it. So the read must be closer to now than to the loss. */
+/* Kubernetes needs a moment to count a pod that has gone down. So a read of the PodDisruptionBudget is
+ * trusted only if it is closer to now than to the last such loss. */
 static bool is_read_after_last_loss(struct plan *plan)
 {
     int64_t age_us = FRESH_US;
@@ -189,7 +195,8 @@ static bool is_read_after_last_loss(struct plan *plan)
     return is_read_within(plan, age_us);
 }
 
-/* A hook may have taken minutes. The entry may be gone since, or another pod down. */
+/* A reservation is checked again before the pod goes down. Its hook may have taken minutes, in which the
+ * entry may have expired or another pod failed. */
 bool plan_reserve(struct plan *plan, struct slot *slot)
 {
     if (!plan->set->budget || slot->pod->ready != IS_TRUE)
@@ -239,7 +246,7 @@ void plan_reservations(struct plan *plan)
     }
     if (waiting)
         reserve(plan, waiting);
-    if (is_used && plan_budget_is_being_written(
-                       plan)) /* the write may be another NeoSet's, whose outcome we do not get */
+    /* The open write may be another NeoSet's. Its outcome would not enqueue this one, so poll. */
+    if (is_used && plan_budget_is_being_written(plan))
         plan_requeue_at(plan, plan->snapshot->boot_us + POLL_FIRST_US);
 }

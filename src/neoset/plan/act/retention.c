@@ -88,7 +88,8 @@ static bool settle(struct plan *plan, const struct slot *slot, const struct cach
         patch_owners(plan, slot, claim, wanted);
         plan->retention_pending |= (has.set && !wanted.set) || (has.pod && !wanted.pod);
     }
-    /* An open step may follow an older policy. */
+    /* A patch that is in flight or in doubt may follow an older retention policy, so the PVC is not settled
+     * yet. */
     struct neoset_open_step open;
     if (!may_gain || !plan->snapshot->open_step(plan->snapshot->context, KUBE_CLAIM, claim->name, &open))
         return is_right;
@@ -128,7 +129,8 @@ void plan_retention(struct plan *plan)
         settled =
             settle(plan, slot, snapshot->claims[i], may_gain && !awaits_scale_down(plan, slot)) && settled;
     }
-    /* The PVCs of a missing pod may predate the policy. */
+    /* A missing pod's PVCs may predate the retention policy, and get their owner only once the pod is
+     * back. */
     for (int i = 0; may_gain && i < plan->spec->replicas; i++)
         settled = settled && slot_is_ours(plan->order[i]) && !plan->order[i]->pod->deleting;
     plan->out->retention_settled = may_gain && settled;

@@ -147,7 +147,8 @@ static bool is_used(void *context, const char *name)
         (plan->template_revision && str_equal(name, plan->template_revision->name)))
         return true;
     for (size_t i = 0; i < plan->slot_count; i++)
-        /* Whoever owns the pod: it may be adopted in this reconcile. */
+        /* Any pod keeps its revision in use, whoever owns the pod, because it may be adopted in this
+         * reconcile. */
         if (plan->slots[i].pod && str_equal(plan->slots[i].pod->revision, name))
             return true;
     return false;
@@ -155,7 +156,8 @@ static bool is_used(void *context, const char *name)
 
 void plan_trim_history(struct plan *plan)
 {
-    if (plan->set->bad_setting) /* it may be the limit */
+    /* The invalid setting may be revisionHistoryLimit. */
+    if (plan->set->bad_setting)
         return;
     const struct neoset_snapshot *snapshot = plan->snapshot;
     /* Without a status, no revision is known to be unused. */

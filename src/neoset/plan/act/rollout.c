@@ -77,7 +77,8 @@ static bool must_return_to_service(struct plan *plan, const struct slot *slot)
     if (!plan_permit_stop(plan, slot, STOP_CONTINUE, &plan->disruptions))
         return true;
     bool is_for_this_revision = str_equal(slot->pod->gate_closed_for, plan->update_revision->name);
-    /* An open step can only be sent again as it was. */
+    /* A write that is in flight or in doubt can only be sent again unchanged. So the pod stays out of
+     * service, unless it would wait for the images of another revision. */
     if (slot->open_step)
         return !is_for_this_revision && !plan_images_are_ready(plan, slot, false);
     const struct pod_next *next = plan_next_for(plan, slot);
@@ -96,7 +97,8 @@ static bool knows_patch(struct plan *plan, const struct slot *slot)
     return plan_next_for(plan, slot)->write == WRITE_DELETE || plan_request_images(plan);
 }
 
-/* A pod that is not chosen here gets its gate reopened by gate.c. */
+/* Continues the updates of pods that are out of service. gate.c returns a pod that is not chosen here to
+ * service. */
 static void continue_updates(struct plan *plan)
 {
     int down = plan_count_further_along(plan);
@@ -132,7 +134,8 @@ static void choose(struct plan *plan, struct slot *slot, struct search *search)
 
 static struct slot *find_needing_fix(struct plan *plan, struct search *search)
 {
-    /* A pod that is only unverified or hung may still serve or recover, so it waits for the canary. */
+    /* A pod that hangs or is only unverified may still serve or recover. So it waits for a canary that has
+     * begun, which a failing pod does not. */
     bool has_canary = plan->canary_due && search->down.in_progress > 0;
     while (search->next_fix < plan->spec->replicas) {
         struct slot *slot = plan->order[search->next_fix++];
@@ -223,7 +226,8 @@ static void start_several(struct plan *plan, struct slot *slot, struct search *s
 
 static void start_updates(struct plan *plan)
 {
-    /* Each controller run repeats the dry run: the status may have been lost, or a policy changed. */
+    /* Each controller process repeats the template's dry run, because the status may have been lost or a
+     * policy changed since the last one. */
     bool has_passed = plan_dry_run(plan, plan->update_revision) == DRY_RUN_ACCEPTED;
     if (plan->refused || plan->pod_write_open || plan->writes_pod)
         return;
@@ -231,7 +235,8 @@ static void start_updates(struct plan *plan)
     struct search search = {.down = plan->disruptions, .is_calling_off = plan_is_calling_off(plan)};
     struct slot *slot = find_next(plan, &search);
     if (!slot) {
-        /* maxUnavailable or partition may have changed since pods were selected. */
+        /* No pod can start. If maxUnavailable or partition has changed since pods were selected, they must
+         * not stay selected, or a lost one would return on the update revision. */
         if (plan->update_revision != plan->current_revision)
             plan_deselect_untouched(plan);
         return;
@@ -240,7 +245,8 @@ static void start_updates(struct plan *plan)
         choose(plan, slot, &search);
         if (!stored_status_allows(plan, slot))
             select_batch(plan, &search);
-        else if (!plan_is_advancing(plan)) /* that write might deselect the pod */
+        /* A status write that is in flight might deselect the pod. */
+        else if (!plan_is_advancing(plan))
             start_several(plan, slot, &search);
     }
     plan_report(plan, MESSAGE_UPDATING, "%s will be updated next.", slot->pod->name);

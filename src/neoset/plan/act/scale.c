@@ -13,7 +13,7 @@ static void delete_pod(struct plan *plan, const struct slot *slot)
     plan_report(plan, MESSAGE_CREATING, "scaling down: deleting %s.", pod->name);
 }
 
-/* Hooks of updates and of scale-downs take turns. */
+/* A hook of an update and one of a scale-down never run together, because both may move the primary. */
 static bool is_update_hook_running(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->next.hooks.count; i++)

@@ -7,7 +7,8 @@
 
 /* --- recreating ----------------------------------------------------------------------------------------- */
 
-/* A pod whose update is over is deleted as a repair, and returns like a lost one. */
+/* A pod whose update is over is deleted as a repair and not as part of the rollout, so it returns like a lost
+ * one. */
 static struct step_request *delete_request(const struct plan *plan, const struct slot *slot)
 {
     if (slot->state != MEMBER_IDLE && slot->state != MEMBER_DONE)
@@ -50,7 +51,8 @@ void plan_recreate_overdue(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count && !plan->pod_write_open && !plan->refused; i++) {
         struct slot *slot = &plan->slots[i];
-        /* Only a pod that still serves is worth keeping when its replacement would be rejected. */
+        /* A pod that has missed its deadline is recreated without a dry run, because it does not serve. Any
+         * other is kept if its replacement would be rejected. */
         if (slot->recreate_because && plan_permit_stop(plan, slot, STOP_RETRY, &plan->disruptions) &&
             (slot->recreate_attempt > 0 || plan_check_replacement(plan, slot)) && plan_prepare(plan, slot))
             recreate(plan, slot, slot->recreate_because);

@@ -13,7 +13,7 @@ static bool has_wait(const struct plan *plan, const char *action, const char *po
     return plan_find_wait(plan, action, KUBE_POD, pod, 0, NULL);
 }
 
-/* Time in a hook, or on a lost node, does not count. */
+/* The deadline stops in a pause, on a lost node, and while the pod only waits for its afterUpdate. */
 static bool is_suspended(const struct plan *plan, const struct slot *slot)
 {
     return plan->spec->pause || slot_lost_node(slot) || (slot_is_settled(slot) && !slot_is_available(slot));
@@ -38,7 +38,8 @@ static void keep_failure(struct plan *plan, const struct slot *slot)
         plan_keep_pod_wait(plan, JOURNAL_WAIT_FAILED, pod, 0, NULL);
 }
 
-/* Once the template has changed, the open operation is the next rollout, which must not get the blame. */
+/* Records in the journal that the pod failed this rollout. Once the template has changed, the open operation
+ * is the next rollout, so only an existing record is kept. */
 static void record_failure(struct plan *plan, const struct slot *slot, const char *why)
 {
     if (plan->template_revision == plan->update_revision)
@@ -65,7 +66,7 @@ static bool is_nearly_done(const struct slot *slot)
     return slot_is_verified(slot) ? slot_is_ready(slot) : slot->completion.waiting == COMPLETION_STARTUP;
 }
 
-/* The same, but not the ready moment between two crashes. */
+/* The pod is nearly done, and this is not just the ready moment between two crashes. */
 static bool is_recovering(struct plan *plan, const struct slot *slot)
 {
     return !slot_has_trouble(plan, slot) && is_nearly_done(slot);
@@ -124,7 +125,8 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
         !completion_is_old_kubelet(pod) || plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE ||
         plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot) || completion_is_starting(pod))
         return false;
-    /* The pod counts as unavailable, but it serves. Another pod may have gone down since its patch. */
+    /* The pod counts as unavailable, but it serves, and deleting it is a real disruption. So it stays if
+     * another pod has gone down since its patch. */
     if (pod->ready == IS_TRUE &&
         plan->disruptions.unavailable + plan->disruptions.gated > plan->spec->max_unavailable) {
         explain_unverifiable(plan, slot);

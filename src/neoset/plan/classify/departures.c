@@ -13,8 +13,8 @@ static void enter(struct plan *plan, int ordinal)
         plan_owe_hook(plan, ordinal, HOOK_BEFORE_SCALE_DOWN);
 }
 
-/* A pod that is missing at that moment is known from the lists in the status. One that takes its PVCs along
- * is beyond repair. */
+/* Makes beforeScaleDown due for every member that is scaled away. One whose pod is missing is known from the
+ * lists in the status. A terminating pod that takes its PVCs along cannot return, so it gets no hook. */
 static void enter_all(struct plan *plan)
 {
     for (size_t i = plan->slot_count; i-- > 0;)
@@ -37,7 +37,8 @@ static bool is_over(const struct plan *plan, const struct slot *slot)
 static void follow_start(struct plan *plan)
 {
     struct rollout_status *next = &plan->next;
-    /* Outside a rollout, an older controller's status lists every member as done. */
+    /* An older controller stored no previousStart. Outside a rollout its status lists every member as done,
+     * which shows the start. */
     if (next->previous_start < 0 && next->done.count > 0 && next->selected.count == 0)
         next->previous_start = next->done.items[0];
     if ((next->previous_start >= 0 && next->previous_start < plan->spec->start) || !plan_has_extra_pods(plan))

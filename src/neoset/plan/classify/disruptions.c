@@ -4,8 +4,8 @@
  * continuing one and scaling down count differently on purpose; each rule gives its reason. */
 #include "neoset/plan/classify/classify.h"
 
-/* A pod that serves and only awaits an invalid hook does not count, nor one that a rollback found untouched.
- * They must not keep a fix from the failing pods. */
+/* A pod that serves and only awaits an invalid hook is not down for its update, nor is one that a rollback
+ * found untouched. Counting them would keep a fix from the failing pods. */
 static bool is_down_for_update(const struct plan *plan, const struct slot *slot)
 {
     bool awaits_invalid_hook = slot_is_settled(slot) && !plan->set->hooks[HOOK_AFTER_UPDATE].template_text &&
@@ -22,8 +22,9 @@ static bool is_departing(const struct plan *plan, const struct slot *slot)
            plan->snapshot->wall_us < pod->deletion_us + TERMINATING_GRACE_US;
 }
 
-/* A pod that awaits its hook is still a member of the database. If it serves, a hook that has failed does not
- * hold up a rollout: the new template may be its remedy. Nor does a pod that waits for the canary. */
+/* A pod that awaits beforeScaleDown is still a member of the database, so it counts as down while its hook
+ * runs or it is unavailable. A failed hook alone does not count, because the new template may be its remedy.
+ * Nor does a pod whose removal waits for the canary. */
 static bool is_being_removed(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_SCALE_DOWN);
@@ -35,7 +36,8 @@ static bool is_being_removed(const struct plan *plan, const struct slot *slot)
                      (!slot_is_available(slot) && !plan_removal_awaits_canary(plan, slot));
 }
 
-/* The pod counts as unavailable already, so it needs no further room. */
+/* A pod whose update cannot be verified counts as unavailable already. So its next update needs no further
+ * room under maxUnavailable. */
 bool plan_skips_verification(const struct plan *plan, const struct slot *slot)
 {
     return slot->verification == VERIFICATION_TIMED_OUT &&
@@ -86,7 +88,8 @@ void disruptions_add(struct disruptions *down, const struct slot *slot)
     down->in_progress += !slot_update_began(slot);
 }
 
-/* Closed gates hold only a pod that is Ready itself. */
+/* Pods behind another controller's closed gate count as down only against a pod that is Ready. Otherwise they
+ * would hold each other for ever. */
 int disruptions_besides(const struct disruptions *down, const struct slot *slot)
 {
     bool is_ready = slot->pod && slot->pod->ready == IS_TRUE;
@@ -99,8 +102,8 @@ bool plan_has_room_to_start(const struct plan *plan, const struct disruptions *d
     return MAX(disruptions_besides(down, slot), down->began_unavailable) < plan->spec->max_unavailable;
 }
 
-/* A pod that is out of service had its room when it left. Only the updates that are further along count
- * against it, in case maxUnavailable has fallen since. */
+/* A pod that is out of service had room under maxUnavailable when it left. That limit may have fallen since,
+ * so its patch waits only for the updates that are further along. */
 int plan_count_further_along(const struct plan *plan)
 {
     int down = 0;
@@ -109,8 +112,8 @@ int plan_count_further_along(const struct plan *plan)
     return down;
 }
 
-/* Only an update that progresses counts. For any other, scaling down may be the remedy, by freeing a node or
- * a quota. */
+/* A scale-down waits for an update that is progressing. It does not wait for one that is stuck, because
+ * scaling down may be the remedy: it frees a node or a quota. */
 bool plan_has_room_to_scale_down(struct plan *plan)
 {
     if ((!plan->active && plan->stored.hooks.count == 0) || plan->failure != FAILURE_NONE ||
@@ -119,7 +122,8 @@ bool plan_has_room_to_scale_down(struct plan *plan)
     int down = 0;
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        /* A new template does not end the pod's downtime for the previous one. */
+        /* A pod that is still restarting for the previous template counts as down, although a new template
+         * has made it outdated. */
         bool is_unfinished = slot_is_live(slot) && !slot_is_verified(slot) &&
                              !plan_is_held_back(plan, slot) &&
                              ordinals_has(&plan->next.selected, slot->ordinal);

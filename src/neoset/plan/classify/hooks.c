@@ -66,7 +66,8 @@ void plan_start_hook(struct plan *plan, const struct slot *slot, enum hook_kind 
     if (run->attempt == 1 && kind == HOOK_AFTER_UPDATE)
         run->first_attempt_us = run->since_us;
     run->may_postpone = kind == HOOK_BEFORE_UPDATE && may_postpone(plan, slot);
-    /* An attempt for an earlier template may have left something to undo. */
+    /* An attempt for an earlier template may have changed the database. So afterUpdate stays owed even if
+     * this attempt only postpones the pod. */
     run->has_started |= run->may_postpone && plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);
     free(run->pod);
     run->pod = hook_pod_name(plan->set, run);
@@ -79,7 +80,8 @@ void plan_fail_hook(const struct plan *plan, struct hook_run *run, char *failure
 {
     enter(plan, run, HOOK_FAILED);
     const struct cached_pod *previous = plan_find_hook_pod(plan, run->failed_pod);
-    if (!previous || hook_pod_has_stopped(previous)) /* otherwise this attempt never got a pod, or a log */
+    /* If the previous failed pod still runs, this attempt never got a pod, so the log of that one is kept. */
+    if (!previous || hook_pod_has_stopped(previous))
         str_replace(&run->failed_pod, run->pod);
     free(run->failure);
     run->failure = failure;
@@ -97,8 +99,8 @@ static bool is_plain_exit(const struct cached_container *container)
     return !container->reason || str_equal(container->reason, "Error");
 }
 
-/* This attempt changed nothing, so only an earlier one can have left work for afterUpdate. On an abandoned
- * revision that hook may never pass, so it waits for the pod's own update. */
+/* A postponement changes nothing in the database, so afterUpdate is owed only for an earlier attempt. On an
+ * abandoned revision that hook may never pass, so it then waits for the pod's own update. */
 static void postpone(struct plan *plan, struct hook_run *run)
 {
     enter(plan, run, HOOK_POSTPONED);
@@ -126,13 +128,14 @@ static char *describe_end(const struct plan *plan, const struct hook_run *run, c
                      is_plain ? "" : container->reason);
 }
 
-/* An attempt that cannot get a pod ends too. One that only waited for a controller does not. */
+/* An attempt whose pod cannot be created fails too. One that only waited for a controller to run does not. */
 static void check_creation(struct plan *plan, struct hook_run *run, bool is_open)
 {
     const struct refusal *refusal =
         observed_refusal(plan->snapshot->observed, KUBE_POD, run->pod, STEP_CREATE_POD);
     int64_t seconds = plan->set->hooks[run->kind].timeout_seconds;
-    /* A quota that is full during a drain says nothing about the database. */
+    /* A quota may be full during a drain, which says nothing about the database. So under afterReplacement, a
+     * rejected afterUpdate is retried until its timeout. */
     bool is_retried = run->kind == HOOK_AFTER_UPDATE && plan->set->after_replacement;
     if (refusal && refusal->http != 409 &&
         (!is_retried || plan_has_passed(plan, run->since_us + seconds * US_PER_S)))
@@ -158,7 +161,8 @@ static void check_running(struct plan *plan, struct hook_run *run)
         bool is_open = plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open);
         if (!is_open && !hook->template_text)
             plan_reset_hook(plan, run);
-        /* The pod will be made from the edited hook, and must not be stopped as outdated. */
+        /* The hook was edited before this attempt got its pod. That pod will be made from the new hook, so it
+         * must not be stopped as outdated. */
         else if (!is_open && !str_equal(run->digest, hook->digest))
             str_replace(&run->digest, hook->digest);
         else

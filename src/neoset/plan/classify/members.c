@@ -42,7 +42,8 @@ void plan_member_states(struct plan *plan)
     plan_count_disruptions(plan);
 }
 
-/* A slow volume looks the same. So this must not bring the pod a release that is held back or has failed. */
+/* A pod that waits for a slow volume looks like one whose ConfigMap was pruned. So the rule does not apply to
+ * a release that is held back or has failed. */
 void plan_find_pruned_config(struct plan *plan)
 {
     for (int i = 0; plan->turn == TURN_GO && plan->failure == FAILURE_NONE && i < plan->spec->replicas; i++) {
@@ -106,7 +107,8 @@ bool plan_clear(struct plan *plan, const struct slot *slot)
     return rollout_status_is_cleared(&plan->stored, slot->ordinal);
 }
 
-/* While a write is open, the pod may have another revision than the cache shows. */
+/* A lost pod will return on the revision that it has now. While a write to the pod is open, the cache may not
+ * show that revision, so nothing is recorded yet. */
 static void keep_on_own_revision(struct plan *plan, const struct slot *slot)
 {
     if (slot->revision && !slot->open_step && !slot_restarts_for_resize(slot))
@@ -149,7 +151,8 @@ void plan_withdraw_clearances(struct plan *plan)
     }
 }
 
-/* Its own revision does not work, so it need not wait for room to return on the update revision. */
+/* The member's own revision does not work. So it is cleared without waiting for room, and deleting its pod
+ * brings the update revision. */
 static bool awaits_fix(struct plan *plan, const struct slot *slot)
 {
     return plan->may_update && !plan->refused && !plan_awaits_turn(plan, slot) && slot->is_desired &&
@@ -160,7 +163,8 @@ static bool awaits_fix(struct plan *plan, const struct slot *slot)
              (slot_has_trouble(plan, slot) || (slot->has_crashed && !slot->pod->was_ready))));
 }
 
-/* A member that is scaled away untouched, or has recovered, is no longer cleared, except for a rollback. */
+/* Clears an outdated member that is failing. Takes the clearance back, except in a rollback, if the member
+ * was scaled away untouched or has recovered, so that it still gets its beforeUpdate. */
 static void follow_outdated(struct plan *plan, const struct slot *slot)
 {
     bool is_halted =
@@ -179,13 +183,15 @@ static bool needs_own_revision(const struct plan *plan, int ordinal, const char 
 {
     const struct rollout_status *next = &plan->next;
     const struct slot *slot = plan_find_slot(plan, ordinal);
-    /* A partition or an older controller may have given it another one. */
+    /* The record is dropped if the pod has another revision, which a partition or an older controller may
+     * have given it. */
     if (slot && slot_is_ours(slot) && !slot_has_revision(slot, own) && !str_equal(slot->pod->revision, own))
         return false;
     if (!next->current_was_available || plan->spec->strategy == NEOSET_ON_DELETE ||
         !(ordinals_has(&next->selected, ordinal) || ordinals_has(&next->scaled_away, ordinal)))
         return false;
-    /* In a rollback, it only tells which members were never cleared. */
+    /* In a rollback, every lost pod returns on the update revision. A record is kept then only to tell which
+     * members never left that revision. */
     return str_equal(own, next->update_revision) == plan_is_rolling_back(plan);
 }
 

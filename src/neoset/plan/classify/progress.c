@@ -199,7 +199,8 @@ static void start_if_template_changed(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++)
         if (slot_is_live(&plan->slots[i]) && plan->slots[i].pod->ready == IS_TRUE)
             ordinals_remove(&next->gated, plan->slots[i].ordinal);
-    /* It starts like a new NeoSet, unless a pause or an order may hold its members back (cold_start.c). */
+    /* A NeoSet that gets a template while it is stopped starts like a new one, without a canary. But a pause
+     * or an order may hold its members back, so cold_start.c decides in those cases. */
     if (is_stopped(plan) && !plan->spec->pause && !plan->set->group)
         next->current_was_available = false;
     bool is_cold = plan->snapshot->pod_count == 0;
@@ -254,14 +255,16 @@ static bool is_another_coming(const struct plan *plan)
     return false;
 }
 
-/* Saves status writes. It delays no update: only the canary or a whole batch lets further pods start. */
+/* Records pods that become available within a second in one status write. That delays no update, because
+ * further pods wait for the canary or a whole batch anyway. */
 static void delay_done(struct plan *plan)
 {
     const struct rollout_status *stored = &plan->stored;
     struct rollout_status *next = &plan->next;
     if (plan_count_desired(plan, &stored->done) == 0 || !only_more_are_done(plan) || !is_another_coming(plan))
         return;
-    /* This very write may be in doubt. The gateway would cancel it if the plan no longer asked for it. */
+    /* The write that records them may be in doubt already. The gateway would cancel it if the plan no longer
+     * asked for it. */
     if (plan_is_advancing(plan))
         return;
     int64_t until_us = INT64_MAX;
@@ -269,7 +272,8 @@ static void delay_done(struct plan *plan)
         const struct slot *slot = &plan->slots[i];
         if (!ordinals_has(&next->done, slot->ordinal) || ordinals_has(&stored->done, slot->ordinal))
             continue;
-        /* Without the gate, a restarted controller might be unable to verify the pod again. */
+        /* A pod without the gate is recorded at once, because a restarted controller might be unable to
+         * verify it again. */
         if (!plan_uses_gate(plan, slot))
             return;
         until_us = MIN(until_us, slot->available_boot_us + DONE_TOGETHER_US);
@@ -300,7 +304,7 @@ static bool batch_is_available(const struct plan *plan, int partition)
     return true;
 }
 
-/* It falls by maxUnavailable after each batch, down to spec's partition, and never rises. */
+/* currentPartition falls by maxUnavailable after each batch, down to spec's partition, and never rises. */
 static void lower_partition(struct plan *plan)
 {
     const struct neoset_spec *spec = plan->spec;
@@ -333,7 +337,8 @@ static void set_image(char **field, const struct cached_revision *revision)
         str_replace(field, *revision->first_image ? revision->first_image : NULL);
 }
 
-/* The roles may be other ones by the time that a person lowers the partition. */
+/* A postponement holds for one partition and one set of primaries. If either changes, the hook is asked
+ * again, because a postponed pod may no longer be the primary. */
 static void follow_postponed(struct plan *plan)
 {
     struct rollout_status *next = &plan->next;
@@ -372,7 +377,7 @@ void plan_progress(struct plan *plan)
     end_cold_start(plan);
     start_if_template_changed(plan);
     follow_postponed(plan);
-    /* Both depend on the revisions. */
+    /* The update order and the pods' availability depend on the revisions, so they come after those. */
     plan_order(plan);
     plan_withhold_availability(plan);
     if (plan->spec->pause || plan->refused || plan->dry_run_incomplete)
@@ -384,7 +389,7 @@ void plan_progress(struct plan *plan)
         keep_partition_if_idle(plan);
     }
     plan_follow_scaled_away(plan);
-    /* A decision that cannot be stored is not made. */
+    /* While the journal is full, the status cannot be written. So the stored one stays in force. */
     if (!rollout_status_equal(&plan->stored, next) && plan_journal_is_full(plan)) {
         rollout_status_done(next);
         rollout_status_copy(next, &plan->stored);

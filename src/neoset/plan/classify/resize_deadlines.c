@@ -7,7 +7,8 @@ void plan_track_resizes(struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
         const struct slot *slot = &plan->slots[i];
-        /* Only the wait's time says that such a resize is done, so it stays open until the patch. */
+        /* A kubelet that never reports a CPU limit gives no sign that the resize is done; only the wait's
+         * time does. So the wait stays open until the pod is patched. */
         if (slot->resize.state == RESIZE_VERIFIED && slot->resize.lacks_only_cpu_limit)
             plan_keep_pod_wait(plan, WAIT_RESIZE, slot->pod->name, plan_resize_limit_us(plan, slot), NULL);
         else if (slot->resize.state == RESIZE_VERIFIED ||

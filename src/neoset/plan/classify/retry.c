@@ -28,7 +28,8 @@ static int retries_used(const struct plan *plan, const char *pod)
     return used;
 }
 
-/* Status does not say which pod it was, so this holds for every recreated pod that our journal lacks. */
+/* The status says that an earlier leader used up the recreations, but not for which pod. So that is assumed
+ * of every recreated pod that our journal does not know. */
 bool plan_retries_were_used(const struct plan *plan, const struct slot *slot)
 {
     if (!plan->snapshot->has_waits && !plan->snapshot->is_first_reconcile)
@@ -65,8 +66,8 @@ bool plan_keep_retries(struct plan *plan, const struct slot *slot)
 
 /* --- which pods may be deleted -------------------------------------------------------------------------- */
 
-/* The status of a NeoSet that found its pods assumes that they worked. After a restore from a backup, their
- * volumes may still be filling. */
+/* The first status of a NeoSet that finds pods assumes that they worked. But after a restore from a backup
+ * their volumes may still be filling, so no pod is retried until all are healthy. */
 void plan_observe_first_start(struct plan *plan)
 {
     bool has_found_pods = !plan->stored.present && plan_has_pods(plan);
@@ -106,7 +107,8 @@ static bool is_returning(struct plan *plan, const struct slot *slot, bool waits_
         return false;
     if (pod->deleting)
         return !plan_is_stuck(plan, slot);
-    /* The back-off shows that its time is used up even if our clock is behind the API server's. */
+    /* A pod that is in its back-off has missed its deadline, even if our clock is behind the API server's and
+     * says otherwise. */
     return !pod->state && !plan_find_wait(plan, WAIT_RETRY, KUBE_POD, pod->name, 0, NULL) &&
            !plan_has_passed(plan, pod->created_us + wait_ready_limit_us(plan->spec, pod));
 }
@@ -143,7 +145,8 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
     bool is_unfinished = slot->state == MEMBER_VERIFYING;
     int64_t until_us = pod->state->at_us + wait_ready_limit_us(plan->spec, pod) + ROLLBACK_BLAMED_US;
     const struct cached_container *exited = completion_find_exited(pod, slot_is_verified(slot));
-    /* A pod that has served since can start there, so one exit proves nothing. */
+    /* A pod that has served since the rollback can evidently start in place. So it takes a crash loop, not
+     * one exit, to recreate it. */
     if (!exited || !(is_unfinished ||
                      (plan->snapshot->wall_us < until_us && str_equal(exited->reason, "CrashLoopBackOff"))))
         return;
@@ -166,7 +169,8 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
     }
     /* A slow start ends with ready containers, a moment before the gate opens and the patch is verified. */
     bool has_started = cached_pod_probes_ready(slot->pod) && slot->verification != VERIFICATION_TIMED_OUT;
-    /* A new pod would run the same containers as these, or as those of a patch that was verified. */
+    /* A new pod would not help if the containers have started, or if the patch was verified: it would run the
+     * same containers. */
     if ((has_started && !slot_has_trouble(plan, slot)) || (slot->pod->state && slot_is_verified(slot)) ||
         plan_is_held_back(plan, slot)) {
         plan_report(plan, MESSAGE_FAILED,

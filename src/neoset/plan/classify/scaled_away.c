@@ -4,7 +4,7 @@
  * their PVCs, so they must not return on the current revision like new members. */
 #include "neoset/plan/classify/classify.h"
 
-/* A pod that awaits beforeScaleDown is repaired, on the revision that it had. */
+/* A pod that awaits beforeScaleDown is replaced if it is lost, so its ordinal counts as having a pod. */
 static bool has_pod(const struct plan *plan, int ordinal)
 {
     const struct slot *slot = plan_find_slot(plan, ordinal);
@@ -49,7 +49,8 @@ void plan_follow_scaled_away(struct plan *plan)
             ordinals_remove(&next->scaled_away, next->scaled_away.items[i]);
 }
 
-/* Until its pod exists, the ordinal is not selected: it is created in the order of a scale-up. */
+/* An ordinal that was scaled away and back is selected only once its pod exists. Until then it is created in
+ * the order of a scale-up. */
 void plan_select_returned(struct plan *plan)
 {
     struct rollout_status *next = &plan->next;
@@ -59,7 +60,7 @@ void plan_select_returned(struct plan *plan)
             continue;
         if (!slot_has_revision(slot, next->current_revision)) {
             ordinals_add(&next->selected, slot->ordinal);
-            /* It may have been scaled away before its afterUpdate. */
+            /* The member may have been scaled away before its afterUpdate ran, so that hook is owed again. */
             if (plan_has_hook(plan, HOOK_AFTER_UPDATE))
                 plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
         }

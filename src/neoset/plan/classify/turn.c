@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-/* The other NeoSets' changes do not enqueue this one. */
+/* A change of another NeoSet of the group does not enqueue this one, so a waiting NeoSet polls. */
 #define POLL_US (1 * US_PER_S)
 
 /* The first pod whose update has yet to start, or NULL. */

@@ -12,7 +12,7 @@ static bool awaits_update(const struct slot *slot)
     return slot_is_live(slot) && (!slot->updated || slot->recreate_because);
 }
 
-/* True if its result has expired. */
+/* Drops a beforeUpdate whose update is over or called off. Returns true if its result has expired. */
 static bool follow_before(struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
@@ -33,7 +33,7 @@ static bool returns_updated(const struct plan *plan, const struct slot *slot)
            plan->spec->strategy != NEOSET_ON_DELETE;
 }
 
-/* Whatever an earlier attempt has found was about the previous pod. */
+/* The replacement needs its own afterUpdate, because an earlier attempt checked the previous pod. */
 static void owe_for_new_pod(struct plan *plan, const struct slot *slot)
 {
     plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
@@ -41,8 +41,8 @@ static void owe_for_new_pod(struct plan *plan, const struct slot *slot)
         !returns_updated(plan, slot) || plan_is_held_back(plan, slot);
 }
 
-/* The run stays until its entry in the PodDisruptionBudget is released, because it shows that the entry is
- * ours. */
+/* The run of a replacement's afterUpdate is the only proof that its entry in the PodDisruptionBudget is ours.
+ * So it stays until that entry is released. */
 static void follow_replacement(struct plan *plan, const struct slot *slot, const struct hook_run *run)
 {
     bool is_unset = !plan->set->after_replacement && !plan->set->bad_setting;
@@ -58,7 +58,7 @@ static void follow_replacement(struct plan *plan, const struct slot *slot, const
 }
 
 /* A pod between two updates keeps its entry in the PodDisruptionBudget until its afterUpdate. Two such
- * entries can exceed it, and then neither update could start. */
+ * entries can exceed the limit and hold each other's update, so the hook then runs without that update. */
 static bool is_next_update_held(const struct plan *plan)
 {
     return plan->spec->pause || (plan_budget(plan) && budget_is_exceeded(plan_budget(plan)));
@@ -77,7 +77,8 @@ static void follow_after(struct plan *plan, const struct slot *slot, bool before
         if (returns_updated(plan, slot))
             plan_owe_hook(plan, slot->ordinal, HOOK_AFTER_UPDATE);
     } else if (!str_equal(run->revision, plan->next.update_revision)) {
-        /* A primary goes last, and its hook may never pass on the abandoned revision. */
+        /* This primary has an abandoned revision, on which its hook may never pass. It is updated last, so
+         * waiting for the hook would hold the replicas' fix. */
         if (slot_has_revision(slot, run->revision) && plan_primary_is_early(plan, slot))
             hook_runs_remove(&plan->next.hooks, slot->ordinal, HOOK_AFTER_UPDATE);
         else

@@ -15,7 +15,8 @@ static bool is_shared_template(const struct plan *plan, const struct claim_templ
     return false;
 }
 
-/* "data-web" of the NeoSet "db" and "data" of "web-db" give the same names. */
+/* The claim template "data-web" of the NeoSet "db" gives the same PVC names as "data" of "web-db". Labels
+ * tell whose PVC it is. */
 static bool has_labels_of_rival(const struct plan *plan, const struct cached_claim *claim)
 {
     int ordinal = -1;
@@ -34,8 +35,8 @@ static bool has_other_user(const struct plan *plan, const struct cached_claim *c
     return snapshot->claim_has_other_user && snapshot->claim_has_other_user(snapshot->context, claim->name);
 }
 
-/* Our pod mounts whatever has the name. So either proof alone holds only if no other workload uses the PVC.
- */
+/* A PVC is ours if our pod mounts it and it has our labels. Our pod mounts whatever has the name, so one of
+ * these suffices only if no other workload uses the PVC. */
 bool plan_owns_claim(const struct plan *plan, const struct cached_claim *claim)
 {
     int ordinal = -1;

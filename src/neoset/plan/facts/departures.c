@@ -16,7 +16,8 @@ bool plan_removal_began(const struct plan *plan, const struct slot *slot)
     return run && (run->state == HOOK_RUNNING || run->has_started);
 }
 
-/* Also in the reconcile that drops the entry, or the pod would be created again. */
+/* Also true in the reconcile that drops the hook's entry. Otherwise the pod would count as awaiting its hook,
+ * and be created again. */
 bool plan_departure_hook_succeeded(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *stored = plan_stored_hook(plan, slot, HOOK_BEFORE_SCALE_DOWN);
@@ -50,15 +51,16 @@ const struct slot *plan_next_departure(const struct plan *plan)
     return next;
 }
 
-/* A StatefulSet starts its new members on the new template, so a bad one keeps the old members. Ours start on
- * the current revision, which says nothing about that template. */
+/* When ordinals.start moves, a StatefulSet starts the new members on the new template, so a bad template
+ * keeps the old members. Ours start on the current revision, so the old ones must wait for a canary. */
 bool plan_removal_awaits_canary(const struct plan *plan, const struct slot *slot)
 {
     const struct neoset_spec *spec = plan->spec;
     if (spec->management != NEOSET_ORDERED_READY || !(plan->canary_due || plan_template_is_new(plan)) ||
         spec->replicas == 0 || slot->is_desired || plan_is_held_back(plan, plan->order[0]))
         return false;
-    /* An older CRD or controller did not store the start, and a deleted PVC cannot be made again. */
+    /* An older CRD or controller did not store the previous start. A deleted PVC is gone for good, so assume
+     * that the start has moved if the scale-down deletes PVCs. */
     bool may_have_moved = plan->next.previous_start < 0 && spec->delete_claims_scaled;
     return slot->ordinal < spec->start || may_have_moved || plan->next.previous_start > spec->start;
 }

@@ -55,7 +55,8 @@ static bool has_abandoned_revision(const struct plan *plan, const struct slot *s
     return !was_ready && !cached_pod_probes_ready(slot->pod);
 }
 
-/* The hook's timeout applies only once its pod exists. */
+/* A pod is left alone while its beforeUpdate runs. The hook's timeout bounds that wait only once the hook's
+ * pod exists. */
 static bool is_before_update_running(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_BEFORE_UPDATE);
@@ -84,7 +85,8 @@ static int64_t remedy_boot_us(const struct plan *plan, const struct slot *slot, 
 static void diagnose_hang(struct plan *plan, struct slot *slot)
 {
     const struct cached_pod *pod = slot->pod;
-    /* An undo reuses an old ControllerRevision, whose age does not tell when this rollout began. */
+    /* A pod that this rollout created and that is still starting does not hang. An undo reuses an old
+     * ControllerRevision, whose age does not tell when the rollout began, so no pod is new then. */
     const struct cached_revision *update = plan->update_revision;
     bool is_new = !pod->was_ready && update && pod->created_us >= update->created_us &&
                   !(slot->revision && slot->revision->created_us > update->created_us);

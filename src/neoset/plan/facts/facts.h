@@ -87,8 +87,8 @@ const struct hook_run *plan_stored_hook(const struct plan *plan, const struct sl
 /* The success is stored, and still holds. */
 bool plan_hook_succeeded(const struct plan *plan, const struct slot *slot, enum hook_kind kind);
 bool plan_owes_after_update(const struct plan *plan, const struct slot *slot);
-/* The untouched member's afterUpdate keeps failing, perhaps because of the members that await the rollback.
- */
+/* A rollback does not wait for this untouched member. Its afterUpdate keeps failing, perhaps because of the
+ * very members that await the rollback. */
 bool plan_rollback_passes(const struct plan *plan, const struct slot *slot);
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind);
 /* Also true if the clock was set back past the start of that state. */

@@ -48,7 +48,8 @@ bool plan_hook_state_lasted(struct plan *plan, const struct hook_run *run, int64
 bool plan_hook_backs_off(struct plan *plan, const struct slot *slot, enum hook_kind kind)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, kind);
-    /* An edit ends the back-off. But one that takes a scale-down back does not ask to hurry the removal. */
+    /* Any edit of the spec ends a hook's back-off. The exception is an edit that takes a scale-down back,
+     * because that user does not want the removal to come sooner. */
     if (run && run->failed_generation && run->failed_generation != plan->set->generation &&
         !(kind == HOOK_BEFORE_SCALE_DOWN && slot->is_desired))
         return false;

@@ -30,7 +30,8 @@ static bool was_seen_verified(const struct slot *slot)
     return slot->seen && state && state->step && slot->seen->verified_step == text_hash64(state->step);
 }
 
-/* If a pod without our gate crashes during its update, nothing may be left that could verify the update. */
+/* A pod without our gate that crashes during its update may leave no sign that could verify the update. So
+ * verification is given up once the pod has been Ready for readinessTimeoutSeconds. */
 static bool verification_timed_out(struct plan *plan, const struct slot *slot)
 {
     if (slot_is_verified(slot) || !slot_is_ready(slot) || slot->pod->ready != IS_TRUE || !slot->seen ||
@@ -137,7 +138,8 @@ static void observe_availability(struct plan *plan, struct slot *slot)
     int64_t since_us = ready_since_us(plan, slot, !state || !state->is_announcement);
     int64_t serving_us = since_us + plan->spec->min_ready_seconds * US_PER_S;
     slot->available_boot_us = since_us + min_ready_us(plan, slot);
-    /* The pod was Ready at first sight, but its timestamp is ahead of our clock. Trust the status. */
+    /* The pod was Ready when we first saw it, but its node's clock is ahead of ours. If the status shows it
+     * as available, it need not wait again. */
     if (slot->seen && slot->seen->ready_boot_us == slot->seen->seen_boot_us &&
         status_shows_available(plan, slot))
         slot->available_boot_us = slot->seen->seen_boot_us;

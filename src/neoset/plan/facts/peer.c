@@ -8,7 +8,8 @@ bool plan_goes_back(const struct plan *plan, const struct cached_revision *templ
     const char *checked = plan->stored.current_revision;
     if (str_equal(template->name, checked) || plan_goes_back_from(plan, template, checked))
         return true;
-    /* After a restart, the way back from a failed release leads to a new revision. */
+    /* If a restart preceded the failed release, the earlier template lacks that restartedAt and is not the
+     * current revision. So each pod's own revision is compared too. */
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         if (!slot_is_ours(slot) || str_equal(slot->pod->revision, checked))

@@ -31,8 +31,8 @@ bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
                         plan_has_passed(plan, pod->created_us + UNSEEN_US));
 }
 
-/* beforeUpdate may itself unsettle another NeoSet's pod for a moment, so its result lasts until it expires.
- */
+/* beforeUpdate may make another NeoSet's pod unavailable for a moment, as in a switchover. That alone does
+ * not call the update off. */
 static bool has_lost_turn(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);
@@ -59,13 +59,14 @@ bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot)
            plan_hook_succeeded(plan, slot, HOOK_BEFORE_UPDATE);
 }
 
-/* Such a pod stays selected until then, so it takes up the partition. Its afterUpdate may also move the
- * primary, which would call off the next update in turn. */
+/* A pod whose update was called off stays selected until its hook and reservation have ended. No other update
+ * starts meanwhile: the pod takes up the partition, and its afterUpdate may move the primary. */
 bool plan_is_calling_off(const struct plan *plan)
 {
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
-        /* While the PodDisruptionBudget cannot be read, the next pod reports that. */
+        /* A reservation cannot be released while the PodDisruptionBudget cannot be read. The next pod then
+         * goes ahead, and reports that error. */
         bool awaits_release = slot->is_reserved && !(plan_budget(plan) && plan_budget(plan)->error);
         if ((slot->has_update_hook || awaits_release) && slot_is_settled(slot) && !slot->updated &&
             ordinals_has(&plan->next.selected, slot->ordinal) && plan_is_called_off(plan, slot))

@@ -102,7 +102,8 @@ bool plan_is_rolling_out(const struct plan *plan)
     return plan->active && plan->update_revision && plan->template_revision == plan->update_revision;
 }
 
-/* That another NeoSet of the group has unavailable pods is no reason to hold back, as all are starting. */
+/* After a scale to 0, all NeoSets of a group start together. So another one's unavailable pods do not hold
+ * this one's members on their old revision. */
 bool plan_starts_on_template(const struct plan *plan, const struct slot *slot)
 {
     return str_equal(plan->next.cold_start, COLD_START_DUE) && plan_is_rolling_out(plan) &&
@@ -110,7 +111,7 @@ bool plan_starts_on_template(const struct plan *plan, const struct slot *slot)
            !plan->set->bad_setting && (plan->turn == TURN_GO || plan->turn == TURN_UNAVAILABLE);
 }
 
-/* member.h has the table. A current revision that was never fully available is nobody's own. */
+/* member.h has the table. A member does not return on a current revision that was never fully available. */
 const struct cached_revision *plan_revision_for(const struct plan *plan, const struct slot *slot)
 {
     if (plan->spec->strategy == NEOSET_ON_DELETE || plan_starts_on_template(plan, slot))

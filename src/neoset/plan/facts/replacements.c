@@ -7,8 +7,8 @@
 /* Drains wait for afterUpdate this many times its timeoutSeconds. */
 enum { HOLD_TIMEOUTS = 3 };
 
-/* The done and selected ordinals lack the pods that a rollout has not reached. status.replicas counts those.
- */
+/* Whether the member had a pod before, so that a new one is a replacement. The status does not list the pods
+ * that a rollout has not reached, but status.replicas counts them. */
 static bool had_pod(const struct plan *plan, const struct slot *slot)
 {
     return slot_is_ours(slot) || ordinals_has(&plan->stored.done, slot->ordinal) ||
@@ -28,7 +28,8 @@ const struct hook_run *plan_replacement_hook(const struct plan *plan, const stru
     return run && run->is_replacement ? run : NULL;
 }
 
-/* Service comes first, so a status that cannot be written delays no pod. */
+/* A replacement is created only after the status says that its afterUpdate is due. But service comes first,
+ * so it does not wait for a status write that is rejected. */
 bool plan_replacement_must_wait(const struct plan *plan, const struct slot *slot)
 {
     const struct refusal *refusal =
@@ -53,8 +54,8 @@ bool plan_has_remedy(const struct plan *plan, const struct slot *slot, const str
            plan->spec->strategy != NEOSET_ON_DELETE;
 }
 
-/* The limit is a time, because a drain also ends attempts: it evicts the hook's own pod. Attempts count only
- * if the CRD prunes that time, or the clock was set back. */
+/* Drains wait for afterUpdate for a limited time. Counting attempts would not do, because a drain ends them
+ * by evicting the hook's pod. They count only if the CRD prunes the time, or the clock was set back. */
 bool plan_awaits_catch_up(const struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = plan_stored_hook(plan, slot, HOOK_AFTER_UPDATE);

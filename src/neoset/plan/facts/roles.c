@@ -60,7 +60,8 @@ void plan_order(struct plan *plan)
 
 /* --- who may go ----------------------------------------------------------------------------------------- */
 
-/* A pod that left service while it was a replica, or as the last one, is not Ready any more. */
+/* Whether the pod still plays its role in the database. That includes a pod that is not Ready only because we
+ * have closed its gate. */
 static bool is_acting(const struct slot *slot)
 {
     return slot_is_live(slot) && !slot_lost_node(slot) &&
@@ -94,7 +95,8 @@ bool plan_primary_is_early(const struct plan *plan, const struct slot *slot)
     return false;
 }
 
-/* A pod that another controller's gate holds would not become Ready, and so never get the hook. */
+/* A replica that left service without beforeUpdate has become the primary, so it must return to service for
+ * its hook. A pod behind another controller's closed gate is exempt: it would never become Ready. */
 bool plan_primary_skipped_hook(const struct plan *plan, const struct slot *slot)
 {
     return plan->set->primary_only && is_acting_primary(slot) && !slot->pod->foreign_gate_down &&

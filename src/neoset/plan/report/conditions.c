@@ -79,7 +79,8 @@ static struct wanted_condition progressing(const struct plan *plan)
     return wanted;
 }
 
-/* kstatus clients give up at the first Stalled that they see. */
+/* The priority that decides Stalled. kstatus clients give up at the first Stalled that they see, so it must
+ * not flicker. */
 static enum message_priority stalled_priority(const struct plan *plan)
 {
     /* The new template may be the fix: it does not inherit the failure of the previous one. */
@@ -155,7 +156,8 @@ static const char *pending_reason(const struct plan *plan)
         else if (!slot->is_desired && (slot_is_ours(slot) || !slot->pod) && !reason)
             reason = "ScalingDown";
     }
-    /* Under `readiness: Probe`, pods behind another controller's closed gate count as available. */
+    /* Under `readiness: Probe`, pods behind another controller's closed gate count as available. But if no
+     * pod is Ready, nothing serves. */
     if (!reason && plan->spec->replicas > 0 && plan->ready_pods == 0)
         return "PodsUnavailable";
     if (!reason && plan->retention_pending)
@@ -230,7 +232,7 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
     if (snapshot->overlap)
         add_exception(plan, list, old_list, NEOSET_MULTIPLE_PRIMARIES, NEOSET_MULTIPLE_PRIMARIES,
                       xstrdup(snapshot->overlap));
-    /* It stays until this rollout is over. */
+    /* PrefetchSkipped stays True until this rollout is over, also after the skipped pod is done. */
     const char *skipped = plan->prefetch_skipped;
     if (!skipped && plan_is_rolling_out(plan) &&
         str_equal(plan->stored.update_revision, plan->next.update_revision))
@@ -238,13 +240,14 @@ static void add_exceptions(struct plan *plan, cJSON *list, const cJSON *old_list
     if (skipped)
         add_exception(plan, list, old_list, NEOSET_PREFETCH_SKIPPED, "PrefetchPodCannotRun",
                       xstrdup(skipped));
-    /* While that is unknown, the stored condition stays. */
+    /* While it is unknown whether a pod was edited, the stored PodEdited stays. */
     if (plan->edited)
         add_exception(plan, list, old_list, "PodEdited", "ImageDiffers",
                       *plan->edited ? xstrdup(plan->edited) : NULL);
 }
 
-/* Collected apart, so that each is compared only with our own few conditions. */
+/* Keeps the conditions of other controllers. They are collected apart, so that each is compared only with our
+ * own few. */
 static void add_others(cJSON *list, const cJSON *old_list)
 {
     CLEANUP_JSON cJSON *others = json_new_array();

@@ -94,7 +94,8 @@ void explain_unavailable_pods(struct plan *plan)
     }
 }
 
-/* Adds to the message, because a hung primary shows first as a missing one. */
+/* Adds when a hung pod will be updated to whatever message has won, because a hung primary is first reported
+ * as a missing one. */
 void explain_end_of_wait(struct plan *plan)
 {
     for (int i = 0; plan->may_update && plan->message && i < plan->spec->replicas; i++) {

@@ -5,7 +5,8 @@
 
 #include "neoset/model/bodies/hook_pod.h"
 
-/* A hook that leaves the primary in place has not succeeded yet. */
+/* A hook that exits with 0 but leaves the primary in place has not done its work, so its earlier attempts
+ * still count as failures. */
 static int failures_of(const struct plan *plan, const struct slot *slot, const struct hook_run *run)
 {
     bool is_pending =
@@ -37,7 +38,8 @@ static const struct slot *find_blocker(const struct plan *plan, const struct hoo
     return NULL;
 }
 
-/* After a scale-down was taken back, a hook that succeeds removes a member that is wanted again. */
+/* After a scale-down was taken back, repairing the hook would remove a member that is wanted again. So the
+ * advice differs then. */
 static char *advise_on_failure(const struct plan *plan, const struct hook_run *run)
 {
     const struct slot *blocker = find_blocker(plan, run);

@@ -15,8 +15,8 @@ static bool has_lasted(struct plan *plan, const struct cached_pod *pod, const st
     return plan->snapshot->boot_us >= seen->not_ready_boot_us + timeout_us;
 }
 
-/* The node is often the cause of another message, such as a missing primary, so it is always told. The text
- * ends without a full stop, which would be copied with the command. */
+/* A lost node is often the cause of another message, such as a missing primary, so it is always added. The
+ * text ends with a command, so it has no full stop that a user would copy. */
 static void explain(struct plan *plan, const char *subject, const struct cached_pod *pod, bool is_blocked)
 {
     CLEANUP_FREE char *remedy = node_lost_remedy(pod);
@@ -49,7 +49,7 @@ void explain_lost_nodes(struct plan *plan)
         explain(plan, subject, first->pod, is_blocked);
         return;
     }
-    /* A hook's pod holds up only other hooks. */
+    /* A hook's pod on a lost node holds up only other hooks, so it is reported only if one is needed. */
     bool needs_hook = plan->next.hooks.count > 0 || (plan->active && plan_has_hook(plan, HOOK_BEFORE_UPDATE));
     const struct cached_pod *pod = needs_hook ? plan_stopping_hook_pod(plan) : NULL;
     if (pod && plan_node_is_lost(plan, pod)) {

@@ -22,7 +22,8 @@ static void end_rollout(struct plan *plan)
         end_operation(plan, "rollout", "failed", "the API server rejected the template, and it was reverted");
     else if (is_over)
         end_operation(plan, "rollout", "completed", "every pod runs the update revision and is available");
-    /* If the pod recovers after all, the rest is a new operation. */
+    /* The rollout's operation ends as failed. If the pod recovers after all, the rest of the rollout is a new
+     * operation. */
     if (plan->failure == FAILURE_FINAL && plan->template_revision == plan->update_revision)
         end_operation(plan, "rollout", "failed",
                       plan->message ? plan->message : "a pod did not become ready");
@@ -34,7 +35,8 @@ static void add_unfinished(struct plan *plan, const char *kind)
            plan_request(plan, STEP_ADVANCE, KUBE_NEOSET, plan->set->name, NULL, NULL, kind));
 }
 
-/* Whatever revisions the pods have: a rollout can rest at its partition for weeks. */
+/* Scaling is finished whatever revisions the pods have, because a rollout can rest at its partition for
+ * weeks. */
 static bool is_scaled(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++)
@@ -66,7 +68,7 @@ static bool is_resized(const struct plan *plan)
     return str_equal(plan->volumes, VOLUMES_CONVERGED) || str_equal(plan->volumes, VOLUMES_UNVERIFIED);
 }
 
-/* For a new leader, whose journal has none of them. */
+/* Lists the operations that are under way. A new leader's journal has none of them, and must open them. */
 static void list_unfinished(struct plan *plan)
 {
     if (plan->active && plan->template_revision && plan->failure != FAILURE_FINAL)
@@ -81,7 +83,8 @@ void plan_end_operations(struct plan *plan)
 {
     const struct rollout_status *stored = &plan->stored, *next = &plan->next;
     if (stored->present && !str_equal(stored->update_revision, next->update_revision)) {
-        /* The first step of the next rollout would end the previous one as superseded. */
+        /* A rollout that completes as the next one starts is ended here. Otherwise the next one's first step
+         * would end it as superseded. */
         if (str_equal(next->current_revision, stored->update_revision) &&
             !str_equal(stored->current_revision, stored->update_revision))
             APPEND(plan->out->ends, plan->out->end_count,

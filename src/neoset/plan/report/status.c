@@ -91,7 +91,8 @@ static void report_server_error(struct plan *plan)
     plan_report(plan, MESSAGE_RETRYING, "retrying, because %s.", error);
 }
 
-/* Repairs continue, so what keeps one from succeeding must still be told. */
+/* Repairs continue under an invalid setting. So a message about a blocked repair is kept, after the one about
+ * the setting. */
 static void report_bad_setting(struct plan *plan)
 {
     CLEANUP_FREE char *other =
@@ -190,7 +191,8 @@ static void add_available_revisions(const struct plan *plan, cJSON *status)
     cJSON *array = json_add_array(status, "provenRevisionNames");
     for (size_t i = 0; i < MIN(count, (size_t)AVAILABLE_REVISIONS_MAX); i++)
         json_append_str(array, available[i]->name);
-    /* A rollback renumbers a revision, and a restore resets its age. */
+    /* The order of completion is stored, because the revisions cannot tell it: a rollback renumbers one, and
+     * a restore resets its age. */
     cJSON *ordered = json_add_array(status, "completedRevisionNames");
     cJSON_ArrayForEach (name, old)
         if (json_has_str(array, name->valuestring))
@@ -237,7 +239,8 @@ static void add_summary(struct plan *plan, cJSON *status)
     json_add_item(status, "conditions", plan_conditions(plan));
 }
 
-/* The summary may have caused the rejection, so the step is then retried without it. */
+/* The API server may have rejected the `advance` step because of the summary. So the step is then retried
+ * without it. */
 static bool advance_was_rejected(const struct plan *plan)
 {
     const struct step_request *advance = plan->advance;
@@ -263,7 +266,8 @@ static void write_status(struct plan *plan, const cJSON *summary)
         json_add_item(status, "primaryPods", cJSON_CreateNull());
     add_available_revisions(plan, status);
     json_add_int64(status, "retriesExhaustedGeneration", plan->retries_exhausted ? plan->set->generation : 0);
-    /* It changes only with the generation or a condition, so it needs no write of its own either. */
+    /* acceptedStorage changes only together with the generation or a condition, so it needs no write of its
+     * own. */
     if (plan->accepted_sizes)
         json_add_item(status, "acceptedStorage", json_copy(plan->accepted_sizes));
 }
