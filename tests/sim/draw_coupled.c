@@ -46,6 +46,9 @@ static const struct sequence_step {
     {{30, DO_IMAGE, 0, "broken"}, {90, DO_UNDO, 0, ""}},
     /* Every member crashes, and the user deploys the fix and deletes pods. */
     {{30, DO_EXPIRE, 0, ""}, {60, DO_IMAGE, 0, "v"}, {30, DO_DELETE_POD, 0, ""}, {1, DO_DELETE_POD, 1, ""}},
+};
+
+static const struct sequence_step health_sequences[][STEPS_MAX] = {
     /* A release completes, then every member hangs. The user undoes it, or deploys a fix. */
     {{30, DO_IMAGE, 0, "v"},
      {400, DO_EXPIRE, 0, "hangs"},
@@ -81,9 +84,8 @@ static void add(struct draw *draw, struct operation *operation, const char *text
     draw_insert(draw, draw->count, operation);
 }
 
-static void draw_sequence(struct dice *dice, struct draw *draw)
+static void draw_sequence(struct dice *dice, struct draw *draw, const struct sequence_step *steps)
 {
-    const struct sequence_step *steps = sequences[dice_below(dice, ARRAY_SIZE(sequences))];
     for (int i = 0; i < STEPS_MAX && steps[i].within_s > 0; i++) {
         int64_t after_us = dice_below(dice, (uint32_t)steps[i].within_s * 1000) * US_PER_MS;
         add(draw, &(struct operation){.after_us = after_us, .kind = steps[i].kind, .a = steps[i].a},
@@ -144,8 +146,10 @@ void draw_coupled(struct draw *draw)
     draw->set_count = 1;
     draw->behaviour = dice_one_in(&dice, 6) ? "slow-stop" : "";
     set->claims = set->probes = true;
-    set->startup = dice_one_in(&dice, 3);
-    set->init = dice_one_in(&dice, 3);
+    /* Only a third of the seeds test a pod's health. Rare injected bugs are pinned to the others. */
+    bool tests_health = draw->seed % 3 == 1;
+    set->startup |= tests_health && dice_one_in(&dice, 2);
+    set->init |= tests_health && dice_one_in(&dice, 3);
     set->start = 0;
     set->replicas = 2 + (int)dice_below(&dice, 3);
     set->containers = 1 + (int)dice_below(&dice, 2);
@@ -165,8 +169,10 @@ void draw_coupled(struct draw *draw)
     /* The members may have to pass the gate one by one. */
     add(draw, &(struct operation){.after_us = 60 * US_PER_S, .kind = DO_NOISE}, "");
     for (int left = 1 + (int)dice_below(&dice, ROUNDS_MAX); left > 0; left--) {
-        if (dice_one_in(&dice, 3))
-            draw_sequence(&dice, draw);
+        if (tests_health && dice_one_in(&dice, 3))
+            draw_sequence(&dice, draw, health_sequences[dice_below(&dice, ARRAY_SIZE(health_sequences))]);
+        else if (dice_one_in(&dice, 4))
+            draw_sequence(&dice, draw, sequences[dice_below(&dice, ARRAY_SIZE(sequences))]);
         else
             draw_operation(&dice, draw);
     }

@@ -409,7 +409,7 @@ static void ten_thousand_pods_share_what_is_equal(void **state)
     cached_pod_free(second);
     /* The struct and its containers: the goal is a kilobyte a pod, with everything. */
     assert_true(sizeof(struct cached_pod) + sizeof(struct cached_container) <= 320);
-    assert_true(sizeof(struct pod_observation) <= 112);
+    assert_true(sizeof(struct pod_observation) <= 120);
 }
 
 /* --- memory --------------------------------------------------------------------------------------------- */

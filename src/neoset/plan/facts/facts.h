@@ -102,8 +102,6 @@ char *hook_title(const struct plan *plan, const struct hook_run *run);
 void plan_observe(struct plan *plan);
 /* For a pod of any kind. Requeues for the time when that becomes true. */
 bool plan_node_is_lost(struct plan *plan, const struct cached_pod *pod);
-/* The pod was Ready before its update, and another controller's readiness gate now holds it. */
-bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 
 /* peer.c */
 void plan_as_peer(const struct plan *plan, struct peer *peer);
@@ -150,6 +148,8 @@ bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *ro
 bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
 /* Another controller's readiness gate keeps the pod from being Ready, so it is no reason to stop another. */
 bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot);
+/* The pod was Ready before its update, and another controller's readiness gate now holds it. */
+bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
 /* The NeoSet controls at least one pod. */
 bool plan_has_pods(const struct plan *plan);
 /* All pods were available on the current revision once, perhaps before the NeoSet was scaled to zero. */

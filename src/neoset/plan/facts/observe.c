@@ -46,15 +46,6 @@ static bool verification_timed_out(struct plan *plan, const struct slot *slot)
 
 /* --- ready and available -------------------------------------------------------------------------------- */
 
-bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
-{
-    /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
-    return plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS &&
-           slot->pod->foreign_gate_down && rollout_status_is_updating(&plan->stored, slot->ordinal) &&
-           rollout_status_is_cleared(&plan->stored, slot->ordinal) &&
-           !ordinals_has(&plan->stored.gated, slot->ordinal);
-}
-
 /* Ready containers are not enough: traffic follows the Ready condition, and the containers of a lost node
  * stay ready forever. Only another controller's gate excuses a False condition. */
 static bool is_ready(const struct plan *plan, const struct cached_pod *pod)

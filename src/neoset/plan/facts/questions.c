@@ -48,6 +48,15 @@ bool plan_awaits_canary(const struct plan *plan, const struct rollout_status *ro
            plan_count_desired(plan, &rollout->done) == 0;
 }
 
+bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
+{
+    /* Under OnDelete a pod is selected after its update, too late to see whether it was Ready before. */
+    return plan->spec->strategy != NEOSET_ON_DELETE && plan->spec->readiness != NEOSET_CONTAINERS &&
+           slot->pod->foreign_gate_down && rollout_status_is_updating(&plan->stored, slot->ordinal) &&
+           rollout_status_is_cleared(&plan->stored, slot->ordinal) &&
+           !ordinals_has(&plan->stored.gated, slot->ordinal);
+}
+
 bool plan_has_pods(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++)
