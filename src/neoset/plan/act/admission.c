@@ -119,7 +119,7 @@ bool plan_check_injection(struct plan *plan, const struct slot *slot, const stru
 
 /* --- hooks ---------------------------------------------------------------------------------------------- */
 
-/* Its pod would take up the quota that the dry run asks for. */
+/* A running hook's pod may use up a quota, so the dry run of another hook's pod would be rejected. */
 static bool is_any_hook_running(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->stored.hooks.count; i++)
@@ -156,7 +156,7 @@ bool plan_choose_hook_form(struct plan *plan, const struct hook_run *run, struct
     CLEANUP_FREE char *key = hook_key(run->kind, target->revision);
     struct admission admission = observed_admission(plan->snapshot->observed, key);
     target->form = (enum helper_form)admission.form;
-    /* The pod of an open step may exist, and would fail the dry run. */
+    /* While the hook's pod is being created, it may exist already, and the dry run would conflict with it. */
     struct neoset_open_step open;
     if (!plan->snapshot->can_dry_run || !has_other_forms(plan, run, *target) ||
         plan->snapshot->open_step(plan->snapshot->context, KUBE_POD, run->pod, &open) ||
@@ -246,7 +246,8 @@ bool plan_check_patch(struct plan *plan, const struct slot *slot, const struct p
         if (is_known)
             json_set_str(images, image->container, image->to);
     }
-    /* Selecting the pod need not wait, which saves a status write. Its first write does. */
+    /* A pod may be selected before its patch has had a dry run, which saves a status write. Its first write
+     * still waits for the result. */
     return (slot->state == MEMBER_WAITING && admission.state == ADMISSION_UNCHECKED) ||
            plan_wait_for_result(plan, slot, admission, "patch");
 }

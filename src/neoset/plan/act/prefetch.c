@@ -83,7 +83,7 @@ static const struct cached_pod *find_pod(const struct plan *plan, const char *na
     return NULL;
 }
 
-/* An orphan was left by a deleted NeoSet of this name. */
+/* A prefetch pod without an owner was left by a deleted NeoSet of this name, so it counts as ours. */
 static bool is_ours(const struct plan *plan, const struct cached_pod *pod)
 {
     return !pod->owner_uid || str_equal(pod->owner_uid, plan->set->uid);
@@ -116,13 +116,14 @@ static void need_for_recreation(const struct plan *plan, const struct slot *slot
     CLEANUP_JSON cJSON *from = body_parse(slot->revision ? slot->revision->template_text : NULL);
     need->template = body_parse(plan->update_revision->template_text);
     need->images = prefetch_recreation_images(from, need->template, &need->image_count);
-    /* Another revision may pull the same images with other credentials. */
+    /* Another revision may pull the same images with other credentials, so the pod's name depends on the
+     * revision. */
     CLEANUP_FREE char *scope = xasprintf("%s/%s", need->node, plan->update_revision->name);
     need->name = prefetch_name(plan->set, scope, need->images, need->image_count);
 }
 
-/* A hook that runs only after a pod has restarted would show a wrong tag too late. One pull before the canary
- * is enough for that. It would prove nothing for a hook that chooses other nodes. */
+/* A hook that runs only after a pod has restarted would reveal a wrong tag too late. So its images are pulled
+ * once before the canary, unless the hook chooses other nodes, where that would prove nothing. */
 static void need_for_hook(struct plan *plan, const struct slot *slot, enum hook_kind kind, struct need *need)
 {
     const struct hook_spec *hook = &plan->set->hooks[kind];
@@ -177,7 +178,7 @@ static char *images_text(const struct need *need)
     return need->hook ? xasprintf("%s (of spec.hooks.%s)", all, need->hook) : STEAL(all);
 }
 
-/* An updated pod already runs the images there. */
+/* If an updated pod runs on the node, the images are there already. */
 static bool runs_on_node(const struct plan *plan, const char *node)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
@@ -199,8 +200,8 @@ static bool is_pulled(const struct plan *plan, const struct need *need)
     return found || runs_on_node(plan, need->node);
 }
 
-/* A step with a new fingerprint is sent at once. After the first round the last one stays, so the forms take
- * turns under one back-off. */
+/* Each form of the prefetch pod has its own fingerprint, because a new fingerprint is sent without a
+ * back-off. Once all were rejected, the last one stays, so further attempts share one back-off. */
 static const char *const fingerprints[PREFETCH_FORM_COUNT] = {"prefetch/fetch", "prefetch/small",
                                                               "prefetch/any"};
 
@@ -296,7 +297,8 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
 {
     CLEANUP_FREE char *images = images_text(need);
     const char *message = why ? why : need->message ? need->message : "the pull did not finish";
-    /* It may have failed under another leader, or before it was given more time. */
+    /* The prefetch may have failed under another leader, or before the timeout was raised. The message names
+     * the timeout only if our own wait has used it up. */
     struct neoset_wait_view view;
     CLEANUP_FREE char *within =
         find_wait(plan, need, &view) && (view.expired || view.spent_us >= limit_us(plan))
@@ -401,7 +403,8 @@ static bool keep_waiting(struct plan *plan, const struct slot *slot, const struc
         return true; /* until the update has begun without it */
     if (!waited && !need->pod)
         return false;
-    /* Status does not say which prefetch failed, so assume it only of one that has an error. */
+    /* A new leader learns from the status that a prefetch has failed, but not which. It assumes so only of
+     * one that still has an error. */
     bool expired = (waited && view.expired) ||
                    plan_is_shown_failed(plan, need->name, why || fails_to_pull(need->pod) ? "" : NULL);
     if (expired && plan->spec->pause)

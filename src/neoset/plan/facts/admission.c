@@ -11,7 +11,7 @@ char *plan_admission_key(const struct plan *plan, const struct cached_revision *
     return xasprintf("%s/%s/%s", check, from->name, plan->update_revision->name);
 }
 
-/* Such a pod shows that admission does not rewrite images. */
+/* A pod that runs exactly its revision's images shows that admission does not rewrite images. */
 static bool has_pod_with_template_images(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++) {
@@ -23,7 +23,8 @@ static bool has_pod_with_template_images(const struct plan *plan)
     return false;
 }
 
-/* A full quota or a broken webhook for creates must not stop an update in place without need. */
+/* A full quota or a broken webhook can fail the dry run of a new pod. That must not stop an update in place,
+ * so the template's images apply if admission evidently does not rewrite them. */
 struct admission plan_new_pod_images(const struct plan *plan)
 {
     CLEANUP_FREE char *key = admission_images_key(plan->update_revision->name);

@@ -49,7 +49,7 @@ void plan_report_edited_pods(struct plan *plan)
     plan_report(plan, MESSAGE_CREATING, "%s", plan->edited);
 }
 
-/* The PVC's finalizer holds it only while the pod exists. */
+/* A terminating PVC exists only as long as its pod does, so the user is warned before the pod is deleted. */
 void plan_report_terminating_claims(struct plan *plan)
 {
     const struct slot *slot = NULL;
