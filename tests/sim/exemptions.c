@@ -110,6 +110,15 @@ static bool may_take_removal_back(const struct draw *draw)
            !draw->coupled.hooks_need_peers && draws(draw, DO_HOOK_IMAGE);
 }
 
+static bool stops_after_image(const struct draw *draw)
+{
+    const struct operation *operations = draw->operations;
+    for (int i = 1; i < draw->count; i++)
+        if (operations[i].kind == DO_SCALE && operations[i].a == 0 && operations[i - 1].kind == DO_IMAGE)
+            return true;
+    return false;
+}
+
 static bool has_after_replacement(const struct draw *draw)
 {
     return draw->database.after_replacement;
@@ -223,7 +232,7 @@ static const struct exemption exemptions[] = {
     {"only-resized", WORLDS_DATABASE, may_resize_under_partition, has_resized_member},
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
     {"new-members", WORLDS_COUPLED, may_take_removal_back, judge_members_await_removal},
-    {"cold-start", WORLDS_COUPLED, is_coupled, judge_members_are_cold},
+    {"cold-start", WORLDS_COUPLED, stops_after_image, judge_members_are_cold},
     {"further-template", WORLDS_COUPLED, has_before_update, judge_members_await_fix},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},

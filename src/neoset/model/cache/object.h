@@ -252,7 +252,6 @@ struct cached_pod {
     bool initialized : 1;       /* its init containers have finished */
     bool lacks_sandbox : 1;     /* PodReadyToStartContainers is False */
     bool runs_init : 1;         /* an ordinary init container is running */
-    bool lacks_sandbox : 1;     /* PodReadyToStartContainers is False */
     bool has_gate : 1;          /* our gate is among spec.readinessGates */
     bool has_foreign_gate : 1;  /* so is another controller's */
     bool foreign_gate_down : 1; /* another controller's readiness gate is not True */

@@ -271,8 +271,6 @@ static void read_conditions(struct cached_pod *cached, const cJSON *object)
     cached->ready_changed_us = object_read_time(json_str(ready, "lastTransitionTime"));
     cached->containers_changed_us = object_read_time(
         json_str(object_find_item(conditions, "type", "ContainersReady"), "lastTransitionTime"));
-    cached->lacks_sandbox =
-        condition_status(object_find_item(conditions, "type", "PodReadyToStartContainers")) == IS_FALSE;
     cached->scheduled = (uint8_t)condition_status(object_find_item(conditions, "type", "PodScheduled"));
     cached->initialized = condition_status(object_find_item(conditions, "type", "Initialized")) == IS_TRUE;
     cached->lacks_sandbox =

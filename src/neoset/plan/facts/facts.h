@@ -116,8 +116,6 @@ bool plan_awaits_turn(const struct plan *plan, const struct slot *slot);
 bool plan_is_being_prepared(const struct plan *plan, const struct slot *slot);
 /* Its beforeUpdate has succeeded, and it is no longer Ready. */
 bool plan_is_down_after_hook(const struct plan *plan, const struct slot *slot);
-/* Under primaryOnly, a hook that has begun must succeed even if the pod has become a replica since. */
-bool plan_needs_before_update(const struct plan *plan, const struct slot *slot);
 /* No further pod starts: an update's hook keeps failing, or still runs for a pod that is not chosen. */
 bool plan_hooks_hold_rollout(const struct plan *plan);
 /* A pod's update was called off, and its hook or reservation has yet to end. */
@@ -150,6 +148,8 @@ bool plan_has_hook(const struct plan *plan, enum hook_kind kind);
 bool plan_gate_is_closed(const struct plan *plan, const struct slot *slot);
 /* The pod was Ready before its update, and another controller's readiness gate now holds it. */
 bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot);
+/* Under primaryOnly, a hook that has begun must succeed even if the pod has become a replica since. */
+bool plan_needs_before_update(const struct plan *plan, const struct slot *slot);
 /* The NeoSet controls at least one pod. */
 bool plan_has_pods(const struct plan *plan);
 /* All pods were available on the current revision once, perhaps before the NeoSet was scaled to zero. */

@@ -9,13 +9,6 @@
 /* A working kubelet has reported on a new pod by then. */
 #define UNSEEN_US (60 * US_PER_S)
 
-bool plan_needs_before_update(const struct plan *plan, const struct slot *slot)
-{
-    return plan_has_hook(plan, HOOK_BEFORE_UPDATE) &&
-           (!plan->set->primary_only || slot->is_primary ||
-            hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE));
-}
-
 bool plan_before_update_is_stuck(struct plan *plan, const struct slot *slot)
 {
     const struct hook_run *run = hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE);

@@ -57,6 +57,13 @@ bool plan_awaits_foreign_gate(const struct plan *plan, const struct slot *slot)
            !ordinals_has(&plan->stored.gated, slot->ordinal);
 }
 
+bool plan_needs_before_update(const struct plan *plan, const struct slot *slot)
+{
+    return plan_has_hook(plan, HOOK_BEFORE_UPDATE) &&
+           (!plan->set->primary_only || slot->is_primary ||
+            hook_runs_find(&plan->next.hooks, slot->ordinal, HOOK_BEFORE_UPDATE));
+}
+
 bool plan_has_pods(const struct plan *plan)
 {
     for (size_t i = 0; i < plan->slot_count; i++)
