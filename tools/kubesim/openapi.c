@@ -113,6 +113,11 @@ static int answer_document(struct call *call, const char *wanted)
 int openapi_answer(struct call *call)
 {
     const struct path *path = &call->path;
+    /* For an unknown kind, clients ask for v2. After an error they would not say which kind is unknown. */
+    if (call->sim->accepts_charts && path->segment_count == 2 && str_equal(path->segments[1], "v2")) {
+        answer_text(call, 200, "application/com.github.proto-openapi.spec.v2.v1.0+protobuf", xstrdup(""), 0);
+        return 0;
+    }
     if (path->segment_count < 2 || strcmp(path->segments[1], "v3") != 0)
         return refuse_not_modelled(call, "OpenAPI v2 (v3 is served)");
     if (path->segment_count == 2)
