@@ -476,23 +476,29 @@ static void if_possible_goes_on_without_what_cannot_be_had(void **state)
     }
 }
 
-static void a_pod_that_never_reaches_its_pull_is_skipped_before_the_deadline(void **state)
+static void a_pod_that_waits_for_an_injected_container_is_skipped(void **state)
 {
     (void)state;
-    static const struct {
-        const char *image, *words;
-        int seconds;
-    } cases[] = {{"db:slow-init", "admission has injected", 60}, {"db:slow-network", "no sandbox", 270}};
-    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        CLEANUP_FAKE struct fake *fake = make_running(2, "IfPossible");
-        fake_set_image(fake, cases[i].image);
-        fake_run(fake, cases[i].seconds - 5);
-        assert_untouched(fake);
-        fake_run(fake, 10);
-        assert_true(fake_condition_is(fake, "PrefetchSkipped", "True"));
-        CLEANUP_FREE char *status = json_print(json_get(fake->set, "status"));
-        assert_non_null(strstr(status, cases[i].words));
-    }
+    CLEANUP_FAKE struct fake *fake = make_running(2, "IfPossible");
+    fake_set_image(fake, "db:slow-init");
+    fake_run(fake, 55);
+    assert_untouched(fake);
+    fake_run(fake, 10);
+    assert_true(fake_condition_is(fake, "PrefetchSkipped", "True"));
+    CLEANUP_FREE char *status = json_print(json_get(fake->set, "status"));
+    assert_non_null(strstr(status, "admission has injected"));
+}
+
+static void a_pod_without_a_sandbox_may_be_pulling_and_is_not_skipped(void **state)
+{
+    (void)state;
+    CLEANUP_FAKE struct fake *fake = make_running(2, "IfPossible");
+    fake_set_image(fake, "db:slow-network");
+    fake_run(fake, 299);
+    fake->wait_expired = "prefetch";
+    fake_run(fake, 2);
+    assert_untouched(fake);
+    assert_says(fake, "no IP address");
 }
 
 static void required_waits_and_says_so(void **state)
@@ -633,7 +639,8 @@ int main(void)
         cmocka_unit_test(a_pause_ends_what_failed_and_holds_what_waits),
         cmocka_unit_test(time_in_which_nobody_fetches_does_not_count),
         cmocka_unit_test(if_possible_goes_on_without_what_cannot_be_had),
-        cmocka_unit_test(a_pod_that_never_reaches_its_pull_is_skipped_before_the_deadline),
+        cmocka_unit_test(a_pod_that_waits_for_an_injected_container_is_skipped),
+        cmocka_unit_test(a_pod_without_a_sandbox_may_be_pulling_and_is_not_skipped),
         cmocka_unit_test(required_waits_and_says_so),
         cmocka_unit_test(a_name_that_is_taken_is_left_alone),
         cmocka_unit_test(a_pod_that_was_drained_for_another_target_serves_until_the_new_image_is_there),

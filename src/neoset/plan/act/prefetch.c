@@ -7,6 +7,7 @@
 
 #include "base/redact.h"
 #include "base/sha256.h"
+#include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/kubelet_reason.h"
 #include "neoset/plan/act/act.h"
@@ -223,22 +224,6 @@ static int64_t limit_us(const struct plan *plan)
     return plan->spec->readiness_timeout_seconds * US_PER_S;
 }
 
-/* Why a prefetch pod in this state has not reached its pull, and how long it may take to. NULL if it has. */
-static const char *delay_of(const struct plan *plan, const struct need *need, int64_t *ret_patience_us)
-{
-    enum prefetch_state state = prefetch_state_of(need->pod);
-    /* It must be given up before its wait fails the rollout. A missing sandbox may be a slow pull, which
-     * deserves nearly all of that time. */
-    int64_t most_us = limit_us(plan) / 10 * 9;
-    *ret_patience_us = state == PREFETCH_NO_SANDBOX ? most_us : MIN(UNSEEN_US, most_us);
-    if (state == PREFETCH_INITIALIZING)
-        return "the prefetch pod waits for a container that admission has injected, such as a mesh proxy";
-    if (state == PREFETCH_NO_SANDBOX && !need->message)
-        return "the kubelet reports no sandbox for the prefetch pod; the node may have no free IP address";
-    *ret_patience_us = UNSEEN_US;
-    return state == PREFETCH_UNSEEN ? "the kubelet has not started the prefetch pod" : NULL;
-}
-
 /* Why the prefetch pod cannot run, or NULL. A pull error is not an obstacle. */
 static char *obstacle(struct plan *plan, const struct need *need)
 {
@@ -259,13 +244,18 @@ static char *obstacle(struct plan *plan, const struct need *need)
         return xasprintf("the pod %s has another owner", pod->name);
     if (prefetch_state_of(pod) == PREFETCH_ENDED)
         return xasprintf("the prefetch pod terminated: %s", pod->reason ? pod->reason : "no reason given");
-    int64_t patience_us = 0;
-    const char *delay = delay_of(plan, need, &patience_us);
-    if (!delay || pod->deleting)
+    /* A pod without a sandbox is not given up: some kubelets report a slow first pull in the same way. */
+    bool is_unseen = prefetch_state_of(pod) == PREFETCH_UNSEEN;
+    if ((!is_unseen && prefetch_state_of(pod) != PREFETCH_INITIALIZING) || pod->deleting)
         return NULL;
+    /* It must be given up before its wait fails the rollout. */
+    int64_t patience_us = is_unseen ? UNSEEN_US : MIN(UNSEEN_US, limit_us(plan) / 10 * 9);
     int64_t left_us = pod->created_us + patience_us - plan->snapshot->wall_us;
     if (left_us <= 0)
-        return xstrdup(delay);
+        return xstrdup(
+            is_unseen
+                ? "the kubelet has not started the prefetch pod"
+                : "the prefetch pod waits for a container that admission has injected, such as a mesh proxy");
     plan_requeue_at(plan, plan->snapshot->boot_us + left_us);
     return NULL;
 }
@@ -297,6 +287,13 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
 {
     CLEANUP_FREE char *images = images_text(need);
     const char *message = why ? why : need->message ? need->message : "the pull did not finish";
+    bool lacks_sandbox = !need->message && need->pod && prefetch_state_of(need->pod) == PREFETCH_NO_SANDBOX;
+    const char *remedy =
+        why ? "Correct that, or set prefetch to IfPossible"
+        : lacks_sandbox
+            ? "The prefetch pod reports no sandbox. If its Events show that it has no IP address, free one "
+              "or set prefetch to Never. If the pull is slow, raise readinessTimeoutSeconds"
+            : "Push the image, or apply a corrected template";
     /* The prefetch may have failed under another leader, or before the timeout was raised. The message names
      * the timeout only if our own wait has used it up. */
     struct neoset_wait_view view;
@@ -309,9 +306,7 @@ static void report_failed(struct plan *plan, const struct slot *slot, const stru
     plan_keep_pod_wait(plan, JOURNAL_WAIT_FAILED, need->name, 0, message);
     plan_report(plan, why ? MESSAGE_REFUSED : MESSAGE_FAILED,
                 "%s was not changed: %s could not be pulled to node %s %s: %.*s. %s.%s", slot->pod->name,
-                images, need->node, within, ERROR_LENGTH_MAX, message,
-                why ? "Correct that, or set prefetch to IfPossible"
-                    : "Push the image, or apply a corrected template",
+                images, need->node, within, ERROR_LENGTH_MAX, message, remedy,
                 need->template && !need->hook
                     ? " If the pod is moving to other nodes (another CPU architecture), set "
                       "spec.updateStrategy.inPlaceUpdateStrategy.prefetch to Never."
@@ -338,6 +333,14 @@ static void report_waiting(struct plan *plan, const struct slot *slot, const str
                     images, need->node);
 }
 
+static void add_workload_probes(const struct plan *plan, cJSON *pod)
+{
+    CLEANUP_JSON cJSON *workload = body_parse(plan->update_revision->template_text);
+    cJSON *container = NULL;
+    cJSON_ArrayForEach (container, json_path(pod, "spec", "containers", NULL))
+        helper_set_form(container, json_get(workload, "spec"), NULL, HELPER_PROBES);
+}
+
 static void create(struct plan *plan, const struct slot *slot, const struct need *need)
 {
     CLEANUP_FREE char *images = images_text(need);
@@ -350,6 +353,8 @@ static void create(struct plan *plan, const struct slot *slot, const struct need
         need->hook ? json_copy(need->template) : body_parse(plan->update_revision->template_text);
     request->body = prefetch_pod(plan->set, template, need->name, slot->pod, need->images, need->image_count,
                                  (enum prefetch_form)(rejected % PREFETCH_FORM_COUNT));
+    if (need->hook && rejected % PREFETCH_FORM_COUNT != PREFETCH_MINIMAL) /* a hook's template has none */
+        add_workload_probes(plan, request->body);
     request->fingerprint = xstrdup(fingerprints[MIN(rejected, (int)PREFETCH_FULL)]);
     request->reason = xasprintf("%s: prefetch %s to node %s", slot->pod->name, images, need->node);
     plan_emit(plan, request);
