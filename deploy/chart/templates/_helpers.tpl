@@ -115,7 +115,14 @@ Templates return text: a condition returns "true" or nothing.
 {{- define "neoset.podSecurityContext" -}}
 {{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
 {{- $setting := toString .Values.assignedUser }}
-{{- if or (eq $setting "true") (and (ne $setting "false") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
+{{- $isAssigned := eq $setting "true" }}
+{{- if and (not (has $setting (list "true" "false"))) (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{- /* A controller that runs with the default IDs has been allowed to, and keeps them. */}}
+{{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace "neoset-controller" }}
+{{- $liveUser := dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $live | toString }}
+{{- $isAssigned = not (and (eq $liveUser "65532") (dig "status" "replicas" 0 $live)) }}
+{{- end }}
+{{- if $isAssigned }}
 {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
 {{- if eq (get $context . | toString) "65532" }}{{ $_ := unset $context . }}{{ end }}
 {{- end }}

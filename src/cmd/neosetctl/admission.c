@@ -6,6 +6,7 @@
 #include "neoset/controller/dry_runs.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/bodies/hook_pod.h"
+#include "neoset/model/bodies/prefetch_pod.h"
 
 void ctl_admission_ask(struct ctl_session *session, const struct unjournaled_request *request,
                        kube_done *answered, void *context)
@@ -168,8 +169,19 @@ static void add_verdict(struct repetition *repetition, struct ctl_verdict verdic
     ctl_verdict_done(&verdict);
 }
 
-/* What the controller creates without a dry run: a lost pod, its PVCs, and a hook that is owed. */
-static void repeat_creates(struct repetition *repetition, const cJSON *object)
+static void repeat_prefetch(struct repetition *repetition, const struct cached_set *set, const char *node)
+{
+    CLEANUP_JSON cJSON *template = body_parse(set->template_text);
+    CLEANUP_FREE char *name = xasprintf("%s" NEOSET_PREFETCH_INFIX "try", set->name);
+    size_t count = 0;
+    CLEANUP_FREE struct prefetch_image *images = prefetch_recreation_images(NULL, template, &count);
+    CLEANUP_JSON cJSON *pod =
+        prefetch_pod(set, template, name, &(struct cached_pod){.node = node}, images, count, PREFETCH_FULL);
+    add_verdict(repetition, ctl_try_pod(&repetition->session, pod));
+}
+
+/* What the controller creates without a dry run: a lost pod, its PVCs, an owed hook and a prefetch pod. */
+static void repeat_creates(struct repetition *repetition, const cJSON *object, const cJSON *pods)
 {
     struct intern *pool = intern_make();
     struct cached_set *set = cached_set_make(pool, object);
@@ -185,6 +197,9 @@ static void repeat_creates(struct repetition *repetition, const cJSON *object)
         for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++)
             if (set->hooks[kind].template_text)
                 add_verdict(repetition, ctl_try_hook(&repetition->session, set, kind));
+        const char *node = json_path_str(cJSON_GetArrayItem(pods, 0), "spec", "nodeName", NULL);
+        if (node && !repetition->sentences->child)
+            repeat_prefetch(repetition, set, node);
     }
     cached_set_free(set);
     intern_free(pool);
@@ -202,7 +217,7 @@ cJSON *ctl_repeat_denials(struct ctl_server *server, const cJSON *object, const 
                          (struct ctl_limit){server->timeout_us, "--request-timeout"});
     repeat_checks(&repetition, object, pods);
     if (!repetition.sentences->child)
-        repeat_creates(&repetition, object);
+        repeat_creates(&repetition, object, pods);
     if (!repetition.sentences->child)
         json_append_str(repetition.sentences,
                         repetition.lacks_permission

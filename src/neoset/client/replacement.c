@@ -155,6 +155,8 @@ cJSON *replacement_differences(const struct set_view *set, const cJSON *object, 
             json_add_str(item, "pod", pod);
             json_add_str(item, "has", has);
             json_add_str(item, "template", wanted);
+            if (!needs_volume)
+                json_add_bool(item, "patch_only", true);
             /* The class may be for the driver of the new StorageClass. */
             if (needs_patch && !class_differs(claim, template)) {
                 CLEANUP_FREE char *command = attributes_command(set, claim, attributes);

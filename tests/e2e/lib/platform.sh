@@ -56,6 +56,18 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: {name: platform}
 spec: {policyName: platform, validationActions: [Deny]}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: updates}
+spec:
+  matchConstraints: {resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods]}]}
+  validations: [{message: this pod is frozen, expression: "!oldObject.metadata.?labels.frozen.hasValue()"}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: updates}
+spec: {policyName: updates, validationActions: [Deny]}
 END
     wait_for 120 "the platform's rules" platform_is_in_force
 }

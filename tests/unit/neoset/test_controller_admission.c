@@ -177,6 +177,25 @@ static void a_pod_is_kept_only_if_admission_would_make_it_again(void **state)
     }
 }
 
+static void a_new_leader_compares_the_pods_again_before_it_deletes_one(void **state)
+{
+    struct scene *scene = *state;
+    adds_defaults = true;
+    create_set(scene, 1, 1, "mysql:8.0");
+    set_container(scene, "mysql:8.0", "/default");
+    patch_set(scene,
+              "{\"spec\":{\"updateStrategy\":{\"inPlaceUpdateStrategy\":{\"gracePeriodSeconds\":20}}}}");
+    start(scene);
+    wait_for(scene, "Idle", "mysql:8.0", 1, 60 * US_PER_S);
+    set_container(scene, "mysql:8.1", NULL);
+    pass(scene, 15 * US_PER_S);
+    assert_string_equal(sql(scene, GATE_CLOSINGS), "1");
+    kill_program(&scene->program);
+    start(scene);
+    wait_for(scene, "Completed", "mysql:8.1", 1, 300 * US_PER_S);
+    assert_string_equal(sql(scene, DELETIONS), "0");
+}
+
 static void a_rejected_patch_takes_no_pod_out_of_service(void **state)
 {
     struct scene *scene = *state;
@@ -312,6 +331,7 @@ int main(void)
         mirror_test(a_patch_keeps_to_a_mirror_for_creates),
         mirror_test(a_pod_is_recreated_if_no_patch_makes_it_equal_a_new_one),
         mirror_test(a_pod_is_kept_only_if_admission_would_make_it_again),
+        mirror_test(a_new_leader_compares_the_pods_again_before_it_deletes_one),
         mirror_test(identity_labels_are_restored_unless_that_restarts_the_pod),
         scene_test(a_rejected_patch_takes_no_pod_out_of_service),
         scene_test(an_undo_needs_no_webhook_for_creates),

@@ -84,22 +84,19 @@ static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
                               json_copy(member));
 }
 
-/* Keeps the pod template's labels or annotations that only other managers have set, as Reloader does. */
+/* Keeps the pod template's labels or annotations that only others have set, such as Reloader or admission. */
 static void keep_template_metadata(cJSON *spec, const cJSON *live, const cJSON *deployed, const char *map)
 {
-    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL), *entry = NULL,
-                *field = NULL;
+    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL), *value = NULL;
     cJSON *template = json_get(spec, "template");
     CLEANUP_FREE char *key = xasprintf("f:%s", map);
     if (!deployed->child || !cJSON_IsObject(template))
         return;
-    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
-        cJSON_ArrayForEach (field,
-                            json_path(entry, "fieldsV1", "f:spec", "f:template", "f:metadata", key, NULL))
-            if (str_starts_with(field->string, "f:") && is_given(values, field->string + 2) &&
-                !json_path(deployed, "f:template", "f:metadata", key, field->string, NULL))
-                keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values,
-                     field->string + 2);
+    cJSON_ArrayForEach (value, values) {
+        CLEANUP_FREE char *field = xasprintf("f:%s", value->string);
+        if (!json_path(deployed, "f:template", "f:metadata", key, field, NULL))
+            keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values, value->string);
+    }
 }
 
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live)

@@ -450,7 +450,7 @@ static void add_differing_claims(struct buf *text, const struct sheet_look *look
             ctl_add_field(text, look, count == 0 ? "PVCs" : "", line);
         if (is_shown && json_str(claim, "patch"))
             ctl_add_command(text, "", json_str(claim, "patch"));
-        needs_new |= !json_str(claim, "patch");
+        needs_new |= !json_get(claim, "patch_only");
         count++;
     }
     CLEANUP_FREE char *more = xasprintf("... and %d more: -o wide shows each PVC", count - TROUBLE_MAX);
@@ -458,6 +458,19 @@ static void add_differing_claims(struct buf *text, const struct sheet_look *look
         ctl_add_field(text, look, "", more);
     if (needs_new && !set->volumes_grow)
         ctl_add_field(text, look, "", "`neosetctl replace POD` deletes a pod's data and gives it new PVCs");
+}
+
+/* Scripts pass differing_pvcs to `replace`, so a PVC that needs only a patch is listed apart. */
+static void add_claims_json(struct buf *text, const struct set_view *set, const char *key, bool patch_only)
+{
+    CLEANUP_JSON cJSON *claims = json_new_array();
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, set->differing_claims)
+        if (json_bool_or(claim, "patch_only", false) == patch_only)
+            json_append_item(claims, json_copy(claim));
+    CLEANUP_FREE char *printed = json_print(claims);
+    if (claims->child)
+        buf_addf(text, ",\n \"%s\": %s", key, printed);
 }
 
 static void add_summary(struct buf *text, const struct sheet_look *look, const struct set_view *set,
@@ -527,10 +540,8 @@ static void status_document(struct out *out, const struct sheet_look *look, cons
         buf_add_text(&out->text, ",\n \"warning\": ");
         escape_json(&out->text, set->leader_conflict);
     }
-    if (cJSON_GetArraySize(set->differing_claims) > 0) {
-        CLEANUP_FREE char *claims = json_print(set->differing_claims);
-        buf_addf(&out->text, ",\n \"differing_pvcs\": %s", claims);
-    }
+    add_claims_json(&out->text, set, "differing_pvcs", false);
+    add_claims_json(&out->text, set, "pvcs_to_patch", true);
     buf_add_text(&out->text, "}\n");
 }
 

@@ -63,7 +63,9 @@ static void add_idle_probe(cJSON *container, const cJSON *workload, const cJSON 
         probe = cJSON_IsObject(probe) ? probe : json_get(other, key);
     if (!cJSON_IsObject(probe) || cJSON_IsObject(json_get(container, key)))
         return;
-    cJSON *idle = json_make("{initialDelaySeconds: %d}", YEAR_S);
+    /* A common policy rejects two probes that are equal. */
+    cJSON *idle =
+        json_make("{initialDelaySeconds: %d}", str_equal(key, "livenessProbe") ? 2 * YEAR_S : YEAR_S);
     for (size_t i = 0; i < ARRAY_SIZE(handlers); i++)
         helper_copy_field(idle, probe, handlers[i]);
     json_set_item(container, key, idle);

@@ -204,8 +204,9 @@ char *admission_difference(const struct admission_check *check, const cJSON *res
     if (check->kind == ADMISSION_INJECTION) {
         drop_resized(before, sent, sent->next);
         drop_resized(after, sent, sent->next);
-    } else if (!admitted_covers(admitted->next, sent)) {
-        return xstrdup("spec");
     }
-    return template_first_difference(before, after);
+    char *difference = template_first_difference(before, after);
+    if (!difference && check->kind == ADMISSION_SAME_POD && !admitted_covers(admitted->next, sent))
+        return xstrdup("a value that admission now changes");
+    return difference;
 }

@@ -88,7 +88,7 @@ static bool must_return_to_service(struct plan *plan, const struct slot *slot)
     if (!is_for_this_revision)
         return !(plan_dry_run_passed(plan) && plan_preflight(plan, slot, false));
     if (next->write == WRITE_DELETE)
-        return !plan_check_replacement(plan, slot);
+        return !(plan_check_same_pod(plan, slot, &next->change) && plan_check_replacement(plan, slot));
     return !plan_check_images(plan, slot) && plan_new_pod_images(plan).state == ADMISSION_FAILING;
 }
 
