@@ -60,11 +60,16 @@ static char *size_in(const char *list, const char *template)
     return xasprintf("%.*s", (int)strcspn(found, ","), found);
 }
 
-static void add_size(struct buf *list, const char *template, const char *size)
+static bool has_size(const struct buf *list, const char *template, const char *size)
 {
     CLEANUP_FREE char *padded = xasprintf(",%s,", buf_text(list));
     CLEANUP_FREE char *entry = xasprintf(",%s=%s,", template, size);
-    if (!strstr(padded, entry))
+    return strstr(padded, entry) != NULL;
+}
+
+static void add_size(struct buf *list, const char *template, const char *size)
+{
+    if (!has_size(list, template, size))
         buf_addf(list, "%s%s=%s", list->length ? "," : "", template, size);
 }
 
@@ -93,13 +98,15 @@ static int count_raises(const cJSON *templates, const cJSON *old_templates)
     return raises;
 }
 
-/* With withdraws, a template that is sent with its live size loses its declared one. */
-static void move_sizes_to_annotations(cJSON *set, const cJSON *old, bool withdraws)
+/* With withdraws, a template that is sent with its live size loses a declared one that was deployed. Returns
+ * whether a deployed size is still declared. */
+static bool move_sizes_to_annotations(cJSON *set, const cJSON *old, bool withdraws)
 {
     CLEANUP_BUF struct buf declared = BUF_INIT(BODY_MAX);
     CLEANUP_BUF struct buf earlier = BUF_INIT(BODY_MAX);
     const char *known = metadata_entry(set, "annotations", EARLIER_SIZES);
     buf_add_text(&earlier, known ? known : "");
+    bool has_deployed = false;
     int index = 0;
     const cJSON *template;
     cJSON_ArrayForEach (template, json_path(set, "spec", "volumeClaimTemplates", NULL)) {
@@ -111,18 +118,21 @@ static void move_sizes_to_annotations(cJSON *set, const cJSON *old, bool withdra
         if (!name || !live)
             continue;
         CLEANUP_FREE char *pending = size_in(metadata_entry(set, "annotations", SIZES), name);
-        const char *size = compare_sizes(sent, live) > 0 || withdraws ? sent : pending;
-        if (compare_sizes(size, live) == 0)
+        bool is_raised = compare_sizes(sent, live) > 0;
+        const char *size = is_raised ? sent : pending;
+        if (compare_sizes(size, live) == 0 || (!is_raised && withdraws && has_size(&earlier, name, size)))
             continue;
         add_size(&declared, name, size);
         add_size(&earlier, name, live);
-        if (compare_sizes(pending, live) > 0 && compare_sizes(pending, size) < 0)
-            add_size(&earlier, name, pending);
-        if (sent)
+        has_deployed |= is_raised || has_size(&earlier, name, size);
+        if (is_raised) {
+            add_size(&earlier, name, size);
             json_set_str(requests_of(template), "storage", live);
+        }
     }
     set_annotation(set, SIZES, buf_text(&declared));
     set_annotation(set, EARLIER_SIZES, buf_text(&earlier));
+    return has_deployed;
 }
 
 int resize_policy_admit(struct call *call, cJSON *set, const cJSON *old)
@@ -140,11 +150,9 @@ int resize_policy_admit(struct call *call, cJSON *set, const cJSON *old)
     const char *declarer = metadata_entry(old, "annotations", SIZES_BY);
     bool is_by_hand = raises == 0 && (!declarer || !str_equal(metadata_entry(set, "annotations", SIZES),
                                                               metadata_entry(old, "annotations", SIZES)));
-    if (!is_by_hand)
-        move_sizes_to_annotations(set, old,
-                                  str_equal(writer, declarer) && !str_equal(writer, "kubectl-edit") &&
-                                      !str_equal(writer, "kubectl-patch"));
-    bool is_declared = !is_by_hand && metadata_entry(set, "annotations", SIZES);
+    bool withdraws = str_equal(writer, declarer) && !str_equal(writer, "kubectl-edit") &&
+                     !str_equal(writer, "kubectl-patch");
+    bool is_declared = !is_by_hand && move_sizes_to_annotations(set, old, withdraws);
     set_annotation(set, SIZES_BY, !is_declared ? NULL : raises > 0 ? writer : declarer);
     return 0;
 }
