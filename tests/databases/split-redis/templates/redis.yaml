@@ -17,7 +17,7 @@ spec:
   podManagementPolicy: Parallel
   selector: {matchLabels: {component: {{ $role }}}}
   template:
-    metadata: {labels: {component: {{ $role }}}}
+    metadata: {labels: {app: redis, component: {{ $role }}}}
     spec:
       containers:
         - name: redis
@@ -33,5 +33,5 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 20
           volumeMounts: [{name: data, mountPath: /data}]
-  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: {{ $.Values.size }}}}}}]
 {{- end }}
