@@ -396,6 +396,11 @@ bench-failover: ## (measure) time the standby's first write after SIGTERM, SIGKI
 	$(call with_deps,charts,all)
 	@NEOSET_BUILD=$(BUILD) tests/bench/failover
 
+.PHONY: bench-resize
+bench-resize: ## (measure) measure the delay, CPU and memory of --resize-statefulsets on a real control plane
+	$(call with_deps,charts,all)
+	@NEOSET_BUILD=$(BUILD) SMOKE=$(SMOKE) tests/bench/resize
+
 .PHONY: bench-databases
 bench-databases: ## (measure) roll Redis and PostgreSQL as NeoSets and as StatefulSets while a client writes; needs root (ROUNDS=3)
 	$(call with_deps,databases,all)
