@@ -66,6 +66,8 @@ EOF
 argocd_patch() { kubectl patch application "$tool" -n argocd --type merge -p "$1"; }
 argocd_suspend() { argocd_patch '{"spec": {"syncPolicy": {"automated": null}}}'; }
 argocd_resume() { argocd_patch '{"spec": {"syncPolicy": {"automated": {"prune": true, "selfHeal": true}}}}'; }
+# The default of server-side diff, which suits a StatefulSet but not a NeoSet.
+argocd_ignore_mutations() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/compare-options=ServerSideDiff=true; }
 argocd_fetch() { kubectl annotate application "$tool" -n argocd --overwrite argocd.argoproj.io/refresh=normal; }
 argocd_status() { kubectl get application "$tool" -n argocd -o json | jq -e --arg commit "$(head_commit)" ".status | $1"; }
 # shellcheck disable=SC2016 # jq's variable

@@ -57,11 +57,11 @@ keep_logs_unless_reported() {
 finish() { reported=yes && report; }
 
 # --- the controller -----------------------------------------------------------------------------------------------
-# start_controller [PROGRAM]
+# start_controller [PROGRAM [FLAG...]]
 start_controller() {
     journal=$state/journal.db
     start_process controller "${1:-$build/neoset-controller}" --kubeconfig "$state/controller.kubeconfig" \
-        --journal "$journal" --lease neoset-system/neoset --listen none
+        --journal "$journal" --lease neoset-system/neoset --listen none "${@:2}"
 }
 # The same built with crash points: it ends itself (SIGKILL) where NEOSET_CRASH=EDGE:KIND says.
 start_controller_that_dies_at() {
