@@ -104,12 +104,6 @@ static bool has_before_scale_down(const struct draw *draw)
     return draw->database.has_hook[HOOK_BEFORE_SCALE_DOWN];
 }
 
-static bool may_take_removal_back(const struct draw *draw)
-{
-    return has_before_scale_down(draw) && str_equal(draw->sets[0].policy, "OrderedReady") &&
-           !draw->coupled.hooks_need_peers && draws(draw, DO_HOOK_IMAGE);
-}
-
 static bool stops_after_image(const struct draw *draw)
 {
     const struct operation *operations = draw->operations;
@@ -231,7 +225,6 @@ static const struct exemption exemptions[] = {
     {"returning", WORLDS_DATABASE, may_return_above_partition, NULL},
     {"only-resized", WORLDS_DATABASE, may_resize_under_partition, has_resized_member},
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
-    {"new-members", WORLDS_COUPLED, may_take_removal_back, judge_members_await_removal},
     {"cold-start", WORLDS_COUPLED, stops_after_image, judge_members_are_cold},
     {"further-template", WORLDS_COUPLED, has_before_update, judge_members_await_fix},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},

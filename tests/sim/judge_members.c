@@ -86,15 +86,6 @@ static bool holds_creations(const struct judge *judge, const struct seen_spec *s
            judge_is_decommissioned(judge, &judge->sets[0].pods[ordinal]);
 }
 
-bool judge_members_await_removal(const struct judge *judge)
-{
-    const struct seen_spec *spec = seen_spec_now(&judge->sets[0]);
-    for (int i = 0; spec && i < POD_ORDINALS_MAX; i++)
-        if (holds_creations(judge, spec, i))
-            return true;
-    return false;
-}
-
 static int count_others_down(const struct judge *judge, const struct seen_spec *spec, int ordinal,
                              int64_t since_us)
 {

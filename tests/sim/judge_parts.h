@@ -330,8 +330,6 @@ const char *judge_version_of(const cJSON *pod);
 /* The lost pod of this member may return on a later version without its beforeUpdate, for these reasons. */
 bool judge_members_are_cold(const struct judge *judge);
 bool judge_members_await_fix(const struct judge *judge);
-/* A member that is wanted again must be removed, and new members above it are not created before that. */
-bool judge_members_await_removal(const struct judge *judge);
 
 /* judge_health.c */
 /* By the order in which the revisions first completed. */

@@ -139,6 +139,7 @@ static const struct plant plants[] = {
     {"every-template-goes-back", 28, "a new template counts as a rollback"},
     {"ready-without-ready-pod", 29, "a NeoSet is Ready although another gate holds all its pods"},
     {"available-without-ready-pod", 29, "pods count as available although none is Ready"},
+    {"lost-pod-goes-back@cold-start", 25, "after a stop, an updated member starts on an earlier version"},
     {"lost-pod-goes-back@further-template", 25, "a member that awaits a fix returns on an earlier version"},
     {"ready-container-retried@coupled", 15, "a database is deleted again and again for its exporter"},
     {"closed-gate-ignored@gate", 1, "a pod whose other gate is closed is a reason to stop a Ready one"},

@@ -17,6 +17,5 @@ pause_for 2
 And the second gets a fix, while the first is still held
 edit db-b pause=false image=app:v3
 Then the fix reaches it 30 s into its outage
-wait_until waits_for db-b db-a Held
-wait_until 45 images_are db-b app:v3
+wait_until images_are db-b app:v3
 check images_are db-a app:v2

@@ -34,3 +34,13 @@ When the partition goes
 edit held partition=0
 wait_until completed held
 check status_is held coldStart null
+
+When a release has missed its deadline in the first NeoSet of an order, and both are stopped
+for set in $sets; do scale "$set" 0; done
+for set in db-a db-b; do neoset "$set" replicas=2 timeout=5 "$(order a b)"; done
+for set in db-a db-b; do wait_until settled "$set"; done
+for set in db-a db-b; do set_image "$set" app:unready; done
+wait_until 180 status_is db-b coldStart Refused
+for set in db-a db-b; do scale "$set" 0 && wait_until pods_are "$set" ""; done
+Then it starts in neither, whichever is scaled up first
+for set in db-b db-a; do scale "$set" 1 && wait_until images_are "$set" app:v1; done

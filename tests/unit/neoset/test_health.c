@@ -96,9 +96,9 @@ static void a_rollback_returns_to_an_earlier_release(void **state)
         const char *from, *to;
         bool expected;
     } rows[] = {
-        {"2", "1", true},  {"3", "2", true},   {"2r", "1r", true}, {"3", "1r", true},
-        {"2r", "2", true}, {"1", "2", false},  {"1r", "2", false}, {"2", "3", false},
-        {"3", "4", false}, {"1", "1r", false}, {"2", "2r", false}, {"2", "2", false},
+        {"2", "1", true},   {"3", "2", true},   {"2r", "1r", true}, {"3", "1r", true}, {"1r", "1", true},
+        {"2r", "2", false}, {"1", "2", false},  {"1r", "2", false}, {"2", "3", false}, {"3", "4", false},
+        {"1", "1r", false}, {"2", "2r", false}, {"2", "2", false},
     };
     static const char *const names[] = {"1", "1r", "2", "2r", "3", "4"};
     struct intern *pool = intern_make();

@@ -43,6 +43,7 @@ static struct completion_order order_of(const struct revision_history *history, 
 bool rollback_is(const struct revision_history *history, const char *from, const char *to)
 {
     struct completion_order left = order_of(history, from), wanted = order_of(history, to);
-    /* Within one release, only the undo of a restart goes back. */
-    return wanted.release == left.release ? wanted.own < left.own : wanted.release < left.release;
+    /* Within one release, only the undo of an unfinished restart goes back. */
+    return wanted.release == left.release ? left.own == NEVER_COMPLETED && wanted.own != NEVER_COMPLETED
+                                          : wanted.release < left.release;
 }

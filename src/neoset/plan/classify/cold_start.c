@@ -4,25 +4,28 @@
  * template. But a nightly stop must not spread a release that has failed, and the stop removes the pod that
  * showed the failure. So status.coldStart remembers both. progress.c sets it for each new template.
  *
- *   Allowed <-> Due   from the stop until the members have started
- *   Refused           from the first failure on; it also stands for a status without the field */
+ * It is Allowed at first, and Due from a stop until the members have started. From the first failure on it is
+ * Refused. Without the field, as under an older CRD, members keep their own revisions. */
 #include "neoset/plan/classify/classify.h"
 
 #include "neoset/model/rules/kubelet_reason.h"
 
 bool plan_update_has_failed(const struct plan *plan)
 {
-    bool has_failed =
-        str_equal(plan->next.cold_start, COLD_START_REFUSED) || plan->refused || plan->pull_fails;
+    bool has_failed = str_equal(plan->next.cold_start, COLD_START_REFUSED) || plan->refused ||
+                      plan->pull_fails || plan->failure != FAILURE_NONE;
     for (size_t i = 0; i < plan->next.hooks.count; i++) {
         const struct hook_run *run = &plan->next.hooks.items[i];
-        has_failed |= run->kind == HOOK_BEFORE_UPDATE && hook_run_failures(run) > 0 &&
+        has_failed |= hook_run_is_for_update(run) && hook_run_failures(run) > 0 &&
                       str_equal(run->revision, plan->next.update_revision);
     }
     /* A patched pod still shows the previous image's error for a while. `trouble` leaves that out. */
     for (const struct slot *slot = plan->slots; slot < plan->slots + plan->slot_count; slot++)
         has_failed |= slot->updated && slot->health.failing && slot->pod->trouble &&
                       kubelet_reason_is_error(slot->pod->trouble->reason);
+    /* Without the field, nothing remembers a crash in the moments when the container runs. */
+    for (size_t i = 0; !plan->next.cold_start && i < plan->slot_count; i++)
+        has_failed |= plan->slots[i].updated && plan->slots[i].has_crashed;
     return has_failed;
 }
 

@@ -199,9 +199,9 @@ static void start_if_template_changed(struct plan *plan)
     for (size_t i = 0; i < plan->slot_count; i++)
         if (slot_is_live(&plan->slots[i]) && plan->slots[i].pod->ready == IS_TRUE)
             ordinals_remove(&next->gated, plan->slots[i].ordinal);
-    /* A NeoSet that gets a template while it is stopped starts like a new one, without a canary. But a pause
-     * or an order may hold its members back, so cold_start.c decides in those cases. */
-    if (is_stopped(plan) && !plan->spec->pause && !plan->set->group)
+    /* A NeoSet that gets a template while it is stopped starts like a new one, without a canary. Its files
+     * may have been upgraded offline. */
+    if (is_stopped(plan))
         next->current_was_available = false;
     bool is_cold = plan->snapshot->pod_count == 0;
     str_replace(&next->cold_start, !next->current_was_available ? NULL

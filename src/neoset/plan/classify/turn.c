@@ -52,6 +52,11 @@ static struct turn check(struct plan *plan, const struct slot *next, cJSON *stat
         peers[input.count] = (struct peer){.name = name->valuestring};
         plan->snapshot->peer(plan->snapshot->context, &peers[input.count++]);
     }
+    /* A NeoSet that is scaled to 0 holds no other. So a release that has failed in an earlier one is
+     * remembered here too, or it would start on this one's members after a stop of the whole group. */
+    for (size_t i = 0; i < input.own && plan->next.cold_start && !plan->snapshot->journal_is_full; i++)
+        if (peers[i].set && str_equal(peers[i].set->rollout.cold_start, COLD_START_REFUSED))
+            str_replace(&plan->next.cold_start, COLD_START_REFUSED);
     turn_note_awaited(&input, awaited);
     plan_requeue_at(plan, plan->snapshot->boot_us + POLL_US);
     CLEANUP_FREE char *templates = hash_templates(&input);

@@ -5,7 +5,7 @@
  *   Health     A new template                           A rollback (model/rules/rollback.h)
  *   Gated      in its turn                              in its turn
  *   Starting   after readinessTimeoutSeconds            at once
- *   Unready    the same, or 30 s into a full outage     at once; a primary beside a Ready pod after 30 s
+ *   Unready    also 30 s into a full outage             at once; a primary beside a Ready pod after 30 s
  *   Broken     at once                                  at once
  *
  * Such a pod is "failing", and so is one with an unverified patch or an abandoned revision. Deleting it
@@ -77,7 +77,8 @@ static int64_t remedy_boot_us(const struct plan *plan, const struct slot *slot, 
     if (health->value != HEALTH_UNREADY || !slot->failed_first || plan_needs_before_update(plan, slot))
         return INT64_MAX;
     /* The first pod that the fix brings back ends the outage, and the others need the fix as much. */
-    if (rollout_status_is_cleared(&plan->stored, slot->ordinal))
+    if (str_equal(plan->stored.update_revision, remedy->template->name) &&
+        rollout_status_is_cleared(&plan->stored, slot->ordinal))
         return plan->snapshot->boot_us;
     return remedy->outage_boot_us == INT64_MAX ? INT64_MAX : remedy->outage_boot_us + FAILOVER_US;
 }
@@ -110,9 +111,10 @@ static void diagnose(struct plan *plan, struct slot *slot, const struct remedy *
         has_time ? MIN(slot->seen->not_ready_boot_us + plan->spec->readiness_timeout_seconds * US_PER_S,
                        remedy_boot_us(plan, slot, remedy))
                  : INT64_MAX;
-    if (!slot->health.failing && is_before_update_running(plan, slot)) {
+    bool is_broken = slot->health.value == HEALTH_BROKEN;
+    if (!is_broken && is_before_update_running(plan, slot)) {
         slot->diagnosis = DIAGNOSIS_IN_HOOK;
-    } else if (slot->health.failing || !slot_is_verified(slot) || has_abandoned_revision(plan, slot) ||
+    } else if (is_broken || !slot_is_verified(slot) || has_abandoned_revision(plan, slot) ||
                plan->snapshot->boot_us >= at_us) {
         slot->diagnosis = DIAGNOSIS_FAILING;
     } else if (has_time) {
