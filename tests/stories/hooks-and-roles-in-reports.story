@@ -43,5 +43,5 @@ And the postmortem has the failures on the replica, the long wait and the edit, 
 check matches 'Pod/db-1 . hook failed . the beforeUpdate hook for db-1 failed' "$(postmortem db)"
 check matches 'long wait . waited .* until the PodDisruptionBudget quorum' "$(postmortem db)"
 check matches 'spec.hooks.beforeUpdate.template' "$(postmortem db)"
-check matches 'image:. hook:crash → hook:hang' "$(postmortem db)"
+check matches 'image.: hook:crash → hook:hang' "$(postmortem db)"
 check not matches 'not-for-reports' "$(postmortem db; get neoset db .status)"
