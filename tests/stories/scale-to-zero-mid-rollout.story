@@ -44,3 +44,5 @@ wait_until 180 status_is db-b coldStart Refused
 for set in db-a db-b; do scale "$set" 0 && wait_until pods_are "$set" ""; done
 Then it starts in neither, whichever is scaled up first
 for set in db-b db-a; do scale "$set" 2 && wait_until pod_is "$set-0" '.spec.containers[0].image' app:v1; done
+for set in db-b db-a; do set_image "$set" app:v1; done
+for set in db-b db-a; do wait_until 180 reports "$set" Ready Complete; done
