@@ -581,7 +581,14 @@ static bool is_of_earlier_release(const struct recording *recording,
         json_get(detail, BEGUN) || !open->detail || !strstr(open->detail, recording->set->uid))
         return false;
     CLEANUP_FREE char *identity = xasprintf("\"%s/%lld\"", recording->set->uid, (long long)generation);
-    return !strstr(open->detail, identity);
+    /* A controller that dies before its status write sees the same template again, with any later edit. */
+    CLEANUP_JSON cJSON *begun = parse_or_null(open->detail);
+    struct release release = release_of_template(recording->controller, recording->set);
+    /* A template that never got a revision leaves its number to the next one. */
+    bool is_same_revision =
+        json_int64_or(json_get(begun, HISTORY_RELEASE), HISTORY_REVISION, 0) == release.number &&
+        (release.revision || json_equal(json_get(begun, HISTORY_CHANGES), json_get(detail, HISTORY_CHANGES)));
+    return !strstr(open->detail, identity) && !is_same_revision;
 }
 
 /* The gateway refuses to end a rollout that has an open step. describe_step() then asks again for the next
