@@ -200,6 +200,16 @@ static bool has_recovered(const struct judge *judge)
     return judge->statefulset.recovers;
 }
 
+static bool has_pod_down_since_outage(const struct judge *judge)
+{
+    const struct seen_set *set = &judge->sets[0];
+    for (const struct seen_pod *pod = set->pods; pod < set->pods + POD_ORDINALS_MAX; pod++)
+        if (pod->there && !pod->has_ready_containers &&
+            set->outage_us > MIN(pod->unready_since_us, pod->ready_since_us))
+            return true;
+    return false;
+}
+
 static const struct exemption exemptions[] = {
     {"watch-fault", WORLDS_ALL, draws_fault, is_watch_in_doubt},
     {"fault", WORLDS_ALL, draws_fault, is_fault_pending},
@@ -227,6 +237,7 @@ static const struct exemption exemptions[] = {
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
     {"cold-start", WORLDS_COUPLED, stops_after_image, judge_members_are_cold},
     {"further-template", WORLDS_COUPLED, has_before_update, judge_members_await_fix},
+    {"outage", WORLDS_COUPLED, is_coupled, has_pod_down_since_outage},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},
     {"readinessGate", WORLDS_ALL, NULL, NULL},

@@ -141,6 +141,7 @@ static const struct plant plants[] = {
     {"available-without-ready-pod", 29, "pods count as available although none is Ready"},
     {"lost-pod-goes-back@cold-start", 25, "after a stop, an updated member starts on an earlier version"},
     {"lost-pod-goes-back@further-template", 25, "a member that awaits a fix returns on an earlier version"},
+    {"others-not-counted@outage", 1, "after an outage, a Ready pod is updated while others are still down"},
     {"ready-container-retried@coupled", 15, "a database is deleted again and again for its exporter"},
     {"closed-gate-ignored@gate", 1, "a pod whose other gate is closed is a reason to stop a Ready one"},
     {"unready-counted-as-available@gate", 10, "availableReplicas counts every pod"},
