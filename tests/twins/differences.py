@@ -91,6 +91,8 @@ RETENTION = "A changed `whenDeleted` applies at once, also while a pod is not Re
 DIFFERENCES = {
     NEW_POD: new_pod_starts_on_current_revision,
     FIX: fix_reaches_failing_pods,
+    "Under `OrderedReady`, a new template stops a pod that has been starting for `readinessTimeoutSeconds`, "
+    "unless a startup probe is running.": None,
     BROKEN_POD: broken_pod_holds_healthy_ones,
     SCALE_DOWN: scale_down_does_not_wait,
     RETENTION: retention_policy_applies_at_once,
@@ -103,6 +105,8 @@ DIFFERENCES = {
     "A pod whose PVC is terminating is not recreated.": None,
     "Labels that an application sets on its pod outlive an update in place.": None,
     "An update in place restarts only the changed containers.": None,
+    "An update in place does not run the init containers again.": None,
+    "A PodDisruptionBudget counts an adopted pod as healthy for a moment after its container stops.": None,
     "An injected mesh proxy keeps its version in an update in place.": None,
     "`minReadySeconds` counts on the controller's clock.": None,
     "Owner references on PVCs set neither `controller` nor `blockOwnerDeletion`.": None,

@@ -41,14 +41,26 @@ static bool has_started(const struct plan *plan)
     return plan->spec->replicas == 0 ? live > 0 : live >= plan->spec->replicas;
 }
 
+/* A status that shows a missed deadline needs no journal. Storing Refused does, and on a slow disk that step
+ * would hold the status back. So the status goes first. */
+static bool shows_deadline_first(const struct plan *plan)
+{
+    return plan->failure != FAILURE_NONE && !plan->set->failed_pod && !plan->spec->pause &&
+           plan->spec->replicas > 0 && str_equal(plan->next.cold_start, COLD_START_ALLOWED);
+}
+
 void plan_follow_cold_start(struct plan *plan)
 {
     char **state = &plan->next.cold_start;
+    bool stops_after_deadline =
+        plan->spec->replicas == 0 && plan->set->failed_pod && !plan_template_is_new(plan);
     if (!*state || plan->snapshot->journal_is_full)
         return;
     if (str_equal(plan->next.current_revision, plan->next.update_revision))
         str_replace(state, NULL);
-    else if (plan_is_rolling_out(plan) && plan_update_has_failed(plan))
+    else if (shows_deadline_first(plan))
+        plan_requeue_at(plan, plan->snapshot->boot_us + US_PER_S);
+    else if (plan_is_rolling_out(plan) && (plan_update_has_failed(plan) || stops_after_deadline))
         str_replace(state, COLD_START_REFUSED);
     else if (str_equal(*state, COLD_START_DUE) ||
              (str_equal(*state, COLD_START_ALLOWED) && plan->spec->replicas == 0))
