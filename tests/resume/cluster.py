@@ -18,7 +18,8 @@ BUILD = os.environ.get("NEOSET_BUILD", "build/gcc")
 PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "180"))
 POLL_SECONDS = 1
 API_VERSIONS = {"StatefulSet": "apps/v1", "Deployment": "apps/v1", "ControllerRevision": "apps/v1", "Job": "batch/v1",
-                "PodDisruptionBudget": "policy/v1", "NeoSet": "apps.neo.io/v1alpha1", "GitLabCore": "apps.gitlab.com/v2alpha1"}
+                "PodDisruptionBudget": "policy/v1", "NeoSet": "apps.neo.io/v1alpha1",
+                "GitLabCore": "apps.gitlab.com/v2alpha1"}
 PVC = "PersistentVolumeClaim"
 interrupted = mmap.mmap(-1, 1)  # one byte, shared with the forked workers
 

@@ -10,10 +10,9 @@ static void contain_bug(struct plan *plan)
     struct neoset_decision *out = plan->out;
     if (!out->bug)
         return;
-    struct neoset_decision kept = {.bug = STEAL(out->bug),
-                                   .waits = STEAL(out->waits),
-                                   .wait_count = out->wait_count,
-                                   .requeue_boot_us = out->requeue_boot_us};
+    struct neoset_decision kept = {.wait_count = out->wait_count, .requeue_boot_us = out->requeue_boot_us};
+    kept.bug = STEAL(out->bug);
+    kept.waits = STEAL(out->waits);
     out->wait_count = 0;
     neoset_decision_done(out);
     *out = kept;

@@ -129,9 +129,10 @@ struct hold plan_check_stop(struct plan *plan, const struct slot *slot, enum sto
                             const struct disruptions *down)
 {
     /* A member whose removal was taken back keeps its data, so it may finish its start like any other. */
+    if (cause == STOP_REMOVAL && slot->is_desired && is_starting(plan, slot, cause))
+        return (struct hold){.reason = HOLD_STARTING};
     if (cause == STOP_REMOVAL)
-        return slot->is_desired && is_starting(plan, slot, cause) ? (struct hold){.reason = HOLD_STARTING}
-                                                                  : check_removal(plan, slot);
+        return check_removal(plan, slot);
     if (slot_lost_node(slot) || plan_holds_pod(plan, slot))
         return (struct hold){.reason = slot_lost_node(slot) ? HOLD_NODE : HOLD_SETTING};
     if (is_starting(plan, slot, cause))
