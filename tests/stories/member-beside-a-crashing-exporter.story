@@ -9,7 +9,8 @@ When a new exporter crashes
 from_now
 edit db template.spec.containers.1.image=exporter:crash
 Then the pod is recreated only once
-wait_until 150 message_says db 'not recreated, because it is a new pod'
+# In the crash matrix, each restart of the controller gives the deadline another minute.
+wait_until 240 message_says db 'not recreated, because it is a new pod'
 pause_for 25
 check lived db-0 '^2$'
 edit db template.spec.containers.1.image=exporter:v1
