@@ -12,6 +12,14 @@ int64_t plan_resize_limit_us(const struct plan *plan, const struct slot *slot)
     return (plan->spec->readiness_timeout_seconds + stopped * slot->pod->grace_seconds) * US_PER_S;
 }
 
+/* A new leader gives every wait more time. A deadline that the status shows as missed stays missed. */
+static bool is_shown_late(const struct plan *plan, const struct slot *slot, int64_t spent_us)
+{
+    const struct cached_set *set = plan->set;
+    return set->failed_pod && set->observed_generation == set->generation &&
+           (str_equal(set->failed_pod, slot->pod->name) || spent_us >= plan_resize_limit_us(plan, slot));
+}
+
 void plan_observe_resize(struct plan *plan, struct slot *slot)
 {
     slot->resize = resize_check(slot->pod, slot->seen, plan->snapshot->boot_us);
@@ -27,7 +35,7 @@ void plan_observe_resize(struct plan *plan, struct slot *slot)
         (slot->resize.lacks_only_cpu_limit && view.expired)) {
         slot->resize.state = RESIZE_VERIFIED;
         slot->awaits_resize = false;
-    } else if (view.expired && slot->resize.is_starting) {
+    } else if (slot->resize.is_starting && (view.expired || is_shown_late(plan, slot, view.spent_us))) {
         slot->resize_is_late = true;
     } else if (view.expired) {
         slot->resize.state = RESIZE_FAILED;
