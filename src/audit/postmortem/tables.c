@@ -187,13 +187,22 @@ static void add_operations(struct document *document, const struct incident *inc
               "those with trouble, then those with the longest outages", "operations.csv");
 }
 
-/* Rows go to the errors, then the warnings, then the operation of the summary, then the rest. */
-enum { PRIORITIES = 4 };
-static size_t priority_of(const struct incident *incident, const struct event *event)
+/* Which events get the chronology's rows first. A controller in a crash loop causes a few warnings with each
+ * restart. Only the first of those count as warnings, or they would take every row from the incident itself.
+ */
+enum priority { OF_ERROR, OF_WARNING, OF_FOCUS, OF_LATER_RESTART, OF_REST, PRIORITIES };
+enum { RESTART_WARNINGS_SHOWN = 20 };
+
+/* Call it for each event in order. *restarts counts the warnings about restarts so far. */
+static enum priority priority_of(const struct incident *incident, const struct event *event, size_t *restarts)
 {
-    return event->severity != EVENT_INFO           ? (size_t)(EVENT_ERROR - event->severity)
-           : incident_is_of_focus(incident, event) ? 2
-                                                   : 3;
+    if (event->severity == EVENT_INFO)
+        return incident_is_of_focus(incident, event) ? OF_FOCUS : OF_REST;
+    if (event->severity == EVENT_ERROR)
+        return OF_ERROR;
+    bool is_restart = event->type == EVENT_LEADER_CHANGED || event->type == EVENT_INTERRUPTED ||
+                      event->type == EVENT_WRITE_INTERRUPTED;
+    return is_restart && ++*restarts > RESTART_WARNINGS_SHOWN ? OF_LATER_RESTART : OF_WARNING;
 }
 
 static void add_chronology(struct document *document, const struct incident *incident)
@@ -207,13 +216,13 @@ static void add_chronology(struct document *document, const struct incident *inc
     struct events shortened = fold_routine(incident, &folded);
     const struct events *events = &shortened;
     size_t rows[PRIORITIES] = {0};
-    for (size_t i = 0; i < events->count; i++)
-        rows[priority_of(incident, &events->items[i])]++;
+    for (size_t i = 0, restarts = 0; i < events->count; i++)
+        rows[priority_of(incident, &events->items[i], &restarts)]++;
     for (size_t i = 0, left = CHRONOLOGY_SHOWN; i < PRIORITIES; left -= rows[i++])
         rows[i] = MIN(rows[i], left);
-    for (size_t i = 0; i < events->count; i++) {
+    for (size_t i = 0, restarts = 0; i < events->count; i++) {
         const struct event *event = &events->items[i];
-        size_t *left = &rows[priority_of(incident, event)];
+        size_t *left = &rows[priority_of(incident, event, &restarts)];
         if (*left == 0)
             continue;
         --*left;
