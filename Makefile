@@ -262,7 +262,7 @@ compile_commands.json: FORCE ## (develop) write the compilation database for cla
 	@bear --output $@ -- $(MAKE) --no-print-directory -B -j$(JOBS) $(COMPILED)
 
 .PHONY: check-full
-check-full: ## (test) run the slow tests that `make check` and .ci/run leave out (STAGES="a b": only those; STAGES=--list)
+check-full: ## (test) run the slow tests that a release must pass (STAGES="a b": those stages or groups; STAGES=--list, STAGES=--due)
 	@tests/tier full $(STAGES)
 
 # The prerequisites hold the objects that a variant reuses: two makes must not compile one file at the same time.
