@@ -3,12 +3,13 @@
 # The released versions, built from git history. Sourced after story.sh, with $top set.
 
 # Sets $old to the source tree of a release, with its three programs in build/gcc. Exits with 77 if the
-# history is missing.
+# history is missing. The programs are not optimized, which builds faster, unless a benchmark asks for that.
 # shellcheck disable=SC2154 # top is the caller's
-build_release() { # VERSION
-    local -A commits=([0.1]=9564a75 [0.2]=fe9c10f [0.3]=309026f [0.4]=4d41afe5 [0.5]=cf1130f8)
-    local commit=${commits[$1]}
-    old=$top/build/release-$commit
+build_release() { # VERSION [optimized]
+    local -A commits=([0.1]=9564a75 [0.2]=fe9c10f [0.3]=309026f [0.4]=4d41afe5 [0.5]=cf1130f8 [0.6]=f31299bb)
+    local commit=${commits[$1]} flags=(CFLAGS=-O0)
+    [ -z "${2:-}" ] || flags=()
+    old=$top/build/release-$commit${2:+-optimized}
     ! ls "$old"/build/gcc/neoset{-controller,-audit,ctl} >/dev/null 2>&1 || return 0
     if ! git -C "$top" cat-file -e "$commit^{commit}" 2>/dev/null; then
         say "skipped: commit $commit is not in this checkout; run git fetch --unshallow"
@@ -16,7 +17,7 @@ build_release() { # VERSION
     fi
     mkdir -p "$old"
     git -C "$top" archive "$commit" | tar -x -C "$old"
-    MAKEFLAGS='' make -s -j2 -C "$old" CC=gcc SAN= CFLAGS=-O0 build/gcc/neoset{-controller,-audit,ctl} >/dev/null
+    MAKEFLAGS='' make -s -j2 -C "$old" CC=gcc SAN= "${flags[@]}" build/gcc/neoset{-controller,-audit,ctl} >/dev/null
 }
 
 # Runs SCRIPT once for each case, so that each has its own control plane, and reports the sum. A case may be several words.
