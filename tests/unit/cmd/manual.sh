@@ -25,16 +25,10 @@ is() { # WHAT EXPECTED ACTUAL
 
 # --- the flags ---
 
-# One line for each flag, with its whole description.
-options=$(neoset-controller --help | sed -n '/^Options:/,/^$/p' | tr '\n' ' ' |
-    sed -E 's/  +(-[a-zA-Z], )?(--[a-z-]+( [A-Z:,/]+)?  )/\n\2/g' | sed 1d | tr -s ' ')
-# shellcheck disable=SC2016 # Markdown
-documented=$(sed -nE 's/^\| `(--[a-z-]+)` \| ([^|]*)\|.*/\1 \2/p' $docs/reference/controller.md | tr -d '`' | sed 's/ *$//')
-is "controller.md has each flag, and no other" "$(cut -d' ' -f1 <<<"$options" | sort)" "$(cut -d' ' -f1 <<<"$documented" | sort)"
-# A default that begins with a variable is explained in words.
-while read -r flag default; do
-    is "the default of $flag" "$flag $default" "$(grep -e "^$flag " <<<"$documented")"
-done < <(sed -nE 's/^(--[a-z-]+) .*\(default ([^$][^)]*)\).*/\1 \2/p' <<<"$options")
+# commands.md is generated from --help, and has all flags and their defaults.
+while read -r flag; do
+    is "the flag $flag of controller.md exists" "$flag" "$(neoset-controller --help | grep -oE -m 1 -e "^  (-., |    )?$flag( |$)" | grep -o -e "$flag")"
+done < <(grep -oE -e '--[a-z][a-z-]+' $docs/reference/controller.md | sort -u)
 
 # --- the manifest ---
 
