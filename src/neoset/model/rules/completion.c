@@ -249,18 +249,6 @@ const struct cached_container *completion_find_exited(const struct cached_pod *p
     return NULL;
 }
 
-bool completion_is_starting(const struct cached_pod *pod)
-{
-    bool is_patched = pod->state && pod->state->container_count > 0;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        const struct cached_container *container = &pod->containers[i];
-        if (container->state == CONTAINER_RUNNING && !container->ready &&
-            (!is_patched || in_place_state_container(pod->state, container->name)))
-            return true;
-    }
-    return pod->runs_init;
-}
-
 /* --- the update annotation ------------------------------------------------------------------------------ */
 
 static bool pull_failed(const struct cached_container *container)

@@ -67,9 +67,6 @@ bool completion_is_previous(const struct cached_pod *pod, const struct cached_co
 /* A container that is known to have started from the last patch and has exited since, or NULL. is_verified:
  * the update was complete at some time. */
 const struct cached_container *completion_find_exited(const struct cached_pod *pod, bool is_verified);
-/* A container that the last update started, or an init container, runs and is not ready yet. A pod that was
- * never patched had all its containers started. */
-bool completion_is_starting(const struct cached_pod *pod);
 /* The kubelet has posted status, but no observedGeneration (1.33 and earlier). */
 bool completion_is_old_kubelet(const struct cached_pod *pod);
 /* An old kubelet is known to have seen the last patch. */

@@ -34,6 +34,7 @@ struct containers {
 static struct containers read_containers(const struct cached_pod *pod, struct pod_health *health)
 {
     struct containers found = {.is_starting = pod->runs_init};
+    bool is_patched = pod->state && pod->state->container_count > 0;
     health->failing = pod->failing_init;
     for (size_t i = 0; i < pod->container_count; i++) {
         const struct cached_container *container = &pod->containers[i];
@@ -43,6 +44,7 @@ static struct containers read_containers(const struct cached_pod *pod, struct po
         if (container->state != CONTAINER_RUNNING || container->ready)
             continue;
         health->runs_startup_probe |= container->startup_period_s > 0 && !container->started;
+        health->may_be_starting |= !is_patched || in_place_state_container(pod->state, container->name);
         found.is_starting |= !was_ready(pod, container);
         found.has_turned_unready |= was_ready(pod, container);
     }
@@ -76,6 +78,7 @@ struct pod_health health_of(const struct cached_pod *pod, const struct pod_obser
     } else if (!cached_pod_probes_ready(pod)) {
         health.down_boot_us = seen && seen->down_boot_us != NEOSET_NEVER ? seen->down_boot_us : boot_us;
         health.value = health_of_unready(pod, &health, boot_us);
+        health.may_be_starting |= health.value == HEALTH_STARTING;
     } else if (pod->foreign_gate_down && pod->gate != IS_FALSE) {
         health.value = readiness == NEOSET_CONTAINERS ? HEALTH_READY : HEALTH_GATED;
     }

@@ -33,6 +33,9 @@ const char *health_text(enum health health);
 struct pod_health {
     enum health value;
     bool runs_startup_probe; /* only a Starting pod does */
+    /* The pod is Starting, or a container that its last update started runs and is not ready. That container
+     * may have been ready for a moment before it began to upgrade its data, so no retry deletes the pod. */
+    bool may_be_starting;
     /* A container that waits with an error, or NULL. A Starting pod can have one, such as an exporter. */
     const struct cached_container *failing;
     int64_t down_boot_us;  /* since when a container has not been ready; INT64_MAX if all are */

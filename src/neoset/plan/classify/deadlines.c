@@ -123,7 +123,7 @@ static bool check_unverifiable(struct plan *plan, struct slot *slot)
     const struct cached_pod *pod = slot->pod;
     if (slot_is_verified(slot) || !slot->completion.ambiguous || plan_uses_gate(plan, slot) ||
         !completion_is_old_kubelet(pod) || plan->spec->pause || plan->spec->strategy == NEOSET_ON_DELETE ||
-        plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot) || completion_is_starting(pod))
+        plan_is_held_back(plan, slot) || plan_why_not_retried(plan, slot) || slot->health.may_be_starting)
         return false;
     /* The pod counts as unavailable, but it serves, and deleting it is a real disruption. So it stays if
      * another pod has gone down since its patch. */

@@ -151,7 +151,7 @@ void plan_retry_rollback(struct plan *plan, struct slot *slot)
                      (plan->snapshot->wall_us < until_us && str_equal(exited->reason, "CrashLoopBackOff"))))
         return;
     CLEANUP_FREE char *terminating = plan_terminating_claim(plan, slot);
-    if (!terminating && !completion_is_starting(pod) && !plan_why_not_retried(plan, slot) &&
+    if (!terminating && !slot->health.may_be_starting && !plan_why_not_retried(plan, slot) &&
         has_room(plan, slot))
         slot->recreate_because = xasprintf(
             "container %s exited again after the rollback, and may start only in a new pod", exited->name);
@@ -197,7 +197,7 @@ void plan_retry(struct plan *plan, struct slot *slot, const char *failure)
         return;
     }
     /* A crash loop keeps one message, also in the moments when its container runs. */
-    bool is_starting = completion_is_starting(slot->pod);
+    bool is_starting = slot->health.may_be_starting;
     if (is_starting && (slot->health.failing || !slot_has_trouble(plan, slot))) {
         explain_slow_start(plan, slot, failure);
         return;
