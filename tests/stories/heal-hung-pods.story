@@ -38,3 +38,17 @@ set_image undone app:v2
 Then that pod has its time to recover
 wait_until message_says undone 'If undone-0 is still not Ready at'
 stays 8 images_are undone app:v1 app:v1
+
+When a member that the previous template updated hangs beside Ready pods, and a further template comes
+neoset held partition=1 timeout=300
+wait_until settled held
+set_image held app:v2
+wait_until 120 status_is held doneOrdinals '[1,2]'
+pause_for 8
+behave held-1 never-ready
+wait_until pod_ready held-1 False
+pause_for 6
+set_image held app:v3
+Then it has that time too
+wait_until message_says held 'If held-1 is still not Ready at'
+stays 8 pod_is held-1 '.spec.containers[0].image' app:v2

@@ -10,17 +10,21 @@ edit init template.spec.initContainers.0.image=init:v2
 Then the pod gets it without waiting for its deadline
 wait_until 45 settled init
 
-Given two NeoSets whose release renames a ConfigMap, and whose canary starts slowly or crashes
-for set in slow bad; do
+Given three NeoSets whose release renames a ConfigMap, and whose canary starts slowly or crashes
+for set in slow bad older; do
     neoset "$set" replicas=2 maxUnavailable=2 timeout=300 'template.spec.volumes=[{"name":"conf","configMap":{"name":"conf-1"}}]'
     wait_until settled "$set"
 done
-edit slow template.spec.volumes.0.configMap.name=conf-2 image=app:unready
+for set in slow older; do edit "$set" template.spec.volumes.0.configMap.name=conf-2 image=app:unready; done
 edit bad template.spec.volumes.0.configMap.name=conf-2 image=app:crash
-wait_until images_are slow app:v1 app:unready
+for set in slow older; do wait_until images_are "$set" app:v1 app:unready; done
 wait_until status_is bad coldStart Refused
+And one has a status without coldStart, as 0.6 wrote it, and a canary whose container has restarted
+patch neoset older '{"status":{"coldStart":null}}' status
+json_patch pod older-1 '[{"op":"replace","path":"/spec/containers/0/image","value":"app:unreadysame"}]'
+wait_until pod_is older-1 '.status.containerStatuses[0] | .restartCount > 0 and .state.running != null' true
 When the other pod of each gets no sandbox
-for set in slow bad; do
+for set in slow bad older; do
     behave "$set-0" node-lost
     pause_for 2
     patch pod "$set-0" '{"status":{"containerStatuses":[{"name":"app","image":"app:v1","imageID":"","ready":false,"restartCount":0,
@@ -30,3 +34,4 @@ done
 Then it is recreated on the release that has not failed
 wait_until 20 terminating pod slow-0
 stays 5 not terminating pod bad-0
+check not terminating pod older-0
