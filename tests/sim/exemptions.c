@@ -49,6 +49,14 @@ static bool draws_new_set(const struct draw *draw)
     return draws(draw, DO_DELETE_SET) || draw->sets[0].handed_over;
 }
 
+static bool draws_lost_node(const struct draw *draw)
+{
+    for (int i = 0; i < draw->count; i++)
+        if (draw->operations[i].kind == DO_BEHAVE && strstr(draw->operations[i].text, "node-lost"))
+            return true;
+    return false;
+}
+
 static bool has_old_kubelet(const struct draw *draw)
 {
     return str_equal(draw->behaviour, "old");
@@ -111,6 +119,13 @@ static bool stops_after_image(const struct draw *draw)
         if (operations[i].kind == DO_SCALE && operations[i].a == 0 && operations[i - 1].kind == DO_IMAGE)
             return true;
     return false;
+}
+
+/* One sequence of draw_coupled.c scales down while the hook fails, and up again. */
+static bool cancels_removal(const struct draw *draw)
+{
+    return has_before_scale_down(draw) && str_equal(draw->sets[0].policy, "OrderedReady") &&
+           draws(draw, DO_HOOK_IMAGE) && draws(draw, DO_DESYNC);
 }
 
 static bool has_after_replacement(const struct draw *draw)
@@ -180,6 +195,14 @@ static bool has_restored_pod(const struct judge *judge)
     return false;
 }
 
+static bool has_pod_on_lost_node(const struct judge *judge)
+{
+    for (int i = 0; i < POD_ORDINALS_MAX; i++)
+        if (judge->sets[0].pods[i].there && judge->sets[0].pods[i].is_on_lost_node)
+            return true;
+    return false;
+}
+
 static bool has_clock_jumped(const struct judge *judge)
 {
     return judge->clock_jumped;
@@ -188,6 +211,19 @@ static bool has_clock_jumped(const struct judge *judge)
 static bool has_member_left(const struct judge *judge)
 {
     return judge->sets[0].left_ever != 0;
+}
+
+/* A member's beforeScaleDown has begun, it is wanted again, and the next member has no pod yet. */
+static bool has_member_behind_removal(const struct judge *judge)
+{
+    const struct seen_spec *spec = seen_spec_now(&judge->sets[0]);
+    for (int i = 0; spec && i + 1 < spec->replicas; i++) {
+        const struct seen_pod *pod = &judge->sets[0].pods[spec->start + i];
+        if (pod->there && pod->member.hooks[HOOK_BEFORE_SCALE_DOWN].decided_us > pod->created_us &&
+            !pod[1].there)
+            return true;
+    }
+    return false;
 }
 
 static bool has_resized_member(const struct judge *judge)
@@ -219,6 +255,7 @@ static const struct exemption exemptions[] = {
     {"restore", WORLDS_ALL, draws_restore, was_restored},
     {"restored-pod", WORLDS_ALL, draws_restore, has_restored_pod},
     {"clock-jump", WORLDS_ALL, draws_clock_jump, has_clock_jumped},
+    {"lost-node", WORLDS_ALL, draws_lost_node, has_pod_on_lost_node},
     {"old-kubelet", WORLDS_ALL, has_old_kubelet, NULL},
     {"Parallel", WORLDS_ALL, is_parallel, NULL},
     {"scaled-away", WORLDS_ALL, has_claims, has_member_left},
@@ -237,6 +274,7 @@ static const struct exemption exemptions[] = {
     {"coupled", WORLDS_COUPLED, is_coupled, NULL},
     {"cold-start", WORLDS_COUPLED, stops_after_image, judge_members_are_cold},
     {"further-template", WORLDS_COUPLED, has_before_update, judge_members_await_fix},
+    {"cancelled-removal", WORLDS_COUPLED, cancels_removal, has_member_behind_removal},
     {"outage", WORLDS_COUPLED, is_coupled, has_pod_down_since_outage},
     {"gate", WORLDS_COUPLED, has_other_gate, NULL},
     {"OnDelete", WORLDS_ALL, NULL, NULL},

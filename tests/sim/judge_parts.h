@@ -121,8 +121,9 @@ struct seen_pod {
     int64_t moved_us;                 /* last patch or creation that put it on its revision */
     int64_t retried_us;               /* when we last deleted it on the update revision; 0: never */
     char deleted_uid[48];             /* the last one that we deleted */
-    bool waits, scheduled;
+    bool waits, scheduled, is_on_lost_node;
     int64_t waited_us;   /* moved, and not in service, while time counts */
+    int64_t lost_us;     /* the part of that time in which its node was lost */
     int64_t first_us;    /* on the target of a set that never was complete, while time counts */
     int64_t believed_us; /* the longer of them, also for one whose watch may be silent: it may not know yet
                             that the pod is gone */

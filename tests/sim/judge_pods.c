@@ -94,6 +94,8 @@ static void read_pod(const struct seen_set *set, const cJSON *tree, struct seen_
     pod->gate = status_of(tree, "apps.neo.io/in-place-ready");
     pod->ready = status_of(tree, "Ready") == 1;
     pod->scheduled = json_path_str(tree, "spec", "nodeName", NULL) != NULL;
+    const char *behaviour = json_path_str(metadata, "annotations", "kubesim.neo.io/behaviour", NULL);
+    pod->is_on_lost_node = behaviour && strstr(behaviour, "node-lost");
     pod->generation = json_int64_or(metadata, "generation", 0);
     pod->observed = json_int64_or(status, "observedGeneration", 0);
     pod->is_old = pod->observed == 0 && status_of(tree, "Ready") != 0;
@@ -110,7 +112,7 @@ static void begin_pod(struct judge *judge, struct seen_pod *pod)
     pod->unfinished = pod->stacked = pod->up = false;
     pod->patched_epoch = pod->deleted_epoch = -1;
     pod->done_generation = 0;
-    pod->waited_us = pod->first_us = 0;
+    pod->waited_us = pod->lost_us = pod->first_us = 0;
 }
 
 static void note_times(struct judge *judge, struct seen_pod *pod, const struct seen_pod *before, bool by_us)

@@ -94,11 +94,14 @@ void judge_equals_template(struct judge *judge, const struct seen_set *set, cons
                        json_path(template, "spec", "initContainers", NULL));
 }
 
-/* Without what the server would fill in anyway (DO_DEFAULTS), and without StatefulSet's directive. */
+/* Without what the server would fill in anyway (DO_DEFAULTS), StatefulSet's directive, and the empty map that
+ * the removal of the last annotation leaves. */
 static cJSON *meaning_of(const cJSON *template)
 {
     cJSON *copy = json_copy(template);
     json_remove(copy, "$patch");
+    if (cJSON_GetArraySize(json_path(copy, "metadata", "annotations", NULL)) == 0)
+        json_remove(json_get(copy, "metadata"), "annotations");
     json_remove(json_get(copy, "spec"), "restartPolicy");
     cJSON *container = NULL;
     cJSON_ArrayForEach (container, json_path(copy, "spec", "containers", NULL))

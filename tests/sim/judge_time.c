@@ -121,6 +121,7 @@ static void run_clock(const struct judge *judge, const struct seen_set *set, str
         pod->waited_us = 0;
     else if (!seen_spec_now(set)->pause && pod->scheduled)
         pod->waited_us += passed_us;
+    pod->lost_us = MIN(pod->waited_us, pod->lost_us + (pod->is_on_lost_node ? passed_us : 0));
     bool is_gone = !pod->there || !pod->ours || pod->deleting;
     /* The first pods of a set have a deadline, too, but for those that serve. */
     if (is_gone || !status || status->proven || strcmp(pod->revision, status->target) != 0)
@@ -161,8 +162,9 @@ static void look_at_deadlines(struct judge *judge, struct seen_set *set, int64_t
         struct seen_pod *pod = &set->pods[i];
         run_clock(judge, set, pod, i, passed_us);
         note_given_up(set, pod, least_timeout_s);
-        int64_t due_us =
-            (spec->timeout_s + 2 * TRUTHS_MAX) * US_PER_S + EXPIRES_WITHIN_US + judge->thefts * LEASE_TERM_US;
+        /* A lost node says nothing about a release, so the deadline may stop meanwhile. */
+        int64_t due_us = (spec->timeout_s + 2 * TRUTHS_MAX) * US_PER_S + EXPIRES_WITHIN_US +
+                         judge->thefts * LEASE_TERM_US + pod->lost_us;
         bool failed = strcmp(set->phase_text, "Failed") == 0;
         int64_t out_us = judge_now_us(judge) - MAX(pod->served_us, pod->gated_until_us);
         if (!pod->waits || pod->serving || out_us < EXPIRES_WITHIN_US || pod->waited_us < due_us || failed ||
