@@ -140,6 +140,7 @@ const struct journal_open_step *journal_open_step_on(const struct journal *journ
 void journal_open_steps_each(const struct journal *journal,
                              void (*each)(void *context, const struct journal_open_step *step),
                              void *context);
+bool journal_operation_has_open_step(const struct journal *journal, int64_t operation);
 /* The open operation with this id, or NULL. */
 const struct journal_open_operation *journal_open_operation_at(const struct journal *journal, int64_t seq);
 /* The open operation of this kind on this object, or NULL. */

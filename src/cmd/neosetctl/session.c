@@ -371,17 +371,6 @@ void ctl_session_end(struct ctl_session *session, const char *kind, const char *
     }
 }
 
-struct step_search {
-    int64_t operation;
-    bool is_found;
-};
-
-static void match_step(void *context, const struct journal_open_step *step)
-{
-    struct step_search *search = context;
-    search->is_found |= step->operation == search->operation;
-}
-
 /* Not through the gateway, which knows only the kinds of object that this run has met. */
 bool ctl_session_drop(struct ctl_session *session, const struct journal_operation_record *record,
                       const char *outcome, const char *reason)
@@ -391,9 +380,7 @@ bool ctl_session_drop(struct ctl_session *session, const struct journal_operatio
                                     *record->namespace ? record->namespace : NULL, record->name);
     if (!open || ctl_session_is_elsewhere(session, open))
         return true;
-    struct step_search search = {.operation = open->seq};
-    journal_open_steps_each(session->journal, match_step, &search);
-    if (search.is_found)
+    if (journal_operation_has_open_step(session->journal, open->seq))
         return false;
     journal_append(session->journal,
                    &(struct journal_entry){

@@ -230,17 +230,6 @@ void gateway_record_operation(struct gateway *gateway, const char *kind, const s
     append_end(gateway, append_begin(gateway, kind, object, detail), "completed", NULL);
 }
 
-struct step_search {
-    int64_t operation;
-    bool is_found;
-};
-
-static void match_step(void *context, const struct journal_open_step *step)
-{
-    struct step_search *search = context;
-    search->is_found |= step->operation == search->operation;
-}
-
 static void hand_over(void *context, const struct journal_open_operation *operation)
 {
     struct gateway *gateway = context;
@@ -248,9 +237,7 @@ static void hand_over(void *context, const struct journal_open_operation *operat
     while (flight && flight->operation != operation->seq)
         flight = flight->next;
     const struct workload *workload = flight ? flight->workload : NULL;
-    struct step_search search = {.operation = operation->seq};
-    journal_open_steps_each(gateway->options.journal, match_step, &search);
-    if (workload || !search.is_found)
+    if (workload || !journal_operation_has_open_step(gateway->options.journal, operation->seq))
         end_operation(gateway, workload, operation->seq, NULL, NULL);
 }
 

@@ -251,6 +251,11 @@ void journal_open_steps_each(const struct journal *journal,
     open_set_each_step(journal->open, each, context);
 }
 
+bool journal_operation_has_open_step(const struct journal *journal, int64_t operation)
+{
+    return open_set_has_step_of(journal->open, operation);
+}
+
 const struct journal_open_operation *journal_open_operation_find(const struct journal *journal,
                                                                  const char *action, const char *object,
                                                                  const char *namespace, const char *name)

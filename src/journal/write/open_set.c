@@ -201,6 +201,14 @@ void open_set_each_step(const struct open_set *set, void (*each)(void *, const s
         each(context, &item->step);
 }
 
+bool open_set_has_step_of(const struct open_set *set, int64_t operation)
+{
+    const struct item *item = set->steps.by_seq;
+    while (item && item->step.operation != operation)
+        item = item->by_seq.next;
+    return item != NULL;
+}
+
 int open_set_step_count(const struct open_set *set)
 {
     return (int)HASH_CNT(by_seq, set->steps.by_seq);

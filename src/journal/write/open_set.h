@@ -59,6 +59,7 @@ void open_set_each_operation(const struct open_set *set,
                              void (*each)(void *, const struct journal_open_operation *), void *context);
 void open_set_each_wait(const struct open_set *set, void (*each)(void *, const struct open_wait *),
                         void *context);
+bool open_set_has_step_of(const struct open_set *set, int64_t operation);
 int open_set_step_count(const struct open_set *set);
 int open_set_operation_count(const struct open_set *set);
 int open_set_wait_count(const struct open_set *set);
