@@ -2,41 +2,18 @@
  *
  * Reads a workload with its pods and dry-runs the manifest. neoset/client/forecast.h then
  * predicts the effects. */
+#include "cmd/neosetctl/plan/workload.h"
+
 #include "cmd/neosetctl/admission.h"
-#include "cmd/neosetctl/plan/internal.h"
-#include "cmd/neosetctl/resize/converge.h"
 #include "kube/diff.h"
 #include "kube/response.h"
 #include "neoset/client/replacement.h"
 #include "neoset/model/rules/defaults.h"
 #include "volume/converge/recreate.h"
-#include "volume/deploy/sizes.h"
-
-#include <unistd.h>
-
-#define JSON_PATCH "application/json-patch+json"
-
-struct workload {
-    struct apply *apply;
-    struct ctl_server *server;
-    const struct apply_item *item;
-    const cJSON *manifest;
-    struct forecast *forecast;
-    struct plan_shared *shared;
-    cJSON *live;   /* or NULL */
-    cJSON *object; /* as it would be stored */
-    cJSON *pods;
-    cJSON *denials; /* see ctl_note_denial() */
-    struct forecast_input input;
-    int result; /* of the first request that failed */
-    struct error **err;
-};
 
 /* --- reads ---------------------------------------------------------------------------------------------- */
 
-/* Keeps the first error. A read that is forbidden says nothing about whether a deployment would be refused.
- */
-static void fail(struct workload *workload, const char *sentence)
+void workload_fail(struct workload *workload, const char *sentence)
 {
     if (workload->result == 0)
         workload->result = error_set(workload->err, ERROR_FAILED, "%s", sentence);
@@ -53,7 +30,7 @@ static cJSON *get(struct workload *workload, enum kube_resource resource, bool i
     cJSON *object = NULL;
     int r = ctl_get(workload->server, path, what, &object, &own);
     if (r < 0 && r != -ERROR_NOT_FOUND && r != -ERROR_UNSUPPORTED && (is_needed || r != -ERROR_FORBIDDEN))
-        fail(workload, error_text(own));
+        workload_fail(workload, error_text(own));
     return object;
 }
 
@@ -66,11 +43,11 @@ static cJSON *list(struct workload *workload, enum kube_resource resource, const
     cJSON *items = NULL;
     if (workload->result == 0 &&
         ctl_list(workload->server, resource, namespace, selector, what, &items, &own) < 0)
-        fail(workload, error_text(own));
+        workload_fail(workload, error_text(own));
     return items;
 }
 
-static const cJSON *list_once(struct workload *workload, enum kube_resource resource)
+const cJSON *workload_list_once(struct workload *workload, enum kube_resource resource)
 {
     CLEANUP_FREE char *key = xasprintf("%s/%s", workload->item->namespace, kube_resource_id(resource));
     cJSON *items = json_get(workload->shared->lists, key);
@@ -113,8 +90,7 @@ static struct budget *read_budget(struct workload *workload)
     return object ? budget_make(name, object, 0, NULL, 0) : NULL;
 }
 
-/* NULL if they cannot be listed, or if the deployment itself changes one. */
-static const cJSON *read_quotas(struct workload *workload)
+const cJSON *workload_read_quotas(struct workload *workload)
 {
     const char *namespace = workload->item->namespace;
     for (size_t i = 0; i < workload->apply->count; i++) {
@@ -162,7 +138,7 @@ static void answered(void *context, const struct kube_answer *answer)
         CLEANUP_FREE char *what = xasprintf(
             "the dry run of a %s for %s", kube_resource_info(request->resource)->kind, workload->item->name);
         CLEANUP_FREE char *sentence = kube_answer_sentence(answer, what);
-        fail(workload, sentence);
+        workload_fail(workload, sentence);
     } else if (!kube_lacks_permission(answer) && !awaits_prerequisite(workload, request, answer)) {
         question->is_answered = true;
         ctl_note_denial(workload->denials, answer);
@@ -170,8 +146,8 @@ static void answered(void *context, const struct kube_answer *answer)
     }
 }
 
-static bool dry_run(void *context, const struct unjournaled_request *request, kube_done *done,
-                    void *done_context)
+bool workload_dry_run(void *context, const struct unjournaled_request *request, kube_done *done,
+                      void *done_context)
 {
     struct workload *workload = context;
     struct question question = {workload, request, done, done_context, false};
@@ -230,7 +206,7 @@ static void object_answered(void *context, const struct kube_answer *answer)
     }
 }
 
-static void add_operation(cJSON *patch, const char *path, const cJSON *value)
+void patch_add_operation(cJSON *patch, const char *path, const cJSON *value)
 {
     if (!value)
         return;
@@ -244,7 +220,7 @@ static void add_operation(cJSON *patch, const char *path, const cJSON *value)
 static cJSON *patch_body(struct workload *workload)
 {
     cJSON *spec = json_get(workload->object, "spec");
-    /* A StatefulSet's volumeClaimTemplates are immutable, so add_statefulset_volumes() checks them
+    /* A StatefulSet's volumeClaimTemplates are immutable, so statefulset_volumes.c checks them
      * instead. */
     const cJSON *templates = json_path(workload->live, "spec", "volumeClaimTemplates", NULL);
     if (is_statefulset(workload))
@@ -252,10 +228,10 @@ static cJSON *patch_body(struct workload *workload)
     if (is_statefulset(workload) && templates)
         json_add_item(spec, "volumeClaimTemplates", json_copy(templates));
     cJSON *patch = json_new_array();
-    add_operation(patch, "/spec", spec);
-    add_operation(patch, "/metadata/labels", json_path(workload->object, "metadata", "labels", NULL));
-    add_operation(patch, "/metadata/annotations",
-                  json_path(workload->object, "metadata", "annotations", NULL));
+    patch_add_operation(patch, "/spec", spec);
+    patch_add_operation(patch, "/metadata/labels", json_path(workload->object, "metadata", "labels", NULL));
+    patch_add_operation(patch, "/metadata/annotations",
+                        json_path(workload->object, "metadata", "annotations", NULL));
     return patch;
 }
 
@@ -278,146 +254,14 @@ static void check_object(struct workload *workload)
                                           .content_type = live ? JSON_PATCH : KUBE_JSON,
                                           .is_strict = true,
                                           .body = body};
-    if (!item->is_untried && dry_run(workload, &request, object_answered, workload)) {
-        workload->input.dry_run = dry_run;
+    if (!item->is_untried && workload_dry_run(workload, &request, object_answered, workload)) {
+        workload->input.dry_run = workload_dry_run;
     } else {
         workload->forecast->is_unchecked = true;
         (void)keeps_immutable_fields(workload);
     }
     if (!kube_object_uid(workload->object))
         json_set_str(json_get(workload->object, "metadata"), "uid", "new");
-}
-
-/* --- a StatefulSet's volumes ---------------------------------------------------------------------------- */
-
-static bool resize_awaits_prerequisite(const struct workload *workload, const struct volume_items *claims,
-                                       const char *message)
-{
-    for (size_t i = 0; i < claims->count; i++)
-        if (plan_awaits_prerequisite(workload->shared, &(struct rejection){workload->item, KUBE_CLAIM,
-                                                                           message, claims->items[i].class}))
-            return true;
-    return false;
-}
-
-/* The dry runs of `resize plan`. False, with a row, if one fails. */
-static bool check_resize(struct workload *workload, const struct volume_items *claims)
-{
-    CLEANUP_JSON cJSON *desired = json_copy(workload->manifest);
-    /* The rest of the spec has had its dry run. */
-    json_set_item(desired, "spec", json_copy(json_get(workload->live, "spec")));
-    recreate_put_sizes(desired, workload->manifest);
-    struct out unused;
-    out_init(&unused, STDERR_FILENO);
-    struct ctl_converge resize = {.server = workload->server,
-                                  .out = &unused,
-                                  .look = workload->apply->wanted->look,
-                                  .namespace = workload->item->namespace,
-                                  .name = workload->item->name,
-                                  .desired = desired,
-                                  .is_forced = true,
-                                  .hides_values = true,
-                                  .limit_us = workload->apply->limit_us};
-    CLEANUP_ERROR struct error *own = NULL;
-    int r = ctl_converge_check(&resize, NULL, &own);
-    out_done(&unused);
-    /* For a resize, a PVC that a quota or LimitRange rejects is a failure. */
-    bool is_rejected = r == -ERROR_FAILED && strstr(error_text(own), ": 403 Forbidden");
-    if (r == -ERROR_FORBIDDEN || (r < 0 && resize_awaits_prerequisite(workload, claims, error_text(own)))) {
-        workload->forecast->is_unchecked = true;
-    } else if (r == -ERROR_REFUSED || r == -ERROR_INVALID || is_rejected) {
-        forecast_add(workload->forecast, FORECAST_REFUSED, NULL, "%s", error_text(own));
-        return false;
-    } else if (r < 0) {
-        fail(workload, error_text(own));
-    }
-    return true;
-}
-
-static void add_volume_refusal(struct forecast *forecast, const struct volume_decision *decision)
-{
-    struct forecast_row *row =
-        forecast_add(forecast, FORECAST_REFUSED, NULL, "%s", volume_outcome_reason(decision->outcome));
-    for (size_t i = 0; i < decision->refused.count; i++) {
-        const struct volume_item *item = &decision->refused.items[i];
-        if (decision->outcome == VOLUME_SHRINK)
-            forecast_note(row, "%s %s -> %s", item->name, item->from, item->to);
-        else
-            forecast_note(row, "%s%s%s", item->name, item->field ? " " : "", item->field ? item->field : "");
-    }
-}
-
-static void sizes_answered(void *context, const struct kube_answer *answer)
-{
-    cJSON **ret = context;
-    if (answer->outcome == KUBE_OK && answer->body)
-        *ret = json_copy(answer->body);
-}
-
-/* Returns false if the manifest's sizes are not the controller's to follow. With the admission policy, the
- * API server accepts them and moves them to an annotation. It does so for any field manager but neosetctl,
- * and takes the live sizes for a withdrawal if they come from the manager that declared others. */
-static bool add_declared_sizes(struct workload *workload, bool changes_sizes)
-{
-    const struct apply_item *item = workload->item;
-    const char *by = kube_object_annotation(workload->live, SIZES_BY_ANNOTATION);
-    CLEANUP_JSON cJSON *deployed = NULL;
-    if (changes_sizes || by) {
-        CLEANUP_JSON cJSON *sized = json_copy(workload->live), *patch = json_new_array();
-        recreate_put_sizes(sized, workload->manifest);
-        add_operation(patch, "/spec/volumeClaimTemplates",
-                      json_path(sized, "spec", "volumeClaimTemplates", NULL));
-        add_operation(patch, "/metadata/labels", json_path(workload->object, "metadata", "labels", NULL));
-        struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
-                                              .method = "PATCH",
-                                              .resource = item->resource,
-                                              .namespace = item->namespace,
-                                              .name = item->name,
-                                              .content_type = JSON_PATCH,
-                                              .field_manager = by ? by : "neosetctl-plan",
-                                              .body = patch};
-        if (workload->input.dry_run)
-            (void)dry_run(workload, &request, sizes_answered, &deployed);
-    }
-    if (changes_sizes && !kube_object_annotation(deployed, SIZES_ANNOTATION))
-        return false;
-    struct volume_input input = {.live = deployed ? deployed : workload->object};
-    if (by || kube_object_annotation(input.live, SIZES_ANNOTATION)) {
-        input.claims = list_once(workload, KUBE_CLAIM);
-        input.pods = list_once(workload, KUBE_POD);
-        plan_declared_sizes(&input, workload->live, read_quotas(workload), workload->forecast);
-    }
-    return true;
-}
-
-static void add_statefulset_volumes(struct workload *workload)
-{
-    struct volume_input input = {.desired = workload->manifest, .live = workload->live};
-    CLEANUP_VOLUME_DECISION struct volume_decision decision = {0};
-    volume_decide(&input, &decision);
-    bool changes_sizes = decision.outcome == VOLUME_GROW || decision.outcome == VOLUME_SHRINK;
-    if ((changes_sizes || decision.outcome == VOLUME_NOTHING) && add_declared_sizes(workload, changes_sizes))
-        return;
-    if (decision.outcome == VOLUME_GROW) { /* only now are the PVCs and their users needed */
-        volume_decision_done(&decision);
-        input.claims = list_once(workload, KUBE_CLAIM);
-        input.pods = list_once(workload, KUBE_POD);
-        volume_decide(&input, &decision);
-    }
-    if (decision.refused.count > 0)
-        add_volume_refusal(workload->forecast, &decision);
-    if (decision.outcome != VOLUME_GROW ||
-        (workload->input.dry_run && !check_resize(workload, &decision.claims)))
-        return;
-    const struct volume_items *items = decision.claims.count > 0 ? &decision.claims : &decision.grown;
-    struct forecast_row *row = NULL;
-    for (size_t i = 0; i < items->count; i++)
-        row = forecast_add(workload->forecast, FORECAST_GROW, items->items[i].name,
-                           "%s -> %s; needs `neosetctl resize converge` or `neosetctl apply`",
-                           items->items[i].from ? items->items[i].from : "no size", items->items[i].to);
-    CLEANUP_FREE char *skipped = volume_decision_skipped_text(&decision);
-    if (row && skipped)
-        forecast_note(row, "%s", skipped);
 }
 
 /* --- the workload --------------------------------------------------------------------------------------- */
@@ -504,19 +348,19 @@ static void add_rows(struct workload *workload)
     input->object = workload->object;
     input->live = workload->live;
     input->pods = workload->pods = selector ? list(workload, KUBE_POD, selector) : NULL;
-    input->revisions = list_once(workload, KUBE_REVISION);
+    input->revisions = workload_list_once(workload, KUBE_REVISION);
     input->wall_us = kube_client_server_us(workload->server->client);
     if (!workload->live)
         forecast_add(forecast, FORECAST_CREATE, NULL, "created");
     if (is_statefulset(workload)) {
         if (workload->live)
-            add_statefulset_volumes(workload);
+            workload_add_statefulset_volumes(workload);
         if (!forecast_has(forecast, FORECAST_REFUSED))
             forecast_statefulset_pods(input, forecast);
     } else {
         if (cJSON_GetArraySize(json_path(input->object, "spec", "volumeClaimTemplates", NULL)) > 0) {
-            input->claims = list_once(workload, KUBE_CLAIM);
-            input->quotas = read_quotas(workload);
+            input->claims = workload_list_once(workload, KUBE_CLAIM);
+            input->quotas = workload_read_quotas(workload);
             forecast_neoset_volumes(input, forecast);
         }
         struct budget *budget = read_budget(workload);
