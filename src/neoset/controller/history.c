@@ -12,6 +12,7 @@
 
 #include "base/redact.h"
 #include "journal/history.h"
+#include "neoset/controller/operation_names.h"
 #include "neoset/controller/releases.h"
 #include "neoset/model/bodies/edit.h"
 #include "neoset/model/bodies/revision.h"
@@ -37,11 +38,6 @@ struct set_history {
     int64_t late_generation;
     bool may_be_scaling; /* the status had no baseline, and the set has lacked a pod since */
 };
-
-/* Members of a running operation's detail that stay in memory. */
-#define INHERITED "inherited"         /* read from the status */
-#define BEGUN "begun"                 /* this journal has it */
-#define RELEASE_CHART "release_chart" /* the chart that has the template */
 
 /* One reconcile. */
 struct recording {
@@ -196,46 +192,12 @@ static void store_baseline(const struct recording *recording, cJSON *patch)
 
 /* --- journal and Events --------------------------------------------------------------------------------- */
 
-static const struct journal_open_operation *find_open(const struct recording *recording, const char *kind)
-{
-    return journal_open_operation_find(recording->controller->journal, kind, kube_resource_id(KUBE_NEOSET),
-                                       recording->set->namespace, recording->set->name);
-}
-
-static void add_identity(cJSON *detail, const char *key, const struct cached_set *set, int64_t generation)
-{
-    CLEANUP_FREE char *identity = xasprintf("%s/%lld", set->uid, (long long)generation);
-    json_add_str(detail, key, identity);
-}
-
-/* detail may be NULL. */
-static cJSON *journal_detail(const struct cached_set *set, const cJSON *detail)
-{
-    cJSON *result = detail ? json_copy(detail) : json_new_object();
-    int64_t generation = 0;
-    if (json_int64(detail, "generation", &generation))
-        add_identity(result, HISTORY_IDENTITY, set, generation);
-    json_add_int64(result, HISTORY_REPLICAS, set->spec.replicas);
-    json_remove(result, "generation");
-    json_remove(result, INHERITED);
-    json_remove(result, BEGUN);
-    json_remove(result, RELEASE_CHART);
-    return result;
-}
-
-/* edit is that of the present template, or NULL. */
-static void name_release(const struct recording *recording, const cJSON *edit, cJSON *detail)
-{
-    struct release release = release_of_template(recording->controller, recording->set);
-    release_describe(&release, json_str(edit, RELEASE_CHART), detail);
-}
-
 static void record(const struct recording *recording, const char *kind, const cJSON *detail)
 {
     const struct cached_set *set = recording->set;
-    CLEANUP_JSON cJSON *stored = journal_detail(set, detail);
+    CLEANUP_JSON cJSON *stored = operation_journal_detail(set, detail);
     if (str_equal(kind, HISTORY_KIND_UNDO) && json_int64_or(detail, "generation", 0) == set->generation)
-        name_release(recording, detail, stored);
+        operation_name_release(recording->controller, recording->set, detail, stored);
     if (str_equal(kind, HISTORY_KIND_SETTINGS)) {
         edit_set_summary(stored);
         /* One generation can yield several of these. */
@@ -489,7 +451,7 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
     } else if (is_active && is_next && change_cause_differs(&before, &history->observer)) {
         CLEANUP_JSON cJSON *detail = change_describe_cause(object);
         if (detail && change_cause_follows_edit(&history->observer)) {
-            add_identity(detail, HISTORY_FOLLOWS, set, set->generation);
+            operation_add_identity(detail, HISTORY_FOLLOWS, set, set->generation);
             str_replace(&history->late_cause, json_str(detail, HISTORY_CAUSE));
             history->late_generation = set->generation;
         }
@@ -505,12 +467,6 @@ void history_observe(struct controller *controller, const cJSON *object, bool is
 int64_t history_rollout_changed_us(const struct set_history *history)
 {
     return history ? json_int64_or(json_get(history->running, "rollout"), HISTORY_CHANGED_US, 0) : 0;
-}
-
-static void mark_begun(cJSON *detail)
-{
-    if (detail && !json_get(detail, BEGUN))
-        json_add_bool(detail, BEGUN, true);
 }
 
 static cJSON *annotations_of(struct step_request *step)
@@ -555,7 +511,8 @@ static void add_late_cause(const struct recording *recording, struct neoset_deci
     if (!revision || !revision_matches(revision, set))
         return;
     CLEANUP_FREE char *cause = STEAL(history->late_cause);
-    const struct journal_open_operation *rollout = find_open(recording, "rollout");
+    const struct journal_open_operation *rollout =
+        operation_find_open(recording->controller, recording->set, "rollout");
     struct step_request *step = step_request_make(STEP_PATCH, KUBE_REVISION, set->namespace, revision->name);
     step->uid = xstrdup(revision->uid);
     step->version = xstrdup(revision->version);
@@ -571,91 +528,13 @@ static void add_late_cause(const struct recording *recording, struct neoset_deci
     APPEND(decision->steps, decision->step_count, step);
 }
 
-/* The planner names a rollout after its first image. A later template with the same image is another release
- * all the same. */
-static bool is_of_earlier_release(const struct recording *recording,
-                                  const struct journal_open_operation *open, const cJSON *detail)
-{
-    int64_t generation = 0;
-    if (!str_equal(open->action, "rollout") || !json_int64(detail, "generation", &generation) ||
-        json_get(detail, BEGUN) || !open->detail || !strstr(open->detail, recording->set->uid))
-        return false;
-    CLEANUP_FREE char *identity = xasprintf("\"%s/%lld\"", recording->set->uid, (long long)generation);
-    /* A controller that dies before its status write sees the same template again, with any later edit. */
-    CLEANUP_JSON cJSON *begun = parse_or_null(open->detail);
-    struct release release = release_of_template(recording->controller, recording->set);
-    /* A template that never got a revision leaves its number to the next one. */
-    bool is_same_revision =
-        json_int64_or(json_get(begun, HISTORY_RELEASE), HISTORY_REVISION, 0) == release.number &&
-        (release.revision || json_equal(json_get(begun, HISTORY_CHANGES), json_get(detail, HISTORY_CHANGES)));
-    return !strstr(open->detail, identity) && !is_same_revision;
-}
-
-/* The gateway refuses to end a rollout that has an open step. describe_step() then asks again for the next
- * step. */
-static void end_earlier_release(const struct recording *recording, const struct journal_open_operation *open,
-                                const cJSON *detail)
-{
-    struct controller *controller = recording->controller;
-    CLEANUP_FREE char *failure = xstrdup_or_null(journal_operation_failure(controller->journal, open->seq));
-    const char *reason = json_get(detail, HISTORY_UNDO) ? "undone" : "replaced";
-    gateway_end_operation(controller->gateway, "rollout", KUBE_NEOSET, recording->set->namespace,
-                          recording->set->name, failure ? "failed" : "superseded",
-                          failure ? failure : reason);
-}
-
-static void describe_step(const struct recording *recording, struct step_request *step, bool may_end_first)
-{
-    cJSON *detail = json_get(recording->history->running, step->operation_kind);
-    const struct journal_open_operation *open = find_open(recording, step->operation_kind);
-    bool continues = open && !may_end_first && str_equal(open->go_to, step->go_to ? step->go_to : "");
-    if (continues && is_of_earlier_release(recording, open, detail)) {
-        end_earlier_release(recording, open, detail);
-        if (find_open(recording, step->operation_kind))
-            return;
-        continues = false;
-    }
-    mark_begun(detail);
-    if (continues)
-        return;
-    step->operation_detail = journal_detail(recording->set, detail);
-    if (str_equal(step->operation_kind, "rollout"))
-        name_release(recording, detail, step->operation_detail);
-    if (str_equal(step->operation_kind, "scale") && recording->set->primary_text)
-        json_add_bool(step->operation_detail, HISTORY_TRACKS_PRIMARY, true);
-    if (!step->come_from)
-        step->come_from = xstrdup_or_null(json_str(detail, HISTORY_FROM));
-}
-
-static bool has_surplus_pod(const struct set_group *group)
-{
-    for (size_t i = 0; i < group->pod_count; i++)
-        if (!spec_has_ordinal(&group->set->spec, group->pods[i].cached->ordinal))
-            return true;
-    return false;
-}
-
-/* The planner cannot tell a lost pod with the highest ordinal from a new one. Without an unfinished edit of
- * the replicas, every desired pod has existed. */
-static void rename_repair(const struct recording *recording, const struct set_group *group,
-                          struct step_request *step)
-{
-    if (!str_equal(step->operation_kind, "scale") || !recording->set->rollout.current_was_available ||
-        json_get(recording->history->running, "scale") || find_open(recording, "scale") ||
-        recording->history->may_be_scaling || has_surplus_pod(group))
-        return;
-    str_replace(&step->operation_kind, "repair");
-    free(STEAL(step->come_from));
-    free(STEAL(step->go_to));
-}
-
 static void take_end(const struct recording *recording, const struct neoset_operation_end *end)
 {
     cJSON *detail = json_get(recording->history->running, end->kind);
     if (!detail)
         return;
-    if (find_open(recording, end->kind))
-        mark_begun(detail);
+    if (operation_find_open(recording->controller, recording->set, end->kind))
+        operation_mark_begun(detail);
     /* The previous leader made every write, and its journal has no end. A rollout always ends with a write.
      */
     if (json_get(detail, INHERITED) && !json_get(detail, BEGUN) && !str_equal(end->kind, "rollout") &&
@@ -679,8 +558,10 @@ void history_follow(struct controller *controller, struct set_group *group, stru
             take_end(&recording, &decision->ends[i]);
     }
     for (size_t i = 0; i < decision->step_count; i++) {
-        rename_repair(&recording, group, decision->steps[i]);
-        describe_step(&recording, decision->steps[i], may_end_first);
+        if (!json_get(recording.history->running, "scale") && !recording.history->may_be_scaling)
+            operation_rename_repair(controller, group, decision->steps[i]);
+        cJSON *detail = json_get(recording.history->running, decision->steps[i]->operation_kind);
+        operation_describe_step(controller, group->set, decision->steps[i], detail, may_end_first);
         const char *fingerprint = decision->steps[i]->fingerprint;
         if (decision->steps[i]->resource == KUBE_REVISION && fingerprint &&
             (str_starts_with(fingerprint, "revision/") || str_starts_with(fingerprint, "renumber/")))
@@ -697,14 +578,14 @@ void history_continue(struct controller *controller, struct set_group *group,
 {
     if (!group->set->uid || !gateway_has_seen_other_leader(controller->gateway))
         return;
-    const struct recording recording = {controller, group->set, history_of(group)};
+    const struct set_history *history = history_of(group);
     for (size_t i = 0; i < decision->unfinished_count; i++) {
         struct step_request *operation = decision->unfinished[i];
-        const cJSON *detail = json_get(recording.history->running, operation->operation_kind);
+        cJSON *detail = json_get(history->running, operation->operation_kind);
         if ((!json_get(detail, INHERITED) && !json_get(detail, BEGUN)) ||
-            find_open(&recording, operation->operation_kind))
+            operation_find_open(controller, group->set, operation->operation_kind))
             continue;
-        describe_step(&recording, operation, false);
+        operation_describe_step(controller, group->set, operation, detail, false);
         gateway_begin_operation(controller->gateway, operation);
     }
 }

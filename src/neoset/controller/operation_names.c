@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/controller/operation_names.h"
+
+#include "journal/history.h"
+#include "neoset/controller/releases.h"
+
+const struct journal_open_operation *operation_find_open(struct controller *controller,
+                                                         const struct cached_set *set, const char *kind)
+{
+    return journal_open_operation_find(controller->journal, kind, kube_resource_id(KUBE_NEOSET),
+                                       set->namespace, set->name);
+}
+
+void operation_add_identity(cJSON *detail, const char *key, const struct cached_set *set, int64_t generation)
+{
+    CLEANUP_FREE char *identity = xasprintf("%s/%lld", set->uid, (long long)generation);
+    json_add_str(detail, key, identity);
+}
+
+cJSON *operation_journal_detail(const struct cached_set *set, const cJSON *detail)
+{
+    cJSON *result = detail ? json_copy(detail) : json_new_object();
+    int64_t generation = 0;
+    if (json_int64(detail, "generation", &generation))
+        operation_add_identity(result, HISTORY_IDENTITY, set, generation);
+    json_add_int64(result, HISTORY_REPLICAS, set->spec.replicas);
+    json_remove(result, "generation");
+    json_remove(result, INHERITED);
+    json_remove(result, BEGUN);
+    json_remove(result, RELEASE_CHART);
+    return result;
+}
+
+void operation_name_release(struct controller *controller, const struct cached_set *set, const cJSON *edit,
+                            cJSON *detail)
+{
+    struct release release = release_of_template(controller, set);
+    release_describe(&release, json_str(edit, RELEASE_CHART), detail);
+}
+
+void operation_mark_begun(cJSON *detail)
+{
+    if (detail && !json_get(detail, BEGUN))
+        json_add_bool(detail, BEGUN, true);
+}
+
+/* The planner names a rollout after its first image. A later template with the same image is another release
+ * all the same. */
+static bool is_of_earlier_release(struct controller *controller, const struct cached_set *set,
+                                  const struct journal_open_operation *open, const cJSON *detail)
+{
+    int64_t generation = 0;
+    if (!str_equal(open->action, "rollout") || !json_int64(detail, "generation", &generation) ||
+        json_get(detail, BEGUN) || !open->detail || !strstr(open->detail, set->uid))
+        return false;
+    CLEANUP_FREE char *identity = xasprintf("\"%s/%lld\"", set->uid, (long long)generation);
+    /* A controller that dies before its status write sees the same template again, with any later edit. */
+    CLEANUP_JSON cJSON *begun = NULL;
+    (void)json_parse(open->detail, strlen(open->detail), &begun, NULL);
+    struct release release = release_of_template(controller, set);
+    /* A template that never got a revision leaves its number to the next one. */
+    bool is_same_revision =
+        json_int64_or(json_get(begun, HISTORY_RELEASE), HISTORY_REVISION, 0) == release.number &&
+        (release.revision || json_equal(json_get(begun, HISTORY_CHANGES), json_get(detail, HISTORY_CHANGES)));
+    return !strstr(open->detail, identity) && !is_same_revision;
+}
+
+/* The gateway refuses to end a rollout that has an open step. operation_describe_step() then asks again for
+ * the next step. */
+static void end_earlier_release(struct controller *controller, const struct cached_set *set,
+                                const struct journal_open_operation *open, const cJSON *detail)
+{
+    CLEANUP_FREE char *failure = xstrdup_or_null(journal_operation_failure(controller->journal, open->seq));
+    const char *reason = json_get(detail, HISTORY_UNDO) ? "undone" : "replaced";
+    gateway_end_operation(controller->gateway, "rollout", KUBE_NEOSET, set->namespace, set->name,
+                          failure ? "failed" : "superseded", failure ? failure : reason);
+}
+
+void operation_describe_step(struct controller *controller, const struct cached_set *set,
+                             struct step_request *step, cJSON *detail, bool may_end_first)
+{
+    const struct journal_open_operation *open = operation_find_open(controller, set, step->operation_kind);
+    bool continues = open && !may_end_first && str_equal(open->go_to, step->go_to ? step->go_to : "");
+    if (continues && is_of_earlier_release(controller, set, open, detail)) {
+        end_earlier_release(controller, set, open, detail);
+        if (operation_find_open(controller, set, step->operation_kind))
+            return;
+        continues = false;
+    }
+    operation_mark_begun(detail);
+    if (continues)
+        return;
+    step->operation_detail = operation_journal_detail(set, detail);
+    if (str_equal(step->operation_kind, "rollout"))
+        operation_name_release(controller, set, detail, step->operation_detail);
+    if (str_equal(step->operation_kind, "scale") && set->primary_text)
+        json_add_bool(step->operation_detail, HISTORY_TRACKS_PRIMARY, true);
+    if (!step->come_from)
+        step->come_from = xstrdup_or_null(json_str(detail, HISTORY_FROM));
+}
+
+static bool has_surplus_pod(const struct set_group *group)
+{
+    for (size_t i = 0; i < group->pod_count; i++)
+        if (!spec_has_ordinal(&group->set->spec, group->pods[i].cached->ordinal))
+            return true;
+    return false;
+}
+
+void operation_rename_repair(struct controller *controller, const struct set_group *group,
+                             struct step_request *step)
+{
+    if (!str_equal(step->operation_kind, "scale") || !group->set->rollout.current_was_available ||
+        operation_find_open(controller, group->set, "scale") || has_surplus_pod(group))
+        return;
+    str_replace(&step->operation_kind, "repair");
+    free(STEAL(step->come_from));
+    free(STEAL(step->go_to));
+}
