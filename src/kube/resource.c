@@ -110,6 +110,14 @@ int kube_resource_of_text(const char *text, const char *kind, enum kube_resource
     return kube_resource_intern(&info, ret);
 }
 
+/* The word, or "WORD.GROUP" as `kubectl get -o name` prints it. */
+static bool is_name(const char *name, const char *word, const char *group)
+{
+    size_t length = strlen(word);
+    return strncasecmp(name, word, length) == 0 &&
+           (!name[length] || (name[length] == '.' && *group && str_equal(name + length + 1, group)));
+}
+
 int kube_resource_by_name(const char *name, enum kube_resource *ret)
 {
     PRE(name && ret);
@@ -122,7 +130,7 @@ int kube_resource_by_name(const char *name, enum kube_resource *ret)
     for (size_t i = 0; i < KUBE_RESOURCE_COUNT + other_count; i++) {
         const struct kube_resource_info *info = kube_resource_info((enum kube_resource)i);
         /* The singular is the kind in lower case. */
-        if (strcasecmp(name, info->kind) == 0 || strcasecmp(name, info->plural) == 0) {
+        if (is_name(name, info->kind, info->group) || is_name(name, info->plural, info->group)) {
             *ret = (enum kube_resource)i;
             return 0;
         }

@@ -63,6 +63,9 @@ static void a_kind_of_a_users_manifest_is_known_once_it_was_met(void **state)
     assert_true((size_t)resource >= KUBE_RESOURCE_COUNT);
     assert_int_equal(kube_resource_intern(&toy, &again), 0);
     assert_int_equal(resource, again);
+    assert_int_equal(kube_resource_by_name("statefulset.apps", &again), 0);
+    assert_int_equal(again, KUBE_STATEFULSET);
+    assert_int_equal(kube_resource_by_name("statefulset.apps.kruise.io", &again), -ERROR_NOT_FOUND);
     toy.version = "v2";
     assert_int_equal(kube_resource_intern(&toy, &again), 0);
     assert_int_not_equal(resource, again);
