@@ -913,7 +913,7 @@ spec:
                   type: object
                   properties:
                     neoSet: {description: The NeoSet that holds this one. Empty if none does., type: string}
-                    rule: {description: "Why it does, such as RollingOut or Unavailable.", type: string}
+                    rule: {description: "Why it does, such as RollingOut or Unavailable. Skipped after neosetctl skip-order.", type: string}
                     settledTemplates:
                       description: A hash of the group's templates, once none has changed for 10 seconds. A new leader then does not wait again.
                       type: string
@@ -925,6 +925,10 @@ spec:
                         properties:
                           revision: {description: The revision that it had before., type: string}
                           began: {description: When its first pod was updated., type: string, format: date-time}
+                sharedChanges:
+                  description: Hashes of the changes that this rollout shares with each earlier NeoSet of its order. If one drops such a change, this rollout waits.
+                  type: object
+                  additionalProperties: {type: object, additionalProperties: {type: string}}
                 previousStart:
                   description: The highest spec.ordinals.start since there last was no pod to remove.
                   type: integer

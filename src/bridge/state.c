@@ -92,10 +92,8 @@ static void add_wait(cJSON *row, const struct set_view *set, const cJSON *object
         since_us = time_us(kube_object_condition(object, "VolumesConverged"), "lastTransitionTime");
     json_add_str(row, "reason", reason ? reason : "");
     json_add_int64(row, "waited_minutes", since_us > 0 ? MAX(now_us - since_us, 0) / (60 * US_PER_S) : -1);
-    const char *turn = json_path_str(set->status, "turn", "rule", NULL);
     bool ends_unaided = str_equal(set->database_wait, NEOSET_RUNNING_HOOK) ||
-                        str_equal(turn, turn_rule_word(TURN_SETTLING)) ||
-                        str_equal(turn, turn_rule_word(TURN_AHEAD));
+                        set_view_turn(set) == TURN_SETTLING || set_view_turn(set) == TURN_AHEAD;
     json_add_bool(row, "blocked", set->database_wait && !ends_unaided);
 }
 

@@ -24,6 +24,7 @@
 #include "cmd/neosetctl/run_hook.h"
 #include "cmd/neosetctl/server.h"
 #include "cmd/neosetctl/settle.h"
+#include "cmd/neosetctl/skip_order.h"
 #include "cmd/neosetctl/status/report.h"
 #include "cmd/neosetctl/status/snapshot.h"
 #include "cmd/neosetctl/status/statefulset.h"
@@ -482,6 +483,8 @@ static int run_command(struct program *program, struct error **err)
         return run_history(program, err);
     if (str_equal(command, "undo"))
         return ctl_roll_back(&program->server, set_name(program), program->options, &program->out, err);
+    if (str_equal(command, "skip-order"))
+        return ctl_skip_order(&program->server, set_name(program), &program->out, err);
     if (str_equal(command, "restart"))
         return ctl_restart(&program->server, set_name(program), program->options, &program->out, err);
     if (str_equal(command, "set image"))

@@ -39,6 +39,8 @@
     X(TEXT, postponed_under, "postponedUnder", true)                                                         \
     /* Absent outside a rollout. A CRD that prunes it prunes updateStrategy.order too. */                    \
     X(OBJECT, turn, "turn", false)                                                                           \
+    /* The changes that this rollout shares with earlier NeoSets (model/rules/shared_change.h). */           \
+    X(OBJECT, shared_changes, "sharedChanges", true)                                                         \
     X(TEXT, current_image, "currentImage", false)                                                            \
     X(TEXT, target_image, "targetImage", false)
 

@@ -13,6 +13,9 @@ Then it stops at one replica
 wait_until 150 waits_for db-primary db-secondary Stalled
 check reports db-primary Stalled AwaitingTurn
 check images_are db-secondary app:v1 app:unready
+And a pipeline that watches the primary fails too
+check neosetctl_ends_with 3 status db-primary -w
+check neosetctl_ends_with 0 status db-primary
 [[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'
 check matches 'db-secondary still has this release' "$(neosetctl undo db-primary --dry-run 2>&1)"
 And a primary that fails because of it keeps its revision
@@ -27,8 +30,18 @@ Then the primary still waits
 wait_until completed db-secondary
 wait_until waits_for db-primary db-secondary RolledBack
 [[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'Next: neosetctl undo db-primary'
+And a restart of either does not end that
+for set in db-secondary db-primary; do neosetctl restart "$set" >/dev/null; done
+wait_until 120 completed db-secondary
+wait_until waits_for db-primary db-secondary RolledBack
+When the replicas get another image
+set_image db-secondary app:v2
+Then the primary still does not get the one that failed
+wait_until 120 waits_for db-primary db-secondary ChangeDropped
+check message_says db-primary 'spec.containers\[0\].image'
+check plan_says db-primary 'held",.*db-secondary has dropped a change'
 And its own rollback restarts nothing
-set_image db-primary app:v1
+edit db-primary image=app:v1 -template.metadata.annotations
 wait_until completed db-primary
 check never_ran db-primary-0 app:unready
 check status_is db-primary turn null

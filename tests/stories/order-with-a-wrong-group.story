@@ -1,4 +1,4 @@
-# A NeoSet waits for one that is missing or has another list. A repair does not wait, and removing the order overrides it.
+# A NeoSet waits for one that is missing or has another list. A repair does not wait, and skip-order overrides the order once.
 needs behaviours
 
 Given a NeoSet with a failing pod, whose group is incomplete
@@ -15,7 +15,26 @@ check images_are db-b app:v2 app:v1
 When the other NeoSet has another list
 neoset db-a replicas=1 image=app:v2 "$(order b a)"
 wait_until waits_for db-b db-a OtherOrder
-Then the advice ends the wait
-check message_says db-b 'remove its spec.updateStrategy.order'
+Then skip-order is advised only once it is stalled
+check not message_says db-b skip-order
+wait_until message_says db-b 'neosetctl skip-order db-b'
+check why_says db-b 'Next: neosetctl skip-order db-b'
+And it ends the wait, and names the user
+check matches 'skips its order' "$(neosetctl skip-order neoset.apps.neo.io/db-b 2>&1)"
+wait_until completed db-b
+check event_says '[a-z-]+ has skipped the order for app:v2'
+check not event_says 'unknown user'
+check matches 'has no rollout.*exit 2$' "$(neosetctl skip-order db-b 2>&1 || echo "exit $?")"
+And it holds neither for the next template, nor when this one returns
+edit db-b label.config=b
+wait_until waits_for db-b db-a OtherOrder
+edit db-b pause=true
+wait_until phase_is db-b Paused
+neosetctl skip-order db-b >/dev/null
+wait_until status_is db-b turn.rule Skipped
+edit db-b label.config=c
+wait_until status_is db-b turn.rule ''
+edit db-b label.config=b pause=false
+wait_until waits_for db-b db-a OtherOrder
 edit db-b -updateStrategy.order
 wait_until completed db-b

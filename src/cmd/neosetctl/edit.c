@@ -9,7 +9,7 @@
 #include "cmd/neosetctl/write.h"
 #include "control/change.h"
 #include "kube/object.h"
-#include "neoset/model/cache/object.h"
+#include "neoset/model/rules/turn.h"
 
 enum { TEXT_MAX = 1 << 16, ARGUMENT_BYTES_MAX = 1000 };
 
@@ -146,6 +146,12 @@ static void tell_next(const struct ctl_server *server, const char *name, const c
         buf_add_text(text, "the update strategy is OnDelete: delete each pod to update it\n");
     else if (fact && fact->spec.partition > 0)
         buf_addf(text, "pods below partition %d are not updated\n", fact->spec.partition);
+    const cJSON *turn = json_path(set, "status", "turn", NULL);
+    if (turn_rule_rejects_release(turn_rule_of(json_str(turn, "rule"))))
+        buf_addf(text,
+                 "the template has a release that the order was holding back: a failing pod gets it, "
+                 "and the others may still wait. See: neosetctl why %s -n %s\n",
+                 name, server->namespace);
     cached_set_free(fact);
     intern_free(pool);
     if (is_paused(set))

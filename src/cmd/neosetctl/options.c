@@ -14,6 +14,7 @@ enum {
     INDEX_UNDO,
     INDEX_PAUSE,
     INDEX_RESUME,
+    INDEX_SKIP_ORDER,
     INDEX_RESTART,
     INDEX_SET_IMAGE,
     INDEX_REPLACE,
@@ -55,7 +56,8 @@ static const struct option_command commands[] = {
                       .more =
                           "Exits with 3 if the rollout has failed. With -w, exits as soon as the rollout "
                           "fails or has no more pods to wait for, and with 3 if the template that it began "
-                          "with is rolled back. It does not wait for volume expansion.\nWith "
+                          "with is rolled back, or the release has failed in an earlier NeoSet of its order. "
+                          "It does not wait for volume expansion.\nWith "
                           "statefulset/NAME or sts/NAME, shows whether the PVCs have the "
                           "sizes that the StatefulSet declares; -w then waits until they do, and exits with "
                           "3 if they cannot.\nWith gitlabcore/NAME or glc/NAME, shows a GitLab instance "
@@ -112,6 +114,16 @@ static const struct option_command commands[] = {
                       .help = "resume a paused rollout",
                       .arguments_min = 1,
                       .arguments_max = 1},
+    [INDEX_SKIP_ORDER] = {.name = "skip-order",
+                          .arguments = "NAME",
+                          .help = "let one rollout ignore updateStrategy.order",
+                          .more =
+                              "The NeoSet then waits for no other NeoSet, even if this release has failed "
+                              "in one. Its next template waits for its turn again. Its canary, hooks, "
+                              "partition and pause still apply. Your journal, the controller's journal "
+                              "and an Event name you.",
+                          .arguments_min = 1,
+                          .arguments_max = 1},
     [INDEX_RESTART] = {.name = "restart",
                        .arguments = "NAME",
                        .help = "recreate a NeoSet's pods in a rolling update",
@@ -232,7 +244,7 @@ static const struct option_command commands[] = {
     [INDEX_RESIZE_JOB] =
         {.name = "resize job",
          .heading = "Expand a StatefulSet's volumes",
-         .help = "print a Job that expands StatefulSet volumes before a GitOps apply",
+         .help = "print a Job that expands volumes before a GitOps apply",
          .more = "For tools such as Flux that dry-run every object before applying any: run this Job before "
                  "the rest is applied. Prints a ServiceAccount, a least-privilege Role, a RoleBinding, a "
                  "NetworkPolicy and the Job, in that order. The Job's name includes a hash of its pod spec, "
@@ -479,6 +491,8 @@ static const struct option_example examples[] = {
     {"undo", "Preview a rollback to revision 3", "neosetctl undo mysql --to-revision 3 --dry-run"},
     {"pause", "Pause a rollout", "neosetctl pause mysql -n prod"},
     {"resume", "Resume a rollout", "neosetctl resume mysql -n prod"},
+    {"skip-order", "Update the primary without waiting for its replicas",
+     "neosetctl skip-order shop-primary"},
     {"restart", "Restart the pods and watch", "neosetctl restart mysql && neosetctl status mysql -w"},
     {"set image", "Roll out a new image", "neosetctl set image mysql mysql=mysql:8.4"},
     {"replace", "Show what would be deleted, and check it", "neosetctl replace db-2 -n prod --dry-run"},
@@ -531,7 +545,7 @@ static const struct option_example examples[] = {
 #define THAT_MAY_BE_REFUSED                                                                                  \
     (OF(UNDO) | OF(PAUSE) | OF(RESUME) | OF(RESTART) | OF(SET_IMAGE) | OF(ADOPT) | OF(SETTLE) | OF(APPLY) |  \
      OF(RESIZE_JOB) | OF(RESIZE_DECLARED) | OF(RESIZE_PLAN) | OF(RESIZE_CONVERGE) | OF(RESIZE_RECOVER) |     \
-     OF(CONVERT) | OF(PLAN) | OF(REPLACE) | OF(RUN_HOOK))
+     OF(CONVERT) | OF(PLAN) | OF(REPLACE) | OF(RUN_HOOK) | OF(SKIP_ORDER))
 
 static const struct option_exit exits[] = {
     {NEOSETCTL_EXIT_DONE, "success", 0},

@@ -53,6 +53,8 @@ static int make_request(const struct target *target, const cJSON *object, struct
     request->operation_resource = ref->resource;
     request->operation_namespace = xstrdup_or_null(ref->namespace);
     request->operation_name = xstrdup(ref->name);
+    if (target->wanted->user)
+        *target->wanted->user = target->session->user;
     int r = target->wanted->fill(target->wanted->context, object, request, err);
     if (r == 0 && ref->resource == KUBE_NEOSET && request->uid && json_get(request->body, "spec"))
         record_next_generation(request, object);

@@ -23,6 +23,7 @@ struct ctl_change {
      * longer be made. */
     int (*fill)(void *context, const cJSON *set, struct step_request *request, struct error **err);
     void *context;
+    const char **user; /* if not NULL, names the authenticated user, or NULL, while fill runs */
 };
 
 /* Makes a change to the object called name. Errors: those of ctl_get_set() and fill; -ERROR_REFUSED,

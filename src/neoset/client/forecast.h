@@ -41,10 +41,11 @@ struct forecast_row {
 struct forecast {
     struct forecast_row *rows; /* PVCs, then scaling, then the updates in their order */
     size_t count;
-    bool is_unchecked;        /* a dry run was not possible */
-    unsigned waiting_actions; /* a bit for each action that is held only until a pod is Ready */
-    char *group;              /* the first NeoSet of its updateStrategy.order, or NULL */
-    int turn;                 /* within that group, the lowest goes first */
+    bool is_unchecked; /* a dry run was not possible */
+    unsigned
+        waiting_actions; /* a bit for each action that is held only until a pod is Ready, or by the order */
+    char *group;         /* the first NeoSet of its updateStrategy.order, or NULL */
+    int turn;            /* within that group, the lowest goes first */
 };
 /* Copies target. The row is valid until the next one is added. */
 struct forecast_row *forecast_add(struct forecast *forecast, enum forecast_action action, const char *target,
@@ -67,8 +68,9 @@ struct forecast_input {
     const cJSON *live;                      /* NULL: the object is new */
     const cJSON *pods, *claims, *revisions; /* arrays or NULL; they may hold those of other owners */
     const cJSON *quotas;                    /* the ResourceQuotas, or NULL */
-    const struct budget *budget;            /* that a NeoSet names; NULL: none, or unknown */
-    bool has_defaults;                      /* `object` comes from the API server */
+    const cJSON *others;         /* the other NeoSets of its order, each like `object`; NULL: unknown */
+    const struct budget *budget; /* that a NeoSet names; NULL: none, or unknown */
+    bool has_defaults;           /* `object` comes from the API server */
     int64_t wall_us;
     /* Sends the request and calls done with the response. Returns false instead if no response says anything
      * about the request, as when the user lacks a permission. NULL: no dry runs. */

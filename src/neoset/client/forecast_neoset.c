@@ -421,21 +421,31 @@ static bool goes_first(const struct plan *plan, const struct slot *slot)
     return plan_needs_fix(plan, slot) && !plan_is_held_back(plan, slot);
 }
 
-/* The first update from this row on waits for the NeoSet before this one. */
-static void note_turn(const struct plan *plan, struct forecast *forecast, size_t row)
+/* The updates from this row on wait for the NeoSet before this one, or are held by a rule of the order. */
+static void note_turn(const struct rehearsal *rehearsal, struct forecast *forecast, size_t row)
 {
+    const struct plan *plan = &rehearsal->plan;
     const cJSON *group = plan->set->group;
     if (!group)
         return;
     int index = 0;
     for (const cJSON *name = group->child; !str_equal(name->valuestring, plan->set->name); name = name->next)
         index++;
-    bool goes_back = plan_goes_back(plan, plan->update_revision);
+    CLEANUP_FREE char *text = NULL;
+    struct turn turn = plan_forecast_turn(plan, &text);
     str_replace(&forecast->group, group->child->valuestring);
-    forecast->turn = goes_back ? -1 - index : index;
-    const char *ahead = cJSON_GetStringValue(cJSON_GetArrayItem(group, goes_back ? index + 1 : index - 1));
-    if (ahead && row < forecast->count)
+    forecast->turn = turn.goes_back ? -1 - index : index;
+    CLEANUP_FREE char *cause = text && rehearsal->input->others ? xasprintf("the order, as %s", text) : NULL;
+    const char *ahead =
+        cJSON_GetStringValue(cJSON_GetArrayItem(group, turn.goes_back ? index + 1 : index - 1));
+    if (!cause && ahead && !turn.is_skipped && row < forecast->count)
         forecast_note(&forecast->rows[row], "waits for its turn after %s", ahead);
+    for (; cause && row < forecast->count; row++) {
+        if (forecast->rows[row].batch == 0)
+            continue;
+        forecast->waiting_actions |= 1U << forecast->rows[row].action;
+        forecast_hold(&forecast->rows[row], cause);
+    }
 }
 
 static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
@@ -458,7 +468,7 @@ static void add_updates(struct rehearsal *rehearsal, struct forecast *forecast)
     for (int i = 0; passes && i < plan->spec->replicas; i++)
         if (!goes_first(plan, plan->order[i]) && is_outdated(plan, plan->order[i]))
             passes = add_update(&updates, plan->order[i]);
-    note_turn(plan, forecast, after_repairs);
+    note_turn(rehearsal, forecast, after_repairs);
     template_diff_done(&updates.diff);
     budget_free(updates.budget);
     free(updates.budget_obstacle);

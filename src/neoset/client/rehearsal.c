@@ -161,6 +161,32 @@ void rehearsal_observe(struct rehearsal *rehearsal, const cJSON *set, const cJSO
     plan_member_states(plan);
 }
 
+static void find_peer(void *context, struct peer *peer)
+{
+    struct rehearsal *own = context, *found = own;
+    while (found && !str_equal(found->set->name, peer->name))
+        found = found->next_peer;
+    const cJSON *object = kube_object_find(own->input->others, peer->name);
+    if (!found && object) {
+        const struct forecast_input input = {
+            .object = object, .revisions = own->input->revisions, .wall_us = own->input->wall_us};
+        found = xcalloc(1, sizeof(*found));
+        read_snapshot(found, &input, true);
+        read_revisions(found);
+        found->input = NULL;
+        found->next_peer = own->next_peer;
+        own->next_peer = found;
+    }
+    if (!found)
+        return;
+    struct neoset_snapshot snapshot = found->snapshot;
+    const struct cached_revision **revisions = xcalloc(snapshot.revision_count + 1, sizeof(*revisions));
+    for (size_t i = 0; i < snapshot.revision_count; i++)
+        revisions[i] = found->revisions[i];
+    snapshot.revisions = revisions;
+    neoset_as_peer(&snapshot, peer);
+}
+
 void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *input)
 {
     struct neoset_snapshot *snapshot = &rehearsal->snapshot;
@@ -171,6 +197,7 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
     if (budget)
         neoset_note_budget(rehearsal->observed, budget_make(budget->name, budget->object, budget->http,
                                                             budget->error, snapshot->boot_us));
+    snapshot->peer = find_peer;
     snapshot->claims = (const struct cached_claim *const *)rehearsal->claims;
     snapshot->revisions = (const struct cached_revision *const *)rehearsal->revisions;
     /* The first reconcile stores the new update revision, and the second acts on it. */
@@ -184,6 +211,9 @@ void rehearsal_begin(struct rehearsal *rehearsal, const struct forecast_input *i
 
 void rehearsal_done(struct rehearsal *rehearsal)
 {
+    if (rehearsal->next_peer)
+        rehearsal_done(rehearsal->next_peer);
+    free(rehearsal->next_peer);
     neoset_decision_done(&rehearsal->decision);
     plan_done(&rehearsal->plan);
     for (size_t i = 0; i < rehearsal->snapshot.pod_count; i++)

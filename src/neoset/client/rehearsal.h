@@ -18,6 +18,7 @@ struct rehearsal {
     struct cached_pod **pods;
     struct cached_claim **claims; /* by name */
     struct cached_revision **revisions;
+    struct rehearsal *next_peer; /* the other NeoSets of its order, once the planner has asked for them */
 };
 
 /* Runs up to the point where the rollout of the new spec has begun. The rehearsal must not move afterwards.

@@ -9,10 +9,6 @@
 
 #include <inttypes.h>
 
-/* "REVISION/NUMBER": the revision that the last undo restored, and the number that the controller gives it.
- * Any later template gets a higher number, which outdates the annotation. */
-#define UNDO_ANNOTATION HISTORY_UNDO_ANNOTATION
-
 enum { NUMBERS_SHOWN_MAX = 20 };
 
 /* The NeoSet and its revisions, oldest first. */
@@ -21,7 +17,6 @@ struct choice {
     struct cached_set *set;
     struct cached_revision **revisions;
     size_t count;
-    const char *last_undo;  /* UNDO_ANNOTATION, or NULL */
     const cJSON *completed; /* status.provenRevisionNames; NULL if the field is absent */
 };
 
@@ -36,7 +31,7 @@ static int compare_numbers(const void *a, const void *b)
 
 static void choice_make(const cJSON *set, const cJSON *revisions, struct choice *ret)
 {
-    *ret = (struct choice){.pool = intern_make(), .last_undo = kube_object_annotation(set, UNDO_ANNOTATION)};
+    *ret = (struct choice){.pool = intern_make()};
     ret->set = cached_set_make(ret->pool, set);
     const cJSON *completed = json_path(set, "status", "provenRevisionNames", NULL);
     ret->completed = cJSON_IsArray(completed) ? completed : NULL;
@@ -146,9 +141,9 @@ static int64_t highest_number(const struct choice *choice)
 
 static bool is_own_rollout(const struct choice *choice, const struct cached_revision *to)
 {
-    CLEANUP_FREE char *prefix = xasprintf("%s/", to->name);
-    return choice->last_undo && str_starts_with(choice->last_undo, prefix) &&
-           highest_number(choice) <= strtoll(choice->last_undo + strlen(prefix), NULL, 10);
+    const struct revision_history history = {
+        choice->set, (const struct cached_revision *const *)choice->revisions, choice->count};
+    return revision_is_marked(&history, to->name, choice->set->undo_mark);
 }
 
 /* A second try of a release looks like a `helm rollback`, whose undo would restore the bad release. */
@@ -333,6 +328,20 @@ bool ctl_is_rolled_back(const cJSON *earlier, const cJSON *set, const cJSON *rev
     return is_rolled_back;
 }
 
+char *ctl_mark_of_template(const cJSON *set, const cJSON *revisions)
+{
+    struct choice choice;
+    choice_make(set, revisions, &choice);
+    const char *name = choice.set && choice.count > 0 ? revision_of_template(&choice) : NULL;
+    /* The controller has yet to renumber a revision that is used again. */
+    bool is_newest = name && str_equal(name, choice.revisions[choice.count - 1]->name);
+    char *mark =
+        name ? xasprintf("%s/%" PRId64, name, MIN(highest_number(&choice), INT64_MAX - 1) + !is_newest)
+             : NULL;
+    choice_done(&choice);
+    return mark;
+}
+
 static bool has_template(const cJSON *set, const char *digest)
 {
     struct intern *pool = intern_make();
@@ -379,7 +388,8 @@ cJSON *ctl_undo_patch(const struct ctl_undo *undo, const cJSON *set)
     ENSURE(json_parse(undo->template_text, strlen(undo->template_text), &template, NULL) == 0);
     cJSON *patch = json_new_object();
     CLEANUP_FREE char *mark = xasprintf("%s/%" PRId64, undo->name, undo->next_number);
-    json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), UNDO_ANNOTATION, mark);
+    json_add_str(json_add_object(json_add_object(patch, "metadata"), "annotations"), HISTORY_UNDO_ANNOTATION,
+                 mark);
     cJSON *spec = json_add_object(patch, "spec");
     json_add_item(spec, "template", merge_patch(json_path(set, "spec", "template", NULL), template));
     return patch;

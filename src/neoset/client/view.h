@@ -5,6 +5,7 @@
 #pragma once
 
 #include "neoset/model/cache/spec.h"
+#include "neoset/model/rules/turn.h"
 
 struct set_view {
     const cJSON *object;
@@ -66,6 +67,8 @@ void set_view_make(const cJSON *object, struct set_view *ret);
 bool set_view_is_observed(const struct set_view *set);
 /* The rollout of the newest spec has failed. */
 bool set_view_has_failed(const struct set_view *set);
+/* The rule of its order that holds it, or TURN_GO. */
+enum turn_rule set_view_turn(const struct set_view *set);
 /* The selector as a labelSelector query; NULL if it is invalid. */
 char *set_view_selector(const cJSON *object);
 /* status.primaryPods as "db-0", "db-0,db-1" or "none". NULL without updateStrategy.primary. */

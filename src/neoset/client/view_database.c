@@ -236,6 +236,43 @@ static char *next_of_hook(const struct set_view *set, const struct pod_views *po
                      running->hook);
 }
 
+enum turn_rule set_view_turn(const struct set_view *set)
+{
+    return turn_rule_of(json_path_str(set->status, "turn", "rule", NULL));
+}
+
+static bool is_earlier(const struct set_view *set, const char *other)
+{
+    CLEANUP_JSON cJSON *group =
+        order_group(json_path(set->object, "spec", "updateStrategy", "order", NULL), set->name);
+    const cJSON *name = group ? group->child : NULL;
+    while (name && !str_equal(name->valuestring, other) && !str_equal(name->valuestring, set->name))
+        name = name->next;
+    return name && !str_equal(name->valuestring, set->name);
+}
+
+/* skip-order may send a bad release on, so it comes last. */
+static char *next_of_turn(const struct set_view *set)
+{
+    enum turn_rule rule = set_view_turn(set);
+    const char *other = json_path_str(set->status, "turn", "neoSet", NULL);
+    CLEANUP_FREE char *peer = str_shell_word(other ? other : "");
+    if (rule == TURN_STALLED || rule == TURN_HELD || rule == TURN_AHEAD || rule == TURN_UNAVAILABLE)
+        return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", peer,
+                         set->namespace);
+    if (turn_rule_rejects_release(rule))
+        return xasprintf("neosetctl undo %s -n %s   (%s no longer has this release)", set->name,
+                         set->namespace, peer);
+    if (!set->is_stalled)
+        return xasprintf("neosetctl status %s -n %s -w   (continues once the deployment is complete)",
+                         set->name, set->namespace);
+    if ((rule == TURN_OTHER_RELEASE || rule == TURN_OLD_IMAGE) && is_earlier(set, other))
+        return xasprintf("neosetctl undo %s -n %s   (or deploy this release to %s too)", set->name,
+                         set->namespace, peer);
+    return xasprintf("neosetctl skip-order %s -n %s   (if you cannot deploy %s to match)", set->name,
+                     set->namespace, peer);
+}
+
 char *set_view_next_of_database(const struct set_view *set, const struct pod_views *pods)
 {
     const char *wait = set->database_wait;
@@ -243,16 +280,8 @@ char *set_view_next_of_database(const struct set_view *set, const struct pod_vie
     if (str_equal(wait, NEOSET_NO_PRIMARY) || str_equal(wait, NEOSET_NO_REPLICA) ||
         str_equal(wait, NEOSET_TOO_MANY_PRIMARIES))
         return set_view_next_of_roles(set);
-    if (str_equal(wait, NEOSET_AWAITING_TURN) &&
-        str_equal(json_path_str(set->status, "turn", "rule", NULL), turn_rule_word(TURN_WENT_BACK)))
-        return xasprintf("neosetctl undo %s -n %s   (an earlier NeoSet was rolled back from this release)",
-                         set->name, set->namespace);
-    const char *peer = json_path_str(set->status, "turn", "neoSet", NULL);
-    if (str_equal(wait, NEOSET_AWAITING_TURN) && peer && *peer && !str_equal(peer, set->name)) {
-        CLEANUP_FREE char *word = str_shell_word(peer);
-        return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", word,
-                         set->namespace);
-    }
+    if (str_equal(wait, NEOSET_AWAITING_TURN))
+        return next_of_turn(set);
     CLEANUP_FREE char *budget = str_shell_word(set->budget ? set->budget : "it");
     if (str_equal(wait, NEOSET_DISRUPTION_BUDGET))
         return xasprintf("kubectl get pdb -n %s   (%s must select the pods and allow a disruption)",

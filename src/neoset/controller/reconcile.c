@@ -161,10 +161,8 @@ static void view_peer(void *context, struct peer *peer)
                                        .availability_in_doubt = view_availability_in_doubt,
                                        .context = &view};
     CLEANUP_FREE const struct cached_pod **pods = pods_of(group->pods, group->pod_count);
-    CLEANUP_FREE const struct cached_revision **revisions =
-        revisions_of(controller->store, group, &snapshot.revision_count);
     snapshot.pods = pods;
-    snapshot.revisions = revisions;
+    snapshot.revisions = revisions_of(controller->store, group, &snapshot.revision_count);
     neoset_as_peer(&snapshot, peer);
     peer->template_boot_us = observe_template(controller, group);
 }

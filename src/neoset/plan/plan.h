@@ -73,7 +73,8 @@ struct neoset_snapshot {
     bool has_waits;                               /* false: wait() would find nothing */
     bool (*wait)(void *context, const char *action, enum kube_resource resource, const char *name,
                  int64_t limit_us, struct neoset_wait_view *ret); /* may be NULL */
-    void (*peer)(void *context, struct peer *peer); /* fills in all but the name; NULL ignores the order */
+    /* Fills in all but the name. The caller frees the array of its revisions. NULL ignores the order. */
+    void (*peer)(void *context, struct peer *peer);
     void *context;
 };
 

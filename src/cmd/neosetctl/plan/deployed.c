@@ -3,9 +3,11 @@
  * A server-side apply cannot predict a workload: under another field manager than the user's tool, it keeps
  * what the manifest has dropped. So the manifest's spec replaces the live one, except for the fields that
  * people and autoscalers set by other means. */
+#include "base/json_make.h"
 #include "cmd/neosetctl/edit.h"
 #include "cmd/neosetctl/plan/internal.h"
 #include "kube/fields.h"
+#include "neoset/model/rules/turn.h"
 
 static bool is_given(const cJSON *object, const char *key)
 {
@@ -121,6 +123,39 @@ cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
         keep(json_ensure_object(json_ensure_object(json_get(spec, "template"), "metadata"), "annotations"),
              annotations, EDIT_RESTARTED_AT);
     return object;
+}
+
+static const cJSON *find_manifest(const struct apply *apply, const char *namespace, const char *name)
+{
+    for (const struct apply_item *item = apply->items; item < apply->items + apply->count; item++)
+        if (item->is_known && item->resource == KUBE_NEOSET && str_equal(item->name, name) &&
+            str_equal(item->namespace, namespace))
+            return item->manifest->object;
+    return NULL;
+}
+
+cJSON *deployed_group(const struct apply *apply, const struct apply_item *item, const cJSON *set)
+{
+    CLEANUP_JSON cJSON *group =
+        order_group(json_path(set, "spec", "updateStrategy", "order", NULL), item->name);
+    CLEANUP_JSON cJSON *others = group ? json_new_array() : NULL;
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, group) {
+        const char *name = entry->valuestring;
+        if (str_equal(name, item->name))
+            continue;
+        CLEANUP_FREE char *path = kube_path(KUBE_NEOSET, item->namespace, name, NULL);
+        CLEANUP_JSON cJSON *live = NULL;
+        int r = ctl_get(apply->wanted->server, path, "a NeoSet", &live, NULL);
+        if (r < 0 && r != -ERROR_NOT_FOUND)
+            return NULL;
+        const cJSON *manifest = find_manifest(apply, item->namespace, name);
+        if (manifest && !live)
+            live = json_make("{metadata: {name: %s, namespace: %s, uid: new}}", name, item->namespace);
+        if (live)
+            json_append_item(others, manifest ? deployed_object(manifest, live) : STEAL(live));
+    }
+    return STEAL(others);
 }
 
 bool deployed_may_reset_replicas(const cJSON *manifest, const cJSON *live)

@@ -35,6 +35,9 @@ bool plan_awaits_prerequisite(struct plan_shared *shared, const struct rejection
 
 /* The live object after the manifest is deployed, without the API server's defaults. The caller frees it. */
 cJSON *deployed_object(const cJSON *manifest, const cJSON *live);
+/* The other NeoSets of this one's order, as they are after the deployment. NULL if it has no order, or one is
+ * unreadable. The caller frees it. */
+cJSON *deployed_group(const struct apply *apply, const struct apply_item *item, const cJSON *set);
 /* The manifest omits spec.replicas, which the tool that deploys it has set before and so would reset. */
 bool deployed_may_reset_replicas(const cJSON *manifest, const cJSON *live);
 /* Adds the rows for a StatefulSet that declares sizes before or after the deployment (volume/deploy/sizes.h).

@@ -364,7 +364,9 @@ static void add_rows(struct workload *workload)
             forecast_neoset_volumes(input, forecast);
         }
         struct budget *budget = read_budget(workload);
+        CLEANUP_JSON cJSON *others = deployed_group(workload->apply, workload->item, workload->object);
         input->budget = budget;
+        input->others = others;
         forecast_neoset_pods(input, forecast);
         budget_free(budget);
     }

@@ -12,7 +12,7 @@
 /* An active controller observes a change within a second. One that is taking over may need longer. */
 #define UNATTENDED_US (10 * US_PER_S)
 
-enum { FRAME_BYTES_MAX = 16 * 1024 * 1024 };
+enum { FRAME_BYTES_MAX = 16 * 1024 * 1024, STALE_FRAMES_MAX = 3 };
 
 struct follower {
     const struct ctl_follow *what;
@@ -24,6 +24,7 @@ struct follower {
     size_t rows;         /* terminal rows of the frame, above the cursor */
     bool is_within;      /* the terminal has one row, so the cursor is still inside the frame */
     int64_t attended_us; /* when a controller was last seen active, or the watch began */
+    int doubted;         /* frames in a row whose end may have been stale */
     bool is_told;        /* the warning that no controller is active was printed */
 };
 
@@ -284,6 +285,19 @@ static enum ctl_end end_of(const struct ctl_picture *picture)
     return ctl_is_settled(picture) ? CTL_SETTLED : CTL_NOT_OVER;
 }
 
+/* The cause is in another NeoSet. A fix for that one changes no generation here, so the status may be stale.
+ */
+static void check_order(const struct set_view *set, struct ctl_frame *frame)
+{
+    enum turn_rule rule = set_view_turn(set);
+    if (frame->end != CTL_NOT_OVER || !set_view_is_observed(set) || !turn_rule_rejects_release(rule))
+        return;
+    frame->end = CTL_FAILED;
+    frame->may_be_stale = true;
+    frame->warning = xasprintf("the order keeps this release from NeoSet %s. See: neosetctl why %s -n %s",
+                               set->name, set->name, set->namespace);
+}
+
 /* A pipeline that waits for its release must not take the rollback of that release for success. */
 static void check_rollback(const struct ctl_follow *what, const cJSON *set, struct ctl_frame *frame)
 {
@@ -318,8 +332,10 @@ int ctl_set_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct
         r = unattended_text(what, &picture, &frame->unattended, err);
     if (r == 0)
         frame->end = end_of(&picture);
-    if (r == 0)
+    if (r == 0) {
         check_rollback(what, picture.object, frame);
+        check_order(&picture.set, frame);
+    }
     ctl_picture_done(&picture);
     return r;
 }
@@ -343,10 +359,11 @@ static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end,
         *err = STEAL(problem);
     } else if (r == 0) {
         r = show_frame(follower, &frame, err);
-        *ret_end = frame.end;
-        if (r == 0 && frame.end == CTL_NOT_OVER)
+        follower->doubted = frame.may_be_stale ? follower->doubted + 1 : 0;
+        *ret_end = frame.may_be_stale && follower->doubted <= STALE_FRAMES_MAX ? CTL_NOT_OVER : frame.end;
+        if (r == 0 && *ret_end == CTL_NOT_OVER)
             tell_unattended(follower, frame.unattended);
-        if (r == 0 && frame.warning)
+        else if (r == 0 && frame.warning)
             say_below(follower, frame.warning);
     }
     free(frame.text);

@@ -34,6 +34,7 @@ struct ctl_frame {
     char *unattended; /* a warning when no controller is active, else NULL */
     char *warning;    /* why the watch ends, if the frame does not show that; else NULL */
     enum ctl_end end;
+    bool may_be_stale; /* the end counts only if it lasts for a few frames */
 };
 typedef int ctl_frame_reader(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err);
 ctl_frame_reader ctl_set_frame;

@@ -25,8 +25,10 @@ cJSON *revision_object(const struct cached_set *set, const char *name, int64_t n
 {
     PRE(set->template_text);
     cJSON *object = revision_object_of(set, set->template_text, name, number);
-    json_add_str(json_ensure_object(json_get(object, "metadata"), "annotations"),
-                 NEOSET_COMPARISON_ANNOTATION, "2");
+    cJSON *annotations = json_ensure_object(json_get(object, "metadata"), "annotations");
+    json_add_str(annotations, NEOSET_COMPARISON_ANNOTATION, "2");
+    if (set->group && set->release)
+        json_add_str(annotations, NEOSET_RELEASE_ANNOTATION, set->release);
     return object;
 }
 

@@ -162,6 +162,7 @@ struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *o
         CLEANUP_FREE char *labels = labels_print(json_get(metadata, "labels"));
         cached->labels = intern_get(pool, labels);
     }
+    cached->release = intern_get(pool, kube_object_annotation(object, NEOSET_RELEASE_ANNOTATION));
     cached->chart = intern_get(pool, kube_object_annotation(object, HISTORY_CHART_ANNOTATION));
     read_template(cached, object);
     return cached;
@@ -174,6 +175,7 @@ void cached_revision_free(struct cached_revision *cached)
     intern_put(cached->pool, cached->namespace);
     intern_put(cached->pool, cached->owner_uid);
     intern_put(cached->pool, cached->labels);
+    intern_put(cached->pool, cached->release);
     intern_put(cached->pool, cached->chart);
     free(cached->name);
     free(cached->uid);

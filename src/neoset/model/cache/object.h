@@ -30,6 +30,10 @@
 /* Set by `neosetctl adopt`: the UID of the StatefulSet, followed by NEOSET_ADOPTS_GONE once it is deleted. */
 #define NEOSET_ADOPTS_ANNOTATION "apps.neo.io/adopts"
 #define NEOSET_ADOPTS_GONE ",gone"
+/* On the NeoSets of an order: the name of the deployment that last applied each. A new revision copies it. */
+#define NEOSET_RELEASE_ANNOTATION "apps.neo.io/release"
+/* Set by `neosetctl skip-order`: a mark (rules/rollback.h), a space and the user. */
+#define NEOSET_SKIP_ORDER_ANNOTATION "apps.neo.io/skip-order"
 #define NEOSET_REVISION_LABEL KUBE_REVISION_LABEL
 #define NEOSET_INDEX_LABEL "apps.kubernetes.io/pod-index"
 #define NEOSET_RESTARTED_AT "kubectl.kubernetes.io/restartedAt"
@@ -126,6 +130,9 @@ struct cached_set {
     char *primary_text; /* the same as "role=primary" */
     char *budget;       /* updateStrategy.podDisruptionBudget, or NULL */
     cJSON *group;       /* order_group() of updateStrategy.order, or NULL */
+    char *release;      /* NEOSET_RELEASE_ANNOTATION, or NULL */
+    char *undo_mark;    /* HISTORY_UNDO_ANNOTATION, or NULL */
+    char *skip_mark;    /* NEOSET_SKIP_ORDER_ANNOTATION, or NULL */
     struct hook_spec hooks[HOOK_KIND_COUNT];
     bool primary_only;      /* hooks.beforeUpdate.primaryOnly is set, and so is the primary */
     bool after_replacement; /* hooks.afterUpdate.afterReplacement is set, and all that it needs is valid */
@@ -374,6 +381,7 @@ struct cached_revision {
     char *first_image;
     cJSON *images;         /* of the template, by container name */
     char *first_container; /* its name */
+    const char *release;   /* NEOSET_RELEASE_ANNOTATION, or NULL; pool */
     const char *chart;     /* HISTORY_CHART_ANNOTATION, or NULL; pool */
 };
 struct cached_revision *cached_revision_make(struct intern *pool, const cJSON *object);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "journal/history.h"
 #include "neoset/model/cache/object.h"
 
 #include "base/redact.h"
@@ -200,12 +201,16 @@ static void read_retries(struct cached_set *cached, const cJSON *status)
 static void read_changing(struct cached_set *cached, const cJSON *object)
 {
     const cJSON *metadata = json_get(object, "metadata");
-    const char *adopts = json_path_str(metadata, "annotations", NEOSET_ADOPTS_ANNOTATION, NULL);
+    const cJSON *annotations = json_get(metadata, "annotations");
+    const char *adopts = json_str(annotations, NEOSET_ADOPTS_ANNOTATION);
     const cJSON *status = json_get(object, "status");
     const cJSON *conditions = json_get(status, "conditions");
     cached->version = xstrdup_or_null(json_str(metadata, "resourceVersion"));
     cached->deleting = json_str(metadata, "deletionTimestamp") != NULL;
     cached->waits_for_pods = adopts && !str_ends_with(adopts, NEOSET_ADOPTS_GONE);
+    cached->release = filled_copy(annotations, NEOSET_RELEASE_ANNOTATION);
+    cached->undo_mark = filled_copy(annotations, HISTORY_UNDO_ANNOTATION);
+    cached->skip_mark = filled_copy(annotations, NEOSET_SKIP_ORDER_ANNOTATION);
     rollout_status_read(&cached->rollout, status);
     cached->summary = neoset_summary_text(status);
     cached->conditions = cJSON_IsArray(conditions) ? json_print(conditions) : NULL;
@@ -231,9 +236,10 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
 
 static void forget_changing(struct cached_set *cached)
 {
-    char **const texts[] = {&cached->version,       &cached->summary,    &cached->conditions,
-                            &cached->last_update,   &cached->failed_pod, &cached->refusal,
-                            &cached->accepted_sizes};
+    char **const texts[] = {&cached->version,        &cached->summary,    &cached->conditions,
+                            &cached->last_update,    &cached->failed_pod, &cached->refusal,
+                            &cached->accepted_sizes, &cached->release,    &cached->undo_mark,
+                            &cached->skip_mark};
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
         str_replace(texts[i], NULL);
     json_delete(STEAL(cached->completed_revisions));

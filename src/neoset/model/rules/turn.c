@@ -3,6 +3,7 @@
 
 #include "base/time_text.h"
 #include "neoset/model/cache/object_read.h"
+#include "neoset/model/rules/shared_change.h"
 
 bool order_is_valid(const cJSON *order)
 {
@@ -59,31 +60,80 @@ const char *turn_rule_text(enum turn_rule rule)
     return rules[rule].text;
 }
 
-/* The revision is that one, or first completed a rollout before it. */
-static bool is_no_later(const struct cached_set *set, const char *revision, const char *than)
+enum turn_rule turn_rule_of(const char *word)
 {
-    bool is_earlier = str_equal(revision, than);
-    const cJSON *name = NULL;
-    cJSON_ArrayForEach (name, set->completed_revisions) {
-        if (str_equal(name->valuestring, than))
-            break;
-        is_earlier |= str_equal(name->valuestring, revision);
-    }
-    return is_earlier;
+    for (size_t i = TURN_GO + 1; i < ARRAY_SIZE(rules); i++)
+        if (str_equal(word, rules[i].word))
+            return (enum turn_rule)i;
+    return TURN_GO;
+}
+
+bool turn_rule_rejects_release(enum turn_rule rule)
+{
+    return rule == TURN_STALLED || rule == TURN_WENT_BACK || rule == TURN_DROPPED;
+}
+
+/* --- the direction -------------------------------------------------------------------------------------- */
+
+/* It tries a release before the later NeoSets get it. */
+static bool is_canary(const struct peer *peer)
+{
+    return peer->set && peer->set->group && peer->revision && peer->set->spec.replicas > 0;
+}
+
+/* A NeoSet that goes back does not wait for the earlier ones. So a return to an earlier image must not bring
+ * along a change that has failed in one of them, or that one is still trying. */
+static bool goes_back(const struct turn_input *input, const struct peer *peer)
+{
+    for (const struct peer *earlier = input->peers; peer->returns_to_image && earlier < peer; earlier++)
+        if (is_canary(earlier) && shared_change_is_unproven(peer, earlier))
+            return false;
+    return peer->rolls_back || peer->returns_to_image;
+}
+
+/* One without an order waits for nobody. */
+static bool goes_before(const struct turn_input *input, const struct peer *peer, const struct peer *other)
+{
+    if (!peer->set->group || !other->set->group)
+        return !peer->set->group;
+    bool is_backward = goes_back(input, peer);
+    if (is_backward != goes_back(input, other))
+        return is_backward;
+    return is_backward ? peer > other : peer < other;
+}
+
+/* A restart alone is no release. */
+static bool rolls_out_release(const struct peer *peer)
+{
+    return peer->revision && peer->current &&
+           !revisions_are_one_release(&peer->history, peer->revision->name, peer->current->name);
+}
+
+static bool has_other_release(const struct peer *own, const struct peer *peer)
+{
+    return own->set->release && peer->set->release && !str_equal(own->set->release, peer->set->release);
 }
 
 /* --- what a rollout remembers --------------------------------------------------------------------------- */
 
+static bool rolls_forward(const struct turn_input *input, const struct peer *peer)
+{
+    return peer->is_pending && rolls_out_release(peer) && !goes_back(input, peer);
+}
+
 void turn_note_awaited(const struct turn_input *input, cJSON *awaited)
 {
     const struct peer *own = &input->peers[input->own];
-    for (const struct peer *peer = input->peers; peer < own && !own->goes_back; peer++) {
-        if (!peer->is_pending || peer->goes_back || !peer->revision || !peer->set->rollout.current_revision)
+    for (const struct peer *peer = input->peers; peer < own; peer++) {
+        if (!rolls_forward(input, peer) || goes_back(input, own))
             continue;
+        /* The release is no older than this NeoSet's template, which may be the fix for a pod that failed
+         * while the other was already rolling out. */
+        int64_t began_us = json_get(awaited, peer->name) ? peer->began_us : input->wall_us;
         cJSON *entry = json_ensure_object(awaited, peer->name);
-        json_set_str(entry, "revision", peer->set->rollout.current_revision);
+        json_set_str(entry, "revision", peer->current->name);
         char began[TIME_TEXT_SIZE];
-        time_format_seconds(peer->began_us, began);
+        time_format_seconds(began_us, began);
         if (peer->began_us && !json_str(entry, "began"))
             json_set_str(entry, "began", began);
     }
@@ -99,25 +149,44 @@ int64_t turn_release_began_us(const cJSON *awaited)
     return first_us;
 }
 
+cJSON *turn_follow_shared(const struct turn_input *input, struct turn turn)
+{
+    const struct peer *own = &input->peers[input->own];
+    CLEANUP_JSON cJSON *shared = json_new_object();
+    for (const struct peer *peer = input->peers; peer < own; peer++) {
+        /* While a deployment is arriving, the two templates may be of different releases. */
+        bool is_one_release = turn.rule != TURN_SETTLING && !turn.goes_back && rolls_forward(input, peer) &&
+                              !has_other_release(own, peer);
+        cJSON *entry = shared_changes_follow(own, peer, json_get(input->shared, peer->name), is_one_release);
+        if (entry)
+            json_add_item(shared, peer->name, entry);
+    }
+    return shared->child ? STEAL(shared) : NULL;
+}
+
 /* --- whose turn it is ----------------------------------------------------------------------------------- */
 
-/* One without an order waits for nobody. */
-static bool goes_before(const struct peer *peer, const struct peer *other)
+static bool was_rolled_back(const struct turn_input *input, const struct peer *peer)
 {
-    if (!peer->set->group || !other->set->group)
-        return !peer->set->group;
-    if (peer->goes_back != other->goes_back)
-        return peer->goes_back;
-    return peer->goes_back ? peer > other : peer < other;
+    const char *before = json_path_str(input->awaited, peer->name, "revision", NULL);
+    const char *now = peer->revision->name;
+    return before &&
+           (revisions_are_one_release(&peer->history, before, now) ||
+            (revision_has_completed(&peer->history, before) && rollback_is(&peer->history, before, now)));
+}
+
+static char *find_dropped(const struct turn_input *input, const struct peer *peer)
+{
+    return shared_change_find_dropped(&input->peers[input->own], peer, json_get(input->shared, peer->name));
 }
 
 static enum turn_rule check_earlier(const struct turn_input *input, const struct peer *peer)
 {
-    const char *before = json_path_str(input->awaited, peer->name, "revision", NULL);
-    bool is_listed = before && json_has_str(peer->set->completed_revisions, before);
-    if (is_listed ? is_no_later(peer->set, peer->revision->name, before)
-                  : str_equal(before, peer->revision->name))
+    if (rolls_out_release(&input->peers[input->own]) && was_rolled_back(input, peer))
         return TURN_WENT_BACK;
+    CLEANUP_FREE char *dropped = find_dropped(input, peer);
+    if (dropped)
+        return TURN_DROPPED;
     const cJSON *image = NULL;
     cJSON_ArrayForEach (image, input->leaving)
         if (str_equal(image->valuestring, json_str(peer->revision->images, image->string)))
@@ -125,41 +194,64 @@ static enum turn_rule check_earlier(const struct turn_input *input, const struct
     return TURN_GO;
 }
 
-static enum turn_rule check_peer(const struct turn_input *input, const struct peer *peer)
+static bool is_marked(const struct peer *peer, const char *mark)
+{
+    return peer->revision && revision_is_marked(&peer->history, peer->revision->name, mark);
+}
+
+static enum turn_rule check_peer(const struct turn_input *input, const struct peer *peer, bool is_backward)
 {
     const struct peer *own = &input->peers[input->own];
     if (!peer->set)
         return TURN_MISSING;
-    if (!input->has_settled && input->boot_us < peer->template_boot_us + TURN_SETTLES_US)
+    if (!input->is_forecast && !input->has_settled &&
+        input->boot_us < peer->template_boot_us + TURN_SETTLES_US)
         return TURN_SETTLING;
     if (peer == own || peer->set->spec.replicas == 0)
         return TURN_GO;
     if (peer->set->group && !cJSON_Compare(peer->set->group, own->set->group, true))
         return TURN_OTHER_ORDER;
-    if (peer->is_pending && goes_before(peer, own))
+    /* An undo changes the template, but leaves the name of the release. */
+    if (peer->set->group && (peer > own) == is_backward && has_other_release(own, peer) &&
+        !is_marked(own, own->set->undo_mark))
+        return TURN_OTHER_RELEASE;
+    if (!input->is_forecast && peer->is_pending && goes_before(input, peer, own))
         return peer->set->shows_stall ? TURN_STALLED : peer->is_held ? TURN_HELD : TURN_AHEAD;
-    /* A broken primary may be what keeps its replicas down. */
-    if (own->goes_back) {
-        int64_t until_us = own->template_boot_us + own->set->spec.readiness_timeout_seconds * US_PER_S;
-        return peer->is_restarting && input->boot_us < until_us ? TURN_UNAVAILABLE : TURN_GO;
-    }
     enum turn_rule rule =
-        peer < own && peer->set->group && peer->revision ? check_earlier(input, peer) : TURN_GO;
-    return rule == TURN_GO && peer->is_unavailable ? TURN_UNAVAILABLE : rule;
+        !is_backward && peer < own && is_canary(peer) ? check_earlier(input, peer) : TURN_GO;
+    if (rule != TURN_GO || input->is_forecast)
+        return rule;
+    /* A broken primary may be what keeps its replicas down, so a rollback waits only for their updates. */
+    int64_t until_us = own->template_boot_us + own->set->spec.readiness_timeout_seconds * US_PER_S;
+    bool is_down = is_backward ? peer->is_restarting && input->boot_us < until_us : peer->is_unavailable;
+    return is_down ? TURN_UNAVAILABLE : TURN_GO;
 }
 
 struct turn turn_check(const struct turn_input *input)
 {
-    enum turn_rule first = TURN_GO;
-    const struct peer *cause = NULL;
-    for (const struct peer *peer = input->peers; peer < input->peers + input->count; peer++) {
-        enum turn_rule rule = check_peer(input, peer);
+    const struct peer *own = &input->peers[input->own], *cause = NULL;
+    struct turn turn = {.goes_back = goes_back(input, own),
+                        .is_skipped = is_marked(own, own->set->skip_mark)};
+    for (const struct peer *peer = input->peers; !turn.is_skipped && peer < input->peers + input->count;
+         peer++) {
+        enum turn_rule rule = check_peer(input, peer, turn.goes_back);
         /* Of two that go first, the second only waits too. */
-        if (rule != TURN_GO &&
-            (!cause || rule < first || (rule == first && peer->set && goes_before(peer, cause)))) {
-            first = rule;
+        if (rule != TURN_GO && (!cause || rule < turn.rule ||
+                                (rule == turn.rule && peer->set && goes_before(input, peer, cause)))) {
+            turn.rule = rule;
+            turn.peer = peer->name;
             cause = peer;
         }
     }
-    return (struct turn){first, cause ? cause->name : NULL};
+    return turn;
+}
+
+char *turn_text(const struct turn_input *input, struct turn turn)
+{
+    const struct peer *peer = input->peers;
+    while (!str_equal(peer->name, turn.peer))
+        peer++;
+    CLEANUP_FREE char *field = turn.rule == TURN_DROPPED ? find_dropped(input, peer) : NULL;
+    return xasprintf("%s %s%s%.200s", turn.peer, turn_rule_text(turn.rule), field ? ", in " : "",
+                     field ? field : "");
 }

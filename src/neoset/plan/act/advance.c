@@ -23,6 +23,17 @@ static char *describe_selection(const struct plan *plan, const char *from)
     return xasprintf("%zu pods remain selected for update from %s", selected->count, from);
 }
 
+/* The user who has skipped the order, if this step records that; or NULL. */
+static const char *find_skipper(const struct plan *plan)
+{
+    bool is_new = !str_equal(json_str(plan->stored.turn, "rule"), TURN_SKIPPED) ||
+                  !str_equal(plan->stored.update_revision, plan->next.update_revision);
+    if (!is_new || !plan->set->skip_mark || !str_equal(json_str(plan->next.turn, "rule"), TURN_SKIPPED))
+        return NULL;
+    const char *space = strchr(plan->set->skip_mark, ' ');
+    return space ? space + 1 : "an unknown user";
+}
+
 static char *describe(const struct plan *plan)
 {
     const struct rollout_status *stored = &plan->stored, *next = &plan->next;
@@ -38,6 +49,8 @@ static char *describe(const struct plan *plan)
     if (!str_equal(stored->update_revision, next->update_revision))
         return xasprintf("roll %s from %s to %s: currentPartition starts at %d", plan->set->name, from, to,
                          next->current_partition);
+    if (find_skipper(plan))
+        return xasprintf("%.253s has skipped the order for %s", find_skipper(plan), to);
     if (has_new_current && is_rolling)
         return xasprintf("pods below the partition run %s: it becomes the current revision", from);
     if (has_new_current || stored->current_was_available != next->current_was_available)
@@ -123,6 +136,10 @@ static void announce(struct plan *plan, int step)
     CLEANUP_FREE char *to = revision_text(plan->update_revision, plan->current_revision);
     if (!stored->present)
         return;
+    if (find_skipper(plan))
+        plan_event(plan, step, true, "OrderSkipped", NULL,
+                   "%.253s has skipped the order for %s, so this rollout waits for no other NeoSet.",
+                   find_skipper(plan), to);
     if (!str_equal(stored->update_revision, next->update_revision)) {
         announce_start(plan, step);
         warn_of_dropped_mounts(plan, step);

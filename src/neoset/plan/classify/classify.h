@@ -166,6 +166,11 @@ void plan_follow_scaled_away(struct plan *plan);
 void plan_select_returned(struct plan *plan);
 
 /* turn.c */
+/* For a new template, before it becomes the update revision. */
+void plan_forget_turn(struct plan *plan);
+/* The rule that will still hold this NeoSet after the others' rollouts, and its text, which the caller frees.
+ */
+struct turn plan_forecast_turn(const struct plan *plan, char **ret_text);
 void plan_turn(struct plan *plan);
 
 /* update_hooks.c */

@@ -209,6 +209,7 @@ static void start_if_template_changed(struct plan *plan)
                                                                 : COLD_START_ALLOWED);
     next->current_partition = first_partition(plan, plan->template_revision->name);
     plan_withdraw_clearances(plan);
+    plan_forget_turn(plan);
     ordinals_done(&next->done);
     ordinals_done(&next->postponed);
     str_replace(&next->update_revision, plan->template_revision->name);

@@ -38,20 +38,55 @@ static char *hash_templates(const struct turn_input *input)
     return xasprintf("%016" PRIx64, hash);
 }
 
-static struct turn check(struct plan *plan, const struct slot *next, cJSON *status)
+static void read_peers(const struct plan *plan, struct peer peers[static ORDER_MAX], struct turn_input *ret)
 {
-    cJSON *awaited = json_ensure_object(status, "awaited");
-    struct peer peers[ORDER_MAX];
-    CLEANUP_JSON cJSON *leaving = images_left(plan, next);
-    struct turn_input input = {
-        .peers = peers, .leaving = leaving, .awaited = awaited, .boot_us = plan->snapshot->boot_us};
+    *ret = (struct turn_input){.peers = peers,
+                               .awaited = json_get(plan->next.turn, "awaited"),
+                               .shared = plan->next.shared_changes,
+                               .boot_us = plan->snapshot->boot_us,
+                               .wall_us = plan->snapshot->wall_us};
     const cJSON *name = NULL;
     cJSON_ArrayForEach (name, plan->set->group) {
         if (str_equal(name->valuestring, plan->set->name))
-            input.own = input.count;
-        peers[input.count] = (struct peer){.name = name->valuestring};
-        plan->snapshot->peer(plan->snapshot->context, &peers[input.count++]);
+            ret->own = ret->count;
+        peers[ret->count] = (struct peer){.name = name->valuestring};
+        plan->snapshot->peer(plan->snapshot->context, &peers[ret->count++]);
     }
+}
+
+static void forget_peers(const struct turn_input *input)
+{
+    for (size_t i = 0; i < input->count; i++)
+        free((void *)input->peers[i].history.revisions);
+}
+
+/* Sets *ret_text unless it is this NeoSet's turn. */
+static struct turn check_peers(const struct plan *plan, struct turn_input input, char **ret_text)
+{
+    CLEANUP_JSON cJSON *leaving = images_left(plan, find_outdated(plan));
+    input.leaving = leaving;
+    struct turn turn = turn_check(&input);
+    *ret_text = turn.rule == TURN_GO ? NULL : turn_text(&input, turn);
+    return turn;
+}
+
+struct turn plan_forecast_turn(const struct plan *plan, char **ret_text)
+{
+    struct peer peers[ORDER_MAX];
+    struct turn_input input;
+    read_peers(plan, peers, &input);
+    input.is_forecast = true;
+    struct turn turn = check_peers(plan, input, ret_text);
+    forget_peers(&input);
+    return turn;
+}
+
+static struct turn check(struct plan *plan, cJSON *status, char **ret_text)
+{
+    cJSON *awaited = json_ensure_object(status, "awaited");
+    struct peer peers[ORDER_MAX];
+    struct turn_input input;
+    read_peers(plan, peers, &input);
     /* A NeoSet that is scaled to 0 holds no other. So a release that has failed in an earlier one is
      * remembered here too, or it would start on this one's members after a stop of the whole group. */
     for (size_t i = 0; i < input.own && plan->next.cold_start && !plan->snapshot->journal_is_full; i++)
@@ -61,17 +96,21 @@ static struct turn check(struct plan *plan, const struct slot *next, cJSON *stat
     plan_requeue_at(plan, plan->snapshot->boot_us + POLL_US);
     CLEANUP_FREE char *templates = hash_templates(&input);
     input.has_settled = str_equal(templates, json_str(status, "settledTemplates"));
-    struct turn turn = turn_check(&input);
+    struct turn turn = check_peers(plan, input, ret_text);
     json_set_str(status, "settledTemplates", turn.rule == TURN_SETTLING ? "" : templates);
+    cJSON *shared = turn_follow_shared(&input, turn);
+    json_delete(plan->next.shared_changes);
+    plan->next.shared_changes = shared;
+    forget_peers(&input);
     return turn;
 }
 
 /* Each cause is a wait of its own in the journal. */
-static void await(struct plan *plan, struct turn turn, bool is_stored)
+static void await(struct plan *plan, struct turn turn, const char *text, bool is_stored)
 {
     CLEANUP_FREE char *reason = xasprintf("for %s, which %s", turn.peer, turn_rule_text(turn.rule));
     bool may_last = turn.rule == TURN_SETTLING || turn.rule == TURN_AHEAD || turn.rule == TURN_HELD;
-    bool is_stalled = turn.rule == TURN_STALLED || turn.rule == TURN_WENT_BACK;
+    bool is_stalled = turn_rule_rejects_release(turn.rule);
     if (is_stored && (may_last || is_stalled)) /* no deadline runs */
         plan_keep_wait(plan, (struct neoset_wait){.action = WAIT_TURN,
                                                   .resource = KUBE_NEOSET,
@@ -79,31 +118,46 @@ static void await(struct plan *plan, struct turn turn, bool is_stored)
                                                   .reason = reason});
     else if (is_stored)
         is_stalled = plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
-    plan_report_as(plan, is_stalled ? MESSAGE_BLOCKED : MESSAGE_WAITING, NEOSET_AWAITING_TURN,
-                   "it is not its turn: %s %s. To update %s anyway, even if the release is bad, remove its "
-                   "spec.updateStrategy.order.",
-                   turn.peer, turn_rule_text(turn.rule), plan->set->name);
+    if (is_stalled)
+        plan_report_as(plan, MESSAGE_BLOCKED, NEOSET_AWAITING_TURN,
+                       "it is not its turn: %s. To update it anyway, even if the release is bad: neosetctl "
+                       "skip-order %s -n %s",
+                       text, plan->set->name, plan->set->namespace);
+    else
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_AWAITING_TURN, "it is not its turn: %s.", text);
+}
+
+/* A restart leaves the release as it is, and with it the NeoSets that it has waited for. */
+void plan_forget_turn(struct plan *plan)
+{
+    const struct revision_history history = {plan->set, plan->snapshot->revisions,
+                                             plan->snapshot->revision_count};
+    if (!revisions_are_one_release(&history, plan->next.update_revision, plan->template_revision->name))
+        json_delete(STEAL(plan->next.turn));
 }
 
 void plan_turn(struct plan *plan)
 {
     bool is_ordered = plan->set->group && plan->active && plan->snapshot->peer;
-    if (!is_ordered || !str_equal(plan->stored.update_revision, plan->next.update_revision))
+    if (!is_ordered) {
         json_delete(STEAL(plan->next.turn));
+        json_delete(STEAL(plan->next.shared_changes));
+    }
     if (!is_ordered || !plan_is_rolling_out(plan))
         return;
     cJSON *status = plan->next.turn = plan->next.turn ? plan->next.turn : json_new_object();
     const struct slot *next = find_outdated(plan);
-    struct turn turn = check(plan, next, status);
+    CLEANUP_FREE char *text = NULL;
+    struct turn turn = check(plan, status, &text);
     plan->turn = turn.rule;
     plan->release_began_us = turn_release_began_us(json_get(status, "awaited"));
     bool waits = next && plan_awaits_turn(plan, next) && !plan_is_held_back(plan, next) && !plan->spec->pause;
     bool is_stored = waits && str_equal(json_str(status, "neoSet"), turn.peer) &&
                      str_equal(json_str(status, "rule"), turn_rule_word(turn.rule));
     json_set_str(status, "neoSet", waits ? turn.peer : "");
-    json_set_str(status, "rule", waits ? turn_rule_word(turn.rule) : "");
+    json_set_str(status, "rule", waits ? turn_rule_word(turn.rule) : turn.is_skipped ? TURN_SKIPPED : "");
     if (!is_stored)
         plan_end_wait(plan, WAIT_TURN, KUBE_NEOSET, plan->set->name);
     if (waits)
-        await(plan, turn, is_stored);
+        await(plan, turn, text, is_stored);
 }

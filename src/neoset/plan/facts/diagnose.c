@@ -21,7 +21,7 @@ struct remedy {
     int64_t outage_boot_us;                 /* since when no pod has been Ready; INT64_MAX if one is */
 };
 
-bool plan_goes_back_from(const struct plan *plan, const struct cached_revision *template, const char *from)
+static bool goes_back_from(const struct plan *plan, const struct cached_revision *template, const char *from)
 {
     const struct neoset_snapshot *snapshot = plan->snapshot;
     const struct revision_history history = {plan->set, snapshot->revisions, snapshot->revision_count};
@@ -103,7 +103,7 @@ static void diagnose(struct plan *plan, struct slot *slot, const struct remedy *
 {
     const struct cached_revision *template = remedy->template;
     if (!template || !slot_has_revision(slot, template->name)) {
-        slot->goes_back = plan_goes_back_from(plan, template, slot->pod->revision);
+        slot->goes_back = goes_back_from(plan, template, slot->pod->revision);
         slot->failed_first = template && cached_pod_down_us(slot->pod) <= template->created_us;
     }
     bool has_time = !slot_is_healthy(slot) && slot->seen && slot->seen->not_ready_boot_us != NEOSET_NEVER;

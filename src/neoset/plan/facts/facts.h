@@ -63,8 +63,6 @@ char *explain_wait(struct plan *plan, const struct slot *slot, bool is_late);
 
 /* diagnose.c */
 void plan_diagnose(struct plan *plan);
-/* The template's revision, which may be NULL, is a rollback for a pod on the revision `from`. */
-bool plan_goes_back_from(const struct plan *plan, const struct cached_revision *template, const char *from);
 /* Under Parallel, a StatefulSet replaces a pod that is not Ready at once. So does a NeoSet, except that a
  * primary, or a pod that would miss its beforeUpdate, first gets time to recover. */
 bool plan_replaces_hung_pod(const struct plan *plan, const struct slot *slot);
@@ -105,9 +103,6 @@ bool plan_node_is_lost(struct plan *plan, const struct cached_pod *pod);
 
 /* peer.c */
 void plan_as_peer(const struct plan *plan, struct peer *peer);
-/* The NeoSet returns to its current revision or rolls back, so it goes before the earlier ones of its group.
- */
-bool plan_goes_back(const struct plan *plan, const struct cached_revision *template);
 /* updateStrategy.order keeps the update of this pod from starting. */
 bool plan_awaits_turn(const struct plan *plan, const struct slot *slot);
 

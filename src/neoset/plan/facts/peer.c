@@ -3,11 +3,21 @@
  * What a NeoSet looks like to the others of its group, and which of its pods wait for its turn. */
 #include "neoset/plan/facts/facts.h"
 
-bool plan_goes_back(const struct plan *plan, const struct cached_revision *template)
+/* A changed image decides, so that an undone image never reaches the last NeoSet first. */
+static void note_direction(struct peer *peer, const char *from)
+{
+    const char *to = peer->revision->name;
+    if (rollback_is_of_image(&peer->history, to, from))
+        return;
+    peer->rolls_back |= rollback_is(&peer->history, from, to);
+    peer->returns_to_image |= rollback_is_of_image(&peer->history, from, to);
+}
+
+static void find_direction(const struct plan *plan, struct peer *peer)
 {
     const char *checked = plan->stored.current_revision;
-    if (str_equal(template->name, checked) || plan_goes_back_from(plan, template, checked))
-        return true;
+    peer->rolls_back = str_equal(peer->revision->name, checked);
+    note_direction(peer, checked);
     /* If a restart preceded the failed release, the earlier template lacks that restartedAt and is not the
      * current revision. So each pod's own revision is compared too. */
     for (int i = 0; i < plan->spec->replicas; i++) {
@@ -15,17 +25,19 @@ bool plan_goes_back(const struct plan *plan, const struct cached_revision *templ
         if (!slot_is_ours(slot) || str_equal(slot->pod->revision, checked))
             continue;
         checked = slot->pod->revision;
-        if (plan_goes_back_from(plan, template, checked))
-            return true;
+        note_direction(peer, checked);
     }
-    return false;
+    peer->returns_to_image &= !peer->rolls_back;
 }
 
 void plan_as_peer(const struct plan *plan, struct peer *peer)
 {
     const struct rollout_status *stored = &plan->stored;
     peer->set = plan->set;
+    peer->history =
+        (struct revision_history){plan->set, plan->snapshot->revisions, plan->snapshot->revision_count};
     peer->revision = plan_find_template_revision(plan);
+    peer->current = revision_find(peer->history.revisions, peer->history.count, stored->current_revision);
     const char *revision = peer->revision ? peer->revision->name : NULL;
     bool is_new = !revision || !str_equal(revision, stored->update_revision);
     bool has_work = false;
@@ -45,7 +57,9 @@ void plan_as_peer(const struct plan *plan, struct peer *peer)
         if (is_updated && (!peer->began_us || slot_updated_at_us(slot) < peer->began_us))
             peer->began_us = slot_updated_at_us(slot);
     }
-    peer->goes_back = peer->is_pending && revision && plan_goes_back(plan, peer->revision);
+    if (peer->is_pending && revision)
+        find_direction(plan, peer);
+    peer->has_failed = !is_new && str_equal(stored->cold_start, COLD_START_REFUSED);
     peer->is_held = plan->spec->pause || (plan->spec->partition > 0 && !has_work);
 }
 

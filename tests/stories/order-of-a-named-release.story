@@ -1,0 +1,45 @@
+# A NeoSet waits for the rest of a deployment, and a return to an earlier image goes from last to first.
+
+deploy() { # RELEASE SET TEMPLATE-LABEL [IMAGE]
+    patch neoset "$2" '{"metadata": {"annotations": {"apps.neo.io/release": "'"$1"'"}}, "spec": {"template": {
+        "metadata": {"labels": {"config": "'"$3"'"}}, "spec": {"containers": '"$(get neoset "$2" \
+        '.spec.template.spec.containers | .[0].image = "'"${4:-app:v1}"'" | tojson')"'}}}}'
+}
+config_is() { pod_is "$1" .metadata.labels.config "$2"; }
+
+Given two NeoSets of one release
+for set in db-a db-b; do neoset "$set" replicas=1 timeout=30 "$(order a b)" label.config=first; done
+for set in db-a db-b; do wait_until settled "$set" && deploy r1 "$set" first; done
+When a deployment reaches only the second
+deploy r2 db-b second
+Then it waits, and later advises its undo
+wait_until waits_for db-b db-a OtherRelease
+check plan_says db-b 'held",.*db-a has another apps.neo.io/release'
+wait_until reports db-b Stalled AwaitingTurn
+check why_says db-b 'Next: neosetctl undo db-b'
+And it goes on once the first has that release, even without a change of its own
+deploy r2 db-a first
+wait_until config_is db-b-0 second
+When the next deployment goes from one NeoSet to the other
+deploy r3 db-a third app:v2
+Then the first does not wait for the second
+wait_until completed db-a
+And neither does its undo
+neosetctl undo db-a >/dev/null
+wait_until images_are db-a app:v1
+wait_until completed db-a
+When that deployment reaches the second, with another value
+deploy r3 db-b other
+Then the change has fallen there too
+wait_until waits_for db-b db-a ChangeDropped
+When a new image has reached both
+for set in db-b db-a; do deploy r4 "$set" fourth app:v3; done
+wait_until 120 completed db-b
+And the old image returns with a new label, at first only to the first
+deploy r5 db-a fifth
+Then the second goes first
+wait_until waits_for db-a db-b OtherRelease
+from_now
+deploy r5 db-b fifth
+wait_until 120 completed db-a
+check first_with_is app:v1 db-b-0
