@@ -198,7 +198,21 @@ is "each set finds its own Service" "d e" "$(sed -n 's/.*no Service selects the 
 roles=$(set_of db-primary && set_of db-read && set_of exporter)
 ordered() { echo "--patch=spec: {updateStrategy: {order: $1}}"; }
 is "an order" "NeoSet NeoSet NeoSet" "$(convert "$(ordered '[read, primary]')" <<<"$roles" | values kind)$(cat "$scratch/errors")"
-refuses "an entry that matches no set" "no set whose name ends in replica" "$roles" "$(ordered '[replica, primary]')"
+refuses "an entry that matches no set" "db-primary would wait for db-replica," "$roles" "$(ordered '[replica, primary]')"
+refuses "a list that matches no set" "no set whose name ends in an entry" "$(set_of db)" "$(ordered '[read, primary]')"
+refuses "endings after different prefixes" "would wait for shop-arbiter," "$(set_of shop-db && set_of shop-db-arbiter)" "$(ordered '[arbiter, db]')"
+refuses "a member in another namespace" "would wait for db-read," "$(set_of db-primary 'namespace: a' && set_of db-read 'namespace: b')" \
+    "$(ordered '[read, primary]')"
+half=$(convert db-primary "$(ordered '[read, primary]')" <<<"$roles")
+refuses "opposite lists" "would wait for each other" "$half" db-read "$(ordered '[primary, read]')"
+is "one set of a group" "NeoSet" "$(set_of db-read | convert "$(ordered '[read, primary]')" | sed -n 's/^kind: //p; /release/p')"
+releases() { convert "$(ordered '[read, primary]')" "$@" | values apps.neo.io/release; }
+read -r release _ < <(releases <<<"$roles")
+is "a group has one release" "$release $release" "$(releases <<<"$roles" | grep '^templates-')"
+is "the release of an incomplete group" "" "$(values apps.neo.io/release <<<"$half")"
+is "a second convert completes the group" "$release $release" "$(releases db-read <<<"$half")"
+is "another template makes another release" 0 "$(releases <<<"${roles/'name: db}'/'name: other}'}" | grep -c "$release")"
+is "a user's own release" mine "$({ set_of db-primary 'annotations: {apps.neo.io/release: mine}' && set_of db-read; } | releases)"
 for order in '[]' '[read]' '[read, read]' '[read, ""]' '[Read, primary]' "[$(seq -s, -f 'z%g' 17)]"; do
     refuses "the order $order" "must list 2 to 16 distinct endings" "$roles" "$(ordered "$order")"
 done

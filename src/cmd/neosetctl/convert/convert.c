@@ -5,13 +5,13 @@
 #include "base/json_make.h"
 #include "base/yaml.h"
 #include "cmd/manifest.h"
+#include "cmd/neosetctl/convert/order.h"
 #include "cmd/neosetctl/convert/patch.h"
 #include "cmd/neosetctl/other_tools/other_tools.h"
 #include "cmd/neosetctl/yaml.h"
 #include "kube/object.h"
 #include "neoset/client/migration.h"
 #include "neoset/model/cache/object.h"
-#include "neoset/model/rules/turn.h"
 #include "volume/deploy/sizes.h"
 
 #define NEOSET_API_VERSION "apps.neo.io/v1alpha1"
@@ -274,46 +274,6 @@ static int check_names(const struct conversion *conversion, struct error **err)
     return 0;
 }
 
-/* --- the order ------------------------------------------------------------------------------------------ */
-
-/* A StatefulSet counts, because a second convert may follow. */
-static bool has_set_ending_in(const struct manifests *manifests, const char *ending)
-{
-    for (size_t i = 0; i < manifests->count; i++) {
-        const cJSON *object = manifests->items[i].object;
-        if ((has_type(object, "apps/v1", "StatefulSet") || has_type(object, NEOSET_API_VERSION, "NeoSet")) &&
-            kube_object_name(object) && str_ends_with(kube_object_name(object), ending))
-            return true;
-    }
-    return false;
-}
-
-/* With a mistyped entry, one set would ignore the order, and the others would wait forever. */
-static int check_orders(const struct conversion *conversion, struct error **err)
-{
-    const cJSON *checked = NULL, *entry = NULL;
-    for (size_t i = 0; i < conversion->manifests.count; i++) {
-        const cJSON *set = conversion->manifests.items[i].object;
-        const cJSON *order = json_path(set, "spec", "updateStrategy", "order", NULL);
-        if (!conversion->is_changed[i] || !order || cJSON_IsNull(order) ||
-            cJSON_Compare(order, checked, true))
-            continue;
-        if (!order_is_valid(order))
-            return error_set(err, ERROR_INVALID,
-                             "spec.updateStrategy.order of %s must list %d to %d distinct endings of the "
-                             "sets' names, such as [secondary, primary]",
-                             kube_object_name(set), ORDER_MIN, ORDER_MAX);
-        cJSON_ArrayForEach (entry, order)
-            if (!has_set_ending_in(&conversion->manifests, entry->valuestring))
-                return error_set(err, ERROR_INVALID,
-                                 "the input has no set whose name ends in %s: correct "
-                                 "spec.updateStrategy.order of %s, or convert all its sets together",
-                                 entry->valuestring, kube_object_name(set));
-        checked = order;
-    }
-    return 0;
-}
-
 /* --- autoscalers ---------------------------------------------------------------------------------------- */
 
 static cJSON *autoscaler_target(const cJSON *object)
@@ -390,12 +350,13 @@ int ctl_convert(const struct options *options, struct out *out, void (*warn)(voi
     if (r == 0)
         r = check_names(&conversion, err);
     if (r == 0)
-        r = check_orders(&conversion, err);
+        r = convert_check_orders(&conversion.manifests, conversion.is_changed, err);
     if (r < 0)
         return r;
     if (!conversion.sets.entries)
         warn(context, "warning: the input has no StatefulSet to convert");
     convert_sets(&conversion);
+    convert_name_releases(&conversion.manifests, conversion.is_changed);
     repoint_autoscalers(&conversion);
     conversion.tools.manifests = &conversion.manifests;
     for (size_t i = 0; i < conversion.manifests.count; i++)
