@@ -39,8 +39,8 @@ new_release() {
     render
 }
 act() {
-    local one=${sets[RANDOM % ${#sets[@]}]} tags=(v0 "v$count" "crash$count" "${image#*:}") did
-    case $((RANDOM % 12)) in
+    local one=${sets[RANDOM % ${#sets[@]}]} tags=(v0 "v$count" "crash$count" "${image#*:}") did replicas
+    case $((RANDOM % 13)) in
     0 | 1 | 2) new_release && deliver "$one" "${sets[@]}" && did="deploy $image $setting $only" ;;
     3 | 4) new_release && deliver "$one" && did="deploy $image $setting $only, only to $one" ;;
     5) deliver "$one" && did="repeat the deployment for $one" ;;
@@ -49,6 +49,7 @@ act() {
     8 | 9) did="undo $one" ;;
     10) kill_controller && start_controller && did="a failover" ;;
     11) api DELETE "$(path_of pod "$one-0")" &>/dev/null || true && did="lose $one-0" ;;
+    12) did="stop $one for 20 s" && replicas=$(get neoset "$one" .spec.replicas) && scale "$one" 0 && pause_for 20 && scale "$one" "$replicas" ;;
     esac
     When "$did"
     # shellcheck disable=SC2086 # the words of a command, which may be refused
@@ -63,6 +64,7 @@ find_unsettled() { # the last one
 # A refusal names the command to run first. Whoever is sent to the log of a crashing pod undoes its NeoSet.
 follow() { # neosetctl's arguments
     local said next
+    ((${#FUNCNAME[@]} < 20)) || fail "the advice goes in a circle: $*"
     said=$(neosetctl "$@" 2>&1) && [ "$1" != why ] && tell "followed: $*" && return
     next=$(sed -nE 's/.*(Next|Begin with|this rollout): (neosetctl|kubectl) (.*) -n [a-z]+( --to-revision [0-9]+)?.*/\3\4/p' <<<"$said")
     read -ra next <<<"$next"
@@ -85,17 +87,18 @@ advice_ends_the_wait() {
     return 1
 }
 
-# Prints each pod that went from a good template to a bad change, after a pod of an earlier NeoSet had crashed on it.
+# Prints how many changes have failed. Then come the pods that went from a good template to such a change, after a pod of an earlier
+# NeoSet had crashed on it.
 spread() {
     pod_events | gojq -nr 'def bad: .spec.containers[0] | [(.image, .env[0].value) | scan("(?:crash|bad)[0-9]+")];
         def crashed: .spec.containers[0].image as $image | .status.containerStatuses[0]? |
             .state.waiting.reason == "CrashLoopBackOff" and (.image | endswith($image));
-        foreach (inputs | select(.type != "DELETED").object) as $pod ({};
+        reduce (inputs | select(.type != "DELETED").object) as $pod ({};
             $pod.metadata.labels as $labels | ($pod | bad) as $bad | $pod.metadata.name as $name |
-            .spread = [select(.had[$name] == []) | $bad[] as $change | select((.failed[$labels.group + $change] // "z") < $labels.app) |
+            .spread += [select(.had[$name] == []) | $bad[] as $change | select((.failed[$labels.group + $change] // "z") < $labels.app) |
                 "\($name) got \($change)"] | .had[$name] = $bad |
-            if $pod | crashed then reduce $bad[] as $change (.; .failed[$labels.group + $change] |= ([. // "z", $labels.app] | min)) end;
-            .spread[])'
+            if $pod | crashed then reduce $bad[] as $change (.; .failed[$labels.group + $change] |= ([. // "z", $labels.app] | min)) end) |
+        "\(.failed | length) failed, spread: \(.spread | join(", "))"'
 }
 
 pauses=(0 3 15 15 40 90)
@@ -106,9 +109,11 @@ for ((round = 0; round < ${ROUNDS:-2}; round++)); do
     render
     deliver "${sets[@]}"
     for set in "${sets[@]}"; do wait_until settled "$set"; done
+    # Each run sees a failure, whatever its seed.
+    ((round > 0)) || { setting=bad0 && render && deliver "${sets[@]}" && pause_for 40; }
     for ((turn = 0; turn < 12; turn++)); do act; done
     Then following why ends the wait
     check advice_ends_the_wait
 done
 And no failed change has spread
-check is '' "$(spread)"
+check matches '^[1-9][0-9]* failed, spread: $' "$(spread)"

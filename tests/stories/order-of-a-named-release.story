@@ -32,6 +32,11 @@ When that deployment reaches the second, with another value
 deploy r3 db-b other
 Then the change has fallen there too
 wait_until waits_for db-b db-a ChangeDropped
+And its undo and a restart ignore a name that differs
+deploy r3b db-b other
+neosetctl undo db-b >/dev/null
+neosetctl restart db-b >/dev/null
+wait_until pod_is db-b-0 '.metadata.annotations | has("kubectl.kubernetes.io/restartedAt")' true
 When a new image has reached both
 for set in db-b db-a; do deploy r4 "$set" fourth app:v3; done
 wait_until 120 completed db-b
@@ -41,5 +46,15 @@ Then the second goes first
 wait_until waits_for db-a db-b OtherRelease
 from_now
 deploy r5 db-b fifth
+And a restart of the first does not change that
+neosetctl restart db-a >/dev/null
 wait_until 120 completed db-a
 check first_with_is app:v1 db-b-0
+When one field is changed by hand in each, and taken back in the first
+edit db-a label.config=mistake
+wait_until config_is db-a-0 mistake
+neosetctl undo db-a >/dev/null
+wait_until config_is db-a-0 fifth
+edit db-b label.config=unrelated
+Then these are no release
+wait_until config_is db-b-0 unrelated

@@ -20,3 +20,14 @@ And it goes on once it has dropped the change too
 edit db-b label.sum=b3
 wait_until completed db-b
 check status_is db-b sharedChanges null
+When the first has had a new image, and both then get the old one with new checksums
+set_image db-a app:v2
+wait_until completed db-a
+edit db-a pause=true image=app:v1 label.sum=a4
+edit db-b label.sum=b4
+wait_until waits_for db-b db-a Held
+Then that change is shared too
+edit db-a pause=false label.sum=a5
+wait_until 120 waits_for db-b db-a ChangeDropped
+edit db-b label.sum=b3
+wait_until completed db-b

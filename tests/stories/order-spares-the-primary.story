@@ -18,6 +18,11 @@ check neosetctl_ends_with 3 status db-primary -w
 check neosetctl_ends_with 0 status db-primary
 [[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'
 check matches 'db-secondary still has this release' "$(neosetctl undo db-primary --dry-run 2>&1)"
+And scaling the replicas to 0 does not pass it on
+scale db-secondary 0
+wait_until waits_for db-primary db-secondary Stopped
+scale db-secondary 2
+wait_until 150 waits_for db-primary db-secondary Stalled
 And a primary that fails because of it keeps its revision
 behave db-primary-0 never-ready
 stays 25 images_are db-primary app:v1

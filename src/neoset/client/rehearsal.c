@@ -64,6 +64,8 @@ static void read_revisions(struct rehearsal *rehearsal)
      */
     CLEANUP_FREE char *name = revision_name(set->name, set->template_digest, set->rollout.collision_count);
     CLEANUP_JSON cJSON *created = revision_object(set, name, 0);
+    revision_name_release(created, set, (const struct cached_revision *const *)rehearsal->revisions,
+                          rehearsal->snapshot.revision_count);
     char now[TIME_TEXT_SIZE];
     time_format_seconds(rehearsal->input->wall_us, now);
     json_set_str(json_get(created, "metadata"), "creationTimestamp", now);

@@ -261,8 +261,9 @@ static char *next_of_turn(const struct set_view *set)
         return xasprintf("neosetctl why %s -n %s   (the NeoSet that this one waits for)", peer,
                          set->namespace);
     if (turn_rule_rejects_release(rule))
-        return xasprintf("neosetctl undo %s -n %s   (%s no longer has this release)", set->name,
-                         set->namespace, peer);
+        return xasprintf("neosetctl undo %s -n %s   (%s %s)", set->name, set->namespace, peer,
+                         rule == TURN_STOPPED ? "has not finished this release"
+                                              : "no longer has this release");
     if (!set->is_stalled)
         return xasprintf("neosetctl status %s -n %s -w   (continues once the deployment is complete)",
                          set->name, set->namespace);

@@ -211,7 +211,7 @@ read -r release _ < <(releases <<<"$roles")
 is "a group has one release" "$release $release" "$(releases <<<"$roles" | grep '^templates-')"
 is "the release of an incomplete group" "" "$(values apps.neo.io/release <<<"$half")"
 is "a second convert completes the group" "$release $release" "$(releases db-read <<<"$half")"
-is "another template makes another release" 0 "$(releases <<<"${roles/'name: db}'/'name: other}'}" | grep -c "$release")"
+is "another template makes another release" 1 "$(releases <<<"${roles/'name: db}'/'name: other}'}" | grep -v "$release" | grep -c templates-)"
 is "a user's own release" mine "$({ set_of db-primary 'annotations: {apps.neo.io/release: mine}' && set_of db-read; } | releases)"
 for order in '[]' '[read]' '[read, read]' '[read, ""]' '[Read, primary]' "[$(seq -s, -f 'z%g' 17)]"; do
     refuses "the order $order" "must list 2 to 16 distinct endings" "$roles" "$(ordered "$order")"

@@ -25,11 +25,20 @@ cJSON *revision_object(const struct cached_set *set, const char *name, int64_t n
 {
     PRE(set->template_text);
     cJSON *object = revision_object_of(set, set->template_text, name, number);
-    cJSON *annotations = json_ensure_object(json_get(object, "metadata"), "annotations");
-    json_add_str(annotations, NEOSET_COMPARISON_ANNOTATION, "2");
-    if (set->group && set->release)
-        json_add_str(annotations, NEOSET_RELEASE_ANNOTATION, set->release);
+    json_add_str(json_ensure_object(json_get(object, "metadata"), "annotations"),
+                 NEOSET_COMPARISON_ANNOTATION, "2");
     return object;
+}
+
+void revision_name_release(cJSON *object, const struct cached_set *set,
+                           const struct cached_revision *const *revisions, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (str_equal(revisions[i]->release, set->release))
+            return;
+    if (set->group && set->release)
+        json_set_str(json_path(object, "metadata", "annotations", NULL), NEOSET_RELEASE_ANNOTATION,
+                     set->release);
 }
 
 cJSON *revision_object_of(const struct cached_set *set, const char *template_text, const char *name,

@@ -14,6 +14,10 @@ enum { REVISION_NAME_MAX = 63, REVISION_HASH_LENGTH = 10 };
 char *revision_name(const char *set_name, const char *template_digest, int collision_count);
 /* The ControllerRevision for the NeoSet's template. The caller frees it. */
 cJSON *revision_object(const struct cached_set *set, const char *name, int64_t number);
+/* Gives that object the NeoSet's release name, unless a revision has it: an edit by hand is no part of the
+ * last deployment. */
+void revision_name_release(cJSON *object, const struct cached_set *set,
+                           const struct cached_revision *const *revisions, size_t count);
 /* The same for another template, given as compact JSON. */
 cJSON *revision_object_of(const struct cached_set *set, const char *template_text, const char *name,
                           int64_t number);

@@ -30,7 +30,7 @@
 /* Set by `neosetctl adopt`: the UID of the StatefulSet, followed by NEOSET_ADOPTS_GONE once it is deleted. */
 #define NEOSET_ADOPTS_ANNOTATION "apps.neo.io/adopts"
 #define NEOSET_ADOPTS_GONE ",gone"
-/* On the NeoSets of an order: the name of the deployment that last applied each. A new revision copies it. */
+/* On the NeoSets of an order: the name of the deployment that last applied each. Its revision has it too. */
 #define NEOSET_RELEASE_ANNOTATION "apps.neo.io/release"
 /* Set by `neosetctl skip-order`: a mark (rules/rollback.h), a space and the user. */
 #define NEOSET_SKIP_ORDER_ANNOTATION "apps.neo.io/skip-order"

@@ -107,6 +107,10 @@ const char *rollout_status_difference(const struct rollout_status *a, const stru
         return "previousStart";
     if (a->cold_start && !str_equal(a->cold_start, b->cold_start))
         return "coldStart";
+    /* One CRD added both. */
+    if (a->cold_start && (a->shared_changes || b->shared_changes) &&
+        !cJSON_Compare(a->shared_changes, b->shared_changes, true))
+        return "sharedChanges";
     return a->scaled_away.count > b->scaled_away.count ? "scaledAwayOrdinals" : NULL;
 }
 

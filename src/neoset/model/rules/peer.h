@@ -17,6 +17,7 @@ struct peer {
     bool is_pending;       /* a pod is not done on that template */
     bool rolls_back;       /* to a revision that has completed */
     bool returns_to_image; /* to an earlier image, in a template that is otherwise new */
+    bool goes_back;        /* see turn_find_directions() */
     bool has_failed;       /* on that template */
     bool is_held;          /* by pause, partition or OnDelete */
     bool is_unavailable;   /* a pod is */

@@ -171,7 +171,7 @@ static void remove_values_of(cJSON *values, const struct cached_revision *revisi
 static void add_tried(cJSON *tried, const struct peer *own, const cJSON *changes, const struct peer *earlier,
                       const struct cached_revision *revision)
 {
-    bool is_one_release = revision->release && str_equal(revision->release, own->set->release);
+    bool is_one_release = revision->release && str_equal(revision->release, own->revision->release);
     CLEANUP_FIELDS struct fields then = fields_of(revision), now = fields_of(earlier->revision);
     const cJSON *change = NULL;
     cJSON_ArrayForEach (change, changes) {
@@ -190,7 +190,7 @@ static cJSON *find_unproven(const struct peer *own, const cJSON *changes, const 
     cJSON *tried = json_new_object();
     for (size_t i = 0; changes->child && i < history->count; i++) {
         const struct cached_revision *revision = history->revisions[i];
-        bool is_template = str_equal(revision->template_digest, earlier->revision->template_digest);
+        bool is_template = revisions_are_one_release(history, revision->name, earlier->revision->name);
         if (revision->template_text && !has_worked(earlier, revision) && (has_tried_template || !is_template))
             add_tried(tried, own, changes, earlier, revision);
     }
@@ -202,8 +202,8 @@ static cJSON *find_unproven(const struct peer *own, const cJSON *changes, const 
 
 bool shared_change_is_unproven(const struct peer *own, const struct peer *earlier)
 {
-    /* A NeoSet that goes back has not tried its template, because it comes second. */
-    bool has_tried = earlier->has_failed || !(earlier->rolls_back || earlier->returns_to_image);
+    /* A NeoSet that goes back comes second, so it has not tried its template. */
+    bool has_tried = earlier->has_failed || (!earlier->goes_back && earlier->set->spec.replicas > 0);
     CLEANUP_JSON cJSON *changes = changes_of(own),
                        *unproven = find_unproven(own, changes, earlier, has_tried);
     return unproven->child != NULL;

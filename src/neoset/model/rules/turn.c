@@ -70,36 +70,37 @@ enum turn_rule turn_rule_of(const char *word)
 
 bool turn_rule_rejects_release(enum turn_rule rule)
 {
-    return rule == TURN_STALLED || rule == TURN_WENT_BACK || rule == TURN_DROPPED;
+    return rule == TURN_STALLED || rule == TURN_WENT_BACK || rule == TURN_DROPPED || rule == TURN_STOPPED;
 }
 
 /* --- the direction -------------------------------------------------------------------------------------- */
 
-/* It tries a release before the later NeoSets get it. */
+/* It tries a release before the later NeoSets get it, unless it is scaled to 0. */
 static bool is_canary(const struct peer *peer)
 {
-    return peer->set && peer->set->group && peer->revision && peer->set->spec.replicas > 0;
+    return peer->set && peer->set->group && peer->revision;
 }
 
 /* A NeoSet that goes back does not wait for the earlier ones. So a return to an earlier image must not bring
  * along a change that has failed in one of them, or that one is still trying. */
-static bool goes_back(const struct turn_input *input, const struct peer *peer)
+void turn_find_directions(struct peer *peers, size_t count)
 {
-    for (const struct peer *earlier = input->peers; peer->returns_to_image && earlier < peer; earlier++)
-        if (is_canary(earlier) && shared_change_is_unproven(peer, earlier))
-            return false;
-    return peer->rolls_back || peer->returns_to_image;
+    for (struct peer *peer = peers; peer < peers + count; peer++) {
+        peer->goes_back = peer->rolls_back || peer->returns_to_image;
+        for (const struct peer *earlier = peers; peer->returns_to_image && earlier < peer; earlier++)
+            if (is_canary(earlier) && shared_change_is_unproven(peer, earlier))
+                peer->goes_back = false;
+    }
 }
 
 /* One without an order waits for nobody. */
-static bool goes_before(const struct turn_input *input, const struct peer *peer, const struct peer *other)
+static bool goes_before(const struct peer *peer, const struct peer *other)
 {
     if (!peer->set->group || !other->set->group)
         return !peer->set->group;
-    bool is_backward = goes_back(input, peer);
-    if (is_backward != goes_back(input, other))
-        return is_backward;
-    return is_backward ? peer > other : peer < other;
+    if (peer->goes_back != other->goes_back)
+        return peer->goes_back;
+    return peer->goes_back ? peer > other : peer < other;
 }
 
 /* A restart alone is no release. */
@@ -116,16 +117,16 @@ static bool has_other_release(const struct peer *own, const struct peer *peer)
 
 /* --- what a rollout remembers --------------------------------------------------------------------------- */
 
-static bool rolls_forward(const struct turn_input *input, const struct peer *peer)
+static bool tries_release(const struct peer *peer)
 {
-    return peer->is_pending && rolls_out_release(peer) && !goes_back(input, peer);
+    return peer->is_pending && rolls_out_release(peer) && !peer->rolls_back;
 }
 
 void turn_note_awaited(const struct turn_input *input, cJSON *awaited)
 {
     const struct peer *own = &input->peers[input->own];
     for (const struct peer *peer = input->peers; peer < own; peer++) {
-        if (!rolls_forward(input, peer) || goes_back(input, own))
+        if (!tries_release(peer) || own->goes_back)
             continue;
         /* The release is no older than this NeoSet's template, which may be the fix for a pod that failed
          * while the other was already rolling out. */
@@ -155,7 +156,7 @@ cJSON *turn_follow_shared(const struct turn_input *input, struct turn turn)
     CLEANUP_JSON cJSON *shared = json_new_object();
     for (const struct peer *peer = input->peers; peer < own; peer++) {
         /* While a deployment is arriving, the two templates may be of different releases. */
-        bool is_one_release = turn.rule != TURN_SETTLING && !turn.goes_back && rolls_forward(input, peer) &&
+        bool is_one_release = turn.rule != TURN_SETTLING && !turn.goes_back && tries_release(peer) &&
                               !has_other_release(own, peer);
         cJSON *entry = shared_changes_follow(own, peer, json_get(input->shared, peer->name), is_one_release);
         if (entry)
@@ -180,6 +181,15 @@ static char *find_dropped(const struct turn_input *input, const struct peer *pee
     return shared_change_find_dropped(&input->peers[input->own], peer, json_get(input->shared, peer->name));
 }
 
+/* Scaling a NeoSet to 0 ends its crash loop, but says nothing good about the release. */
+static bool has_left_unfinished(const struct turn_input *input, const struct peer *peer)
+{
+    const struct peer *own = &input->peers[input->own];
+    return rolls_out_release(own) && !revision_has_completed(&peer->history, peer->revision->name) &&
+           (json_path_str(input->awaited, peer->name, "began", NULL) ||
+            (peer->has_failed && shared_change_is_unproven(own, peer)));
+}
+
 static enum turn_rule check_earlier(const struct turn_input *input, const struct peer *peer)
 {
     if (rolls_out_release(&input->peers[input->own]) && was_rolled_back(input, peer))
@@ -187,6 +197,8 @@ static enum turn_rule check_earlier(const struct turn_input *input, const struct
     CLEANUP_FREE char *dropped = find_dropped(input, peer);
     if (dropped)
         return TURN_DROPPED;
+    if (peer->set->spec.replicas == 0)
+        return has_left_unfinished(input, peer) ? TURN_STOPPED : TURN_GO;
     const cJSON *image = NULL;
     cJSON_ArrayForEach (image, input->leaving)
         if (str_equal(image->valuestring, json_str(peer->revision->images, image->string)))
@@ -199,7 +211,14 @@ static bool is_marked(const struct peer *peer, const char *mark)
     return peer->revision && revision_is_marked(&peer->history, peer->revision->name, mark);
 }
 
-static enum turn_rule check_peer(const struct turn_input *input, const struct peer *peer, bool is_backward)
+/* A restart brings no release. An undo changes the template, but leaves the name of the release. */
+static bool awaits_release(const struct peer *own, const struct peer *peer)
+{
+    return peer->set->group && (peer > own) == own->goes_back && has_other_release(own, peer) &&
+           rolls_out_release(own) && !is_marked(own, own->set->undo_mark);
+}
+
+static enum turn_rule check_peer(const struct turn_input *input, const struct peer *peer)
 {
     const struct peer *own = &input->peers[input->own];
     if (!peer->set)
@@ -207,37 +226,34 @@ static enum turn_rule check_peer(const struct turn_input *input, const struct pe
     if (!input->is_forecast && !input->has_settled &&
         input->boot_us < peer->template_boot_us + TURN_SETTLES_US)
         return TURN_SETTLING;
+    bool is_earlier = !own->goes_back && peer < own && is_canary(peer);
     if (peer == own || peer->set->spec.replicas == 0)
-        return TURN_GO;
+        return is_earlier ? check_earlier(input, peer) : TURN_GO;
     if (peer->set->group && !cJSON_Compare(peer->set->group, own->set->group, true))
         return TURN_OTHER_ORDER;
-    /* An undo changes the template, but leaves the name of the release. */
-    if (peer->set->group && (peer > own) == is_backward && has_other_release(own, peer) &&
-        !is_marked(own, own->set->undo_mark))
+    if (awaits_release(own, peer))
         return TURN_OTHER_RELEASE;
-    if (!input->is_forecast && peer->is_pending && goes_before(input, peer, own))
+    if (!input->is_forecast && peer->is_pending && goes_before(peer, own))
         return peer->set->shows_stall ? TURN_STALLED : peer->is_held ? TURN_HELD : TURN_AHEAD;
-    enum turn_rule rule =
-        !is_backward && peer < own && is_canary(peer) ? check_earlier(input, peer) : TURN_GO;
+    enum turn_rule rule = is_earlier ? check_earlier(input, peer) : TURN_GO;
     if (rule != TURN_GO || input->is_forecast)
         return rule;
     /* A broken primary may be what keeps its replicas down, so a rollback waits only for their updates. */
     int64_t until_us = own->template_boot_us + own->set->spec.readiness_timeout_seconds * US_PER_S;
-    bool is_down = is_backward ? peer->is_restarting && input->boot_us < until_us : peer->is_unavailable;
+    bool is_down = own->goes_back ? peer->is_restarting && input->boot_us < until_us : peer->is_unavailable;
     return is_down ? TURN_UNAVAILABLE : TURN_GO;
 }
 
 struct turn turn_check(const struct turn_input *input)
 {
     const struct peer *own = &input->peers[input->own], *cause = NULL;
-    struct turn turn = {.goes_back = goes_back(input, own),
-                        .is_skipped = is_marked(own, own->set->skip_mark)};
+    struct turn turn = {.goes_back = own->goes_back, .is_skipped = is_marked(own, own->set->skip_mark)};
     for (const struct peer *peer = input->peers; !turn.is_skipped && peer < input->peers + input->count;
          peer++) {
-        enum turn_rule rule = check_peer(input, peer, turn.goes_back);
+        enum turn_rule rule = check_peer(input, peer);
         /* Of two that go first, the second only waits too. */
-        if (rule != TURN_GO && (!cause || rule < turn.rule ||
-                                (rule == turn.rule && peer->set && goes_before(input, peer, cause)))) {
+        if (rule != TURN_GO &&
+            (!cause || rule < turn.rule || (rule == turn.rule && peer->set && goes_before(peer, cause)))) {
             turn.rule = rule;
             turn.peer = peer->name;
             cause = peer;

@@ -27,6 +27,7 @@ cJSON *order_group(const cJSON *order, const char *name);
     X(AHEAD, "RollingOut", "goes first")                                                                     \
     X(WENT_BACK, "RolledBack", "was rolled back from this release, so roll this NeoSet back too")            \
     X(DROPPED, "ChangeDropped", "has dropped a change that this NeoSet still has")                           \
+    X(STOPPED, "Stopped", "goes first, and was scaled to 0 before it finished this release")                 \
     X(OLD_IMAGE, "OldImage", "goes first, and its template still has the image that this NeoSet is leaving") \
     X(UNAVAILABLE, "Unavailable", "has a pod that is not available")
 enum turn_rule {
@@ -43,6 +44,9 @@ enum turn_rule turn_rule_of(const char *word);
 bool turn_rule_rejects_release(enum turn_rule rule);
 /* status.turn.rule while NEOSET_SKIP_ORDER_ANNOTATION applies. */
 #define TURN_SKIPPED "Skipped"
+
+/* Sets goes_back in the NeoSets of a group. The functions below need that. */
+void turn_find_directions(struct peer *peers, size_t count);
 
 struct turn_input {
     const struct peer *peers; /* the group, in order */

@@ -76,6 +76,8 @@ static char *describe(const struct plan *plan)
         return plan->turn == TURN_GO
                    ? xstrdup("it is the turn of this NeoSet")
                    : xasprintf("record the order of the NeoSets (%s)", turn_rule_word(plan->turn));
+    if (str_equal(rollout_status_difference(stored, next), "sharedChanges"))
+        return xstrdup("record the changes that it shares with earlier NeoSets");
     if (str_equal(rollout_status_difference(stored, next), "coldStart"))
         return xasprintf("record whether members start on %s after a stop: %s", to,
                          next->cold_start ? next->cold_start : "no rollout is left");

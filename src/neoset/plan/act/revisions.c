@@ -54,6 +54,7 @@ static void create_revision(struct plan *plan)
     struct step_request *request =
         plan_request(plan, STEP_CREATE_REVISION, KUBE_REVISION, name, NULL, NULL, operation_of(plan));
     request->body = revision_object(plan->set, name, number);
+    revision_name_release(request->body, plan->set, snapshot->revisions, snapshot->revision_count);
     request->fingerprint = xasprintf("revision/%s/%lld", plan->set->template_digest, (long long)number);
     request->reason =
         xasprintf("the template of %s became revision %lld", plan->set->name, (long long)number);

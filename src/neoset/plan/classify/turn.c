@@ -52,6 +52,7 @@ static void read_peers(const struct plan *plan, struct peer peers[static ORDER_M
         peers[ret->count] = (struct peer){.name = name->valuestring};
         plan->snapshot->peer(plan->snapshot->context, &peers[ret->count++]);
     }
+    turn_find_directions(peers, ret->count);
 }
 
 static void forget_peers(const struct turn_input *input)
