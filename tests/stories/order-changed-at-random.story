@@ -39,12 +39,12 @@ new_release() {
     render
 }
 act() {
-    local one=${sets[RANDOM % ${#sets[@]}]} tags=(v0 "v$count" "crash$count" "${image#*:}") did replicas
+    local one=${sets[RANDOM % 2 ? 0 : RANDOM % ${#sets[@]}]} tags=(v0 "v$count" "crash$count" "${image#*:}") did replicas
     case $((RANDOM % 13)) in
-    0 | 1 | 2) new_release && deliver "$one" "${sets[@]}" && did="deploy $image $setting $only" ;;
+    0 | 1) new_release && deliver "$one" "${sets[@]}" && did="deploy $image $setting $only" ;;
     3 | 4) new_release && deliver "$one" && did="deploy $image $setting $only, only to $one" ;;
     5) deliver "$one" && did="repeat the deployment for $one" ;;
-    6) did="set image $one app=app:${tags[RANDOM % 4]}" ;;
+    2 | 6) did="set image $one app=app:${tags[RANDOM % 4]}" ;;
     7) did="restart $one" ;;
     8 | 9) did="undo $one" ;;
     10) kill_controller && start_controller && did="a failover" ;;
@@ -92,7 +92,7 @@ advice_ends_the_wait() {
 spread() {
     pod_events | gojq -nr 'def bad: .spec.containers[0] | [(.image, .env[0].value) | scan("(?:crash|bad)[0-9]+")];
         def crashed: .spec.containers[0].image as $image | .status.containerStatuses[0]? |
-            .state.waiting.reason == "CrashLoopBackOff" and (.image | endswith($image));
+            (.state.terminated.exitCode == 3 or .state.waiting.reason == "CrashLoopBackOff") and (.image | endswith($image));
         reduce (inputs | select(.type != "DELETED").object) as $pod ({};
             $pod.metadata.labels as $labels | ($pod | bad) as $bad | $pod.metadata.name as $name |
             .spread += [select(.had[$name] == []) | $bad[] as $change | select((.failed[$labels.group + $change] // "z") < $labels.app) |
@@ -101,17 +101,21 @@ spread() {
         "\(.failed | length) failed, spread: \(.spread | join(", "))"'
 }
 
-pauses=(0 3 15 15 40 90)
-for ((round = 0; round < ${ROUNDS:-2}; round++)); do
+pauses=(0 3 15 40 40 90)
+for ((round = 0; round < ${ROUNDS:-4}; round++)); do
     group=g$round count=0 image=app:v0 setting=good0 only=only0 releases=()
     if ((round % 2)); then sets=("$group"-{a,b,c}) endings='a, b, c'; else sets=("$group"-{a,b}) endings='a, b'; fi
     Given "the NeoSets ${sets[*]}"
     render
     deliver "${sets[@]}"
     for set in "${sets[@]}"; do wait_until settled "$set"; done
-    # Each run sees a failure, whatever its seed.
-    ((round > 0)) || { setting=bad0 && render && deliver "${sets[@]}" && pause_for 40; }
-    for ((turn = 0; turn < 12; turn++)); do act; done
+    for ((turn = RANDOM % 3; turn > 0; turn--)); do act; done
+    When a bad release arrives
+    if ((RANDOM % 2)); then setting=bad0; else image=app:crash0; fi
+    render
+    deliver "${sets[@]}"
+    pause_for 20
+    for ((turn = 0; turn < 6; turn++)); do act; done
     Then following why ends the wait
     check advice_ends_the_wait
 done

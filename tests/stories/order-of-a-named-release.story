@@ -58,3 +58,13 @@ wait_until config_is db-a-0 fifth
 edit db-b label.config=unrelated
 Then these are no release
 wait_until config_is db-b-0 unrelated
+When a release changes another field in each, and the next takes back only that of the first
+edit db-a pause=true
+deploy r6 db-a fifth app:v6
+deploy r6 db-b wanted
+wait_until waits_for db-b db-a Held
+deploy r7 db-a fifth
+deploy r7 db-b wanted
+edit db-a pause=false
+Then the second keeps its change
+wait_until config_is db-b-0 wanted

@@ -46,7 +46,7 @@ wait_until 120 waits_for db-primary db-secondary ChangeDropped
 check message_says db-primary 'spec.containers\[0\].image'
 check plan_says db-primary 'held",.*db-secondary has dropped a change'
 And its own rollback restarts nothing
-edit db-primary image=app:v1 -template.metadata.annotations
+neosetctl undo db-primary >/dev/null
 wait_until completed db-primary
 check never_ran db-primary-0 app:unready
 check status_is db-primary turn null

@@ -113,7 +113,7 @@ int convert_check_orders(const struct manifests *manifests, const bool *is_chang
         if (!order_is_valid(order))
             return error_set(err, ERROR_INVALID,
                              "spec.updateStrategy.order of %s must list %d to %d distinct endings of the "
-                             "sets' names, such as [secondary, primary]",
+                             "sets' names in lower case, such as [secondary, primary]",
                              kube_object_name(set), ORDER_MIN, ORDER_MAX);
         CLEANUP_JSON cJSON *group = group_of(set);
         if (!group && !cJSON_Compare(order, matching, true) && !matches_a_set(manifests, order))

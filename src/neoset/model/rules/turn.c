@@ -167,6 +167,18 @@ cJSON *turn_follow_shared(const struct turn_input *input, struct turn turn)
 
 /* --- whose turn it is ----------------------------------------------------------------------------------- */
 
+static bool is_marked(const struct peer *peer, const char *mark)
+{
+    return peer->revision && revision_is_marked(&peer->history, peer->revision->name, mark);
+}
+
+/* A later deployment has reached both NeoSets, and has kept this one's template. */
+static bool is_deployed_again(const struct peer *own, const struct peer *peer)
+{
+    return own->revision->release && own->set->release && str_equal(own->set->release, peer->set->release) &&
+           !str_equal(own->set->release, own->revision->release) && !is_marked(peer, peer->set->undo_mark);
+}
+
 static bool was_rolled_back(const struct turn_input *input, const struct peer *peer)
 {
     const char *before = json_path_str(input->awaited, peer->name, "revision", NULL);
@@ -192,7 +204,8 @@ static bool has_left_unfinished(const struct turn_input *input, const struct pee
 
 static enum turn_rule check_earlier(const struct turn_input *input, const struct peer *peer)
 {
-    if (rolls_out_release(&input->peers[input->own]) && was_rolled_back(input, peer))
+    const struct peer *own = &input->peers[input->own];
+    if (rolls_out_release(own) && was_rolled_back(input, peer) && !is_deployed_again(own, peer))
         return TURN_WENT_BACK;
     CLEANUP_FREE char *dropped = find_dropped(input, peer);
     if (dropped)
@@ -204,11 +217,6 @@ static enum turn_rule check_earlier(const struct turn_input *input, const struct
         if (str_equal(image->valuestring, json_str(peer->revision->images, image->string)))
             return TURN_OLD_IMAGE;
     return TURN_GO;
-}
-
-static bool is_marked(const struct peer *peer, const char *mark)
-{
-    return peer->revision && revision_is_marked(&peer->history, peer->revision->name, mark);
 }
 
 /* A restart brings no release. An undo changes the template, but leaves the name of the release. */

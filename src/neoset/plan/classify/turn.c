@@ -121,9 +121,9 @@ static void await(struct plan *plan, struct turn turn, const char *text, bool is
         is_stalled = plan_await(plan, WAIT_TURN, plan->spec->readiness_timeout_seconds * US_PER_S, reason);
     if (is_stalled)
         plan_report_as(plan, MESSAGE_BLOCKED, NEOSET_AWAITING_TURN,
-                       "it is not its turn: %s. To update it anyway, even if the release is bad: neosetctl "
+                       "it is not its turn: %s. To update %s anyway, even if the release is bad: neosetctl "
                        "skip-order %s -n %s",
-                       text, plan->set->name, plan->set->namespace);
+                       text, plan->set->name, plan->set->name, plan->set->namespace);
     else
         plan_report_as(plan, MESSAGE_WAITING, NEOSET_AWAITING_TURN, "it is not its turn: %s.", text);
 }
