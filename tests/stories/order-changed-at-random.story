@@ -4,6 +4,7 @@ needs behaviours
 [ "$SERVER" = sim ] || skip_story "it takes hours of real time"
 
 # A pod crashes if its image or its setting is bad. Like a checksum, the setting has another value in each NeoSet.
+# Without minReadySeconds, a pod that starts after a stop would count as available in the second before its crash.
 render() {
     gojq -nr --arg group "$group" --arg image "$image" --arg setting "$setting" --arg only "$only" '$ARGS.positional[] as $name |
         ($name[-1:] | {a: "", b: ",ok", c: ",ok,ok"}[.]) as $own | {apiVersion: "apps/v1", kind: "StatefulSet", metadata: {$name},
@@ -12,7 +13,7 @@ render() {
                 annotations: {"kubesim.neo.io/behaviour": (($setting | if test("bad") then "crash" else "ok" end) + $own)}},
             spec: {terminationGracePeriodSeconds: 1, containers: [{name: "app", $image, env: [{name: "SETTING", value: ($setting + $own)}]}]}}}} |
         "---", tojson' --args "${sets[@]}" |
-        "$build/neosetctl" convert --patch "spec: {updateStrategy: {order: [$endings],
+        "$build/neosetctl" convert --patch "spec: {minReadySeconds: 3, updateStrategy: {order: [$endings],
             inPlaceUpdateStrategy: {readinessTimeoutSeconds: 30, prefetch: Never}}}" >"$folder/release.yaml"
 }
 # As with kubectl apply, a restartedAt stays.

@@ -435,7 +435,8 @@ static void note_turn(const struct rehearsal *rehearsal, struct forecast *foreca
     struct turn turn = plan_forecast_turn(plan, &text);
     str_replace(&forecast->group, group->child->valuestring);
     forecast->turn = turn.goes_back ? -1 - index : index;
-    CLEANUP_FREE char *cause = text && rehearsal->input->others ? xasprintf("it is not its turn: %s", text) : NULL;
+    CLEANUP_FREE char *cause =
+        text && rehearsal->input->others ? xasprintf("it is not its turn: %s", text) : NULL;
     const char *ahead =
         cJSON_GetStringValue(cJSON_GetArrayItem(group, turn.goes_back ? index + 1 : index - 1));
     if (!cause && ahead && !turn.is_skipped && row < forecast->count)
