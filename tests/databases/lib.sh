@@ -3,11 +3,7 @@
 # Runs deploy/examples on the real node. Source it from the top of the tree. $db is redis or postgres, $kind is neoset
 # or statefulset, and each installation has its own namespace, $ns.
 
-# shellcheck source=../e2e/lib/release.sh
-. tests/e2e/lib/release.sh
-# shellcheck source=../e2e/lib/node.sh
-. tests/e2e/lib/node.sh
-export XDG_STATE_HOME=$state/xdg
+. tests/e2e/lib/test.sh
 db=redis kind=neoset
 
 # A filter for install_example. The StatefulSet has the same pods, which hand over when they are stopped.
@@ -17,21 +13,15 @@ as_statefulset='.apiVersion = "apps/v1" | .kind = "StatefulSet" | del(.spec.hook
 
 start_databases() { # DATABASE...
     local name archives
-    node_may_run || { rm -r "$state"; exit 77; }
-    on_exit keep_logs_unless_reported
+    node_may_run || exit 77
     tools/deps databases
-    on_exit stop_node
-    NEOSET_E2E_SCHEDULER=1 NEOSET_E2E_SERVICES=1 start_nodes "$state" "${nodes:-1}"
+    NEOSET_E2E_SCHEDULER=1 NEOSET_E2E_SERVICES=1 start_real_cluster "${nodes:-1}"
     for name; do
         archives=$(tests/databases/images "$name")
         # shellcheck disable=SC2086 # a list of paths
         import_images $archives
     done
-    k apply --namespace '' --filename=deploy/{crd,rbac}.yaml >/dev/null
-    wait_for_crds k
-    bind_controller neoset-controller >/dev/null
-    k -n neoset-system create rolebinding neoset-e2e --role=neoset-controller --user=neoset-controller >/dev/null
-    on_exit kill_controller
+    install_neoset
     start_controller
 }
 
@@ -117,7 +107,7 @@ run_hook_with_late_network() { # SET HOOK POD
     done
     in_node iptables --wait --append LATE --protocol tcp --jump REJECT --reject-with tcp-reset
     in_node iptables --wait --insert "${jump[@]}"
-    in_network "$build/neosetctl" --namespace "$ns" run-hook "$@" --yes &>"$state/log/late-network.log" &
+    ctl run-hook "$@" --yes &>"$state/log/late-network.log" &
     hook=$!
     wait_for "$PATIENCE" "the hook's first connection" has_refused_a_connection || code=$?
     sleep 3

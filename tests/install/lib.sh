@@ -2,10 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Shared by the installation tests. Source it from the top of the tree.
 
-# shellcheck source=../e2e/lib/release.sh
 . tests/e2e/lib/release.sh
-on_exit keep_logs_of_failure
-export HELM_CACHE_HOME=$state/helm XDG_STATE_HOME=$state/xdg
+. tests/e2e/lib/mysql.sh
 helm=${HELM:-$(tools/helm)}
 system=ops # the controller's namespace
 tools/deps install-tests

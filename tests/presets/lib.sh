@@ -5,7 +5,6 @@
 # shellcheck disable=SC2034,SC2119,SC2120 # the adapters and the rows use these variables and arguments
 
 PATIENCE=${PATIENCE:-600}
-# shellcheck source=../databases/lib.sh
 . tests/databases/lib.sh
 export PYTHONDONTWRITEBYTECODE=1
 
@@ -38,44 +37,28 @@ load_adapter() { # DATABASE
 }
 
 # A cluster in $KEEP_CLUSTER outlives the script. The next run gives it the current CRD and controller.
-rmdir "$state" # so that a usage error leaves nothing behind
-start_cluster() {
+start_presets() {
     state=$(realpath -m "${KEEP_CLUSTER:-$state}")
-    export KUBECACHEDIR=$state/kubectl-cache XDG_STATE_HOME=$state/xdg
+    journal=$state/journal.db
+    export XDG_STATE_HOME=$state
     if [ -e "$state/env" ]; then
+        on_exit unset E2E_STATE
         use_cluster "$state"
         process_pid kube-apiserver >/dev/null || die "the cluster in $state is down: remove that directory"
         k apply --namespace '' --filename=deploy/{crd,rbac}.yaml >/dev/null
         stop_controller
         start_controller
     else
-        mkdir -m 0700 "$state"
+        [ -z "${KEEP_CLUSTER:-}" ] || mkdir -m 0700 "$state"
         start_databases
-        [ -z "${KEEP_CLUSTER:-}" ] || E2E_ON_EXIT=()
+        [ -z "${KEEP_CLUSTER:-}" ] || on_exit unset E2E_STATE
     fi
     on_exit end_process client 0
 }
 
-# Runs a command in a subshell, which the first failure ends, and sets $code.
-isolated() {
-    set +e
-    (set -e; "$@")
-    code=$?
-    set -e
-    end_process client 0
-}
-
 # --- questions ---
 
-# It asks seldom, because each kubectl takes CPU time from the database.
-eventually() {
-    local end=$((SECONDS + PATIENCE))
-    until "$@" >/dev/null 2>&1; do
-        [ "$SECONDS" -lt "$end" ] || fail "still false after $PATIENCE s: $*"
-        sleep 2
-    done
-}
-neosetctl() { in_network "$build/neosetctl" --namespace "$ns" "$@"; }
+E2E_POLL_TENTHS=20 # each kubectl takes CPU time from the database
 members() { seq -f "$set-%g" 0 $((replicas - 1)); }
 get_members() { get pods "[.items[] | select(.metadata.name | test(\"^$set-[0-9]+$\"))] | $1"; } # FILTER
 container_ids() { get_members '[.[].status.containerStatuses[]?.containerID]'; }
@@ -122,7 +105,7 @@ deploy() { # [JQ_FILTER for the NeoSet]
     else
         preset >"$state/preset.yaml"
         # gojq's YAML output would drop a script's leading newline, which starts a rollout.
-        render | gojq -r '"---", tojson' | neosetctl convert --patch-file "$state/preset.yaml" |
+        render | gojq -r '"---", tojson' | ctl convert --patch-file "$state/preset.yaml" |
             gojq --yaml-input "values | if .kind == \"NeoSet\" then ${1:-.} end" | k apply -f -
     fi
 } >/dev/null
@@ -131,7 +114,7 @@ await_rollout() {
     if [ "$kind" = statefulset ]; then
         k rollout status "statefulset/$set" --timeout "$((3 * PATIENCE))s"
     else
-        neosetctl status "$set" -w --timeout "$((3 * PATIENCE))s"
+        ctl status "$set" -w --timeout "$((3 * PATIENCE))s"
     fi >>"$state/log/$ns.log"
     await_health
 }
@@ -163,7 +146,7 @@ install_statefulset() {
 
 adopt() {
     preset >"$state/preset.yaml"
-    neosetctl adopt "statefulset/$set" --yes --patch-file "$state/preset.yaml" &>>"$state/log/$ns.log"
+    ctl adopt "statefulset/$set" --yes --patch-file "$state/preset.yaml" &>>"$state/log/$ns.log"
     kind=neoset
     roll_out
 }
@@ -210,6 +193,7 @@ kill_container() { # POD
 
 # Runs a command or a function while the client writes. `result` then reads what the client saw.
 write_during() {
+    end_process client 0 # of a row that failed
     rm -f "$state/result.json"
     start_process client tests/presets/client write "$driver" "$ns" "$set" "$state/result.json"
     E2E_WAIT_SECONDS=$PATIENCE wait_ready client test -e "$state/result.json"

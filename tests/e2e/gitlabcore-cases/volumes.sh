@@ -7,7 +7,7 @@ install_gitaly() {
     make_class "$ns" true
     make_volumes "$ns" 2
     end_process resizer
-    start_process resizer tests/e2e/lib/resizer "$state" "$ns"
+    start_simulated_resizer "$ns"
     install_release 9.9.1 "gitlab: {gitaly: {replicas: 2, persistence: {storageClass: $ns}}}, shared-secrets: {enabled: false}"
     eventually prints '["Bound","Bound"]' get pvc '[.items[].status.phase]'
 }

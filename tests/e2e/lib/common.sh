@@ -7,6 +7,7 @@
 # shellcheck disable=SC2034 # read by the other files of this folder
 E2E_DIR=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 E2E_WAIT_SECONDS=${NEOSET_E2E_WAIT_SECONDS:-60}
+E2E_POLL_TENTHS=1 # the shortest sleep of wait_for
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "e2e: $*"; exit 1; }
@@ -24,11 +25,11 @@ on_exit() {
     trap 'exit 143' TERM
 }
 run_on_exit() {
-    local code=$? command
+    local E2E_EXIT_CODE=$? command
     trap '' HUP INT TERM # a second Ctrl-C must not leave half a cluster behind
     set +e
     for command in "${E2E_ON_EXIT[@]}"; do eval "$command"; done
-    exit "$code"
+    exit "$E2E_EXIT_CODE"
 }
 
 # free_ports N prints N ports nobody listens on. They lie below the ephemeral range, so no outgoing
@@ -118,7 +119,7 @@ wait_for() {
             return 1
         fi
         tenths=$((SECONDS - began - 1))
-        tenths=$((tenths < 1 ? 1 : tenths > 10 ? 10 : tenths))
+        tenths=$((tenths < E2E_POLL_TENTHS ? E2E_POLL_TENTHS : tenths > 10 ? 10 : tenths))
         sleep "$((tenths / 10)).$((tenths % 10))"
     done
 }

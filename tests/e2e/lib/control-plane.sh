@@ -157,6 +157,6 @@ run_control_plane() {
 stop_control_plane() {
     local name
     [ -n "${E2E_STATE:-}" ] || return 0
-    # Clients first, so that the API server does not wait for their watches.
-    for name in kube-scheduler kube-controller-manager kube-apiserver etcd; do end_process "$name"; done
+    # The data is thrown away, and after SIGTERM the API server would wait for every watch.
+    for name in kube-scheduler kube-controller-manager kube-apiserver etcd; do end_process "$name" 0; done
 }

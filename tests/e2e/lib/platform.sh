@@ -12,7 +12,6 @@ E2E_ADMISSION_PLUGINS=OwnerReferencesPermissionEnforcement
 start_platform() {
     local port
     port=$(free_ports 1)
-    on_exit end_process webhook
     start_process webhook "$E2E_DIR/lib/platform-webhook" "$port" "$state/pki/server.crt" "$state/pki/server.key"
     kubectl create -f - <<END
 apiVersion: apiextensions.k8s.io/v1

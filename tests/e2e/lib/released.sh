@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
-# The released versions, built from git history. Sourced after story.sh, with $top set.
+# The released versions, built from git history. Sourced after test.sh.
 
 # Sets $old to the source tree of a release, with its three programs in build/gcc. Exits with 77 if the
 # history is missing. The programs are not optimized, which builds faster, unless a benchmark asks for that.
@@ -22,14 +22,14 @@ build_release() { # VERSION [optimized]
 
 # Runs SCRIPT once for each case, so that each has its own control plane, and reports the sum. A case may be several words.
 run_separately() { # SCRIPT CASE...
-    local each words code counts
+    local each words code lines
     for each in "${@:2}"; do
         say "${1##*/} $each"
         read -ra words <<<"$each"
         code=0
-        counts=$("$1" "${words[@]}") || code=$?
+        lines=$("$1" "${words[@]}") || code=$?
         [ "$code" != 77 ] || exit 77
-        add_counts "$(tail -n 1 <<<"$counts")"
+        add_counts "$(tail -n 1 <<<"$lines")"
     done
     report
 }

@@ -7,14 +7,10 @@
 replica_names=(a b)
 
 prepare_replicas() {
-    local name
-    on_exit keep_logs_of_failure
-    on_exit stop_control_plane
     start_control_plane "$state"
     prepare_releases
     declare -gA ports
     read -r 'ports[a]' 'ports[b]' 'ports[trial]' < <(free_ports 3 | paste -s)
-    for name in a b trial resizer; do on_exit end_process "$name" 0; done
 }
 
 start_replicas() {
@@ -64,8 +60,7 @@ create_set() { # REPLICAS
 
 # "RUN TIME" for each journaled write that the API server received, in order.
 steps_received() {
-    head -n "$(wc -l <"$E2E_AUDIT_LOG")" "$E2E_AUDIT_LOG" |
-        gojq -r 'select(.auditID | test("^neo-[^x]")) | "\(.auditID | split("-")[1]) \(.requestReceivedTimestamp)"' | sort -k2
+    audit_log | gojq -r 'select(.auditID | test("^neo-[^x]")) | "\(.auditID | split("-")[1]) \(.requestReceivedTimestamp)"' | sort -k2
 }
 
 history() {
@@ -75,15 +70,9 @@ history() {
 }
 
 the_journals_match_the_audit_log() {
-    local name
+    local name journals=()
     eventually history in-doubt --check
-    for name in "${replica_names[@]}"; do end_process "$name" 20; done
-    history verify
-    for name in "${replica_names[@]}"; do
-        "$build/neoset-audit" export -o jsonl --journal "$state/$name.db" |
-            gojq -c --arg name "$name" 'if .step then .step = "\($name)\(.step)" end'
-    done >"$state/entries.jsonl"
+    for name in "${replica_names[@]}"; do end_process "$name" 20 && journals+=("$state/$name.db"); done
+    check_audit_log "$ACCOUNT" "${journals[@]}"
     expect '' gojq -c 'select(.action == "failed")' "$state/entries.jsonl"
-    gojq -c 'select(.verb | IN("get", "list", "watch") | not)' "$E2E_AUDIT_LOG" >"$state/writes.jsonl"
-    tests/e2e/oracle "$state/writes.jsonl" "$state/entries.jsonl" | indented >&2
 }

@@ -1,6 +1,5 @@
-# shellcheck shell=bash
-# StatefulSets with claims, in the namespace `shop`, for the tests of growing volumes. Sourced after story.sh; works with and
-# without a node.
+# shellcheck shell=bash disable=SC2154,SC2120 # test.sh sets the variables, and the tests pass the optional arguments
+# StatefulSets with PVCs in the namespace `shop`, for the tests of volume expansion. Sourced after test.sh.
 
 # Two pods; the claims of both are of a class.
 set_of() { # name size class [", more: fields of the container"]
@@ -50,8 +49,6 @@ pods() {
 claims() { in_network kubectl get pvc -n shop -l app="$1" -o jsonpath='{range .items[*]}{.metadata.name} {.spec.resources.requests.storage}{"\n"}{end}' | sort; }
 grown() { printf 'data-%s-0 %s\ndata-%s-1 %s' "$1" "$2" "$1" "$2"; } # name size: as claims prints it
 template_size() { in_network kubectl get sts -n shop "$1" -o jsonpath='{.spec.volumeClaimTemplates[0].spec.resources.requests.storage}'; }
-# What a write of anybody would change: of all sets and claims.
-versions() { in_network kubectl get sts,pvc -n shop -o jsonpath='{range .items[*]}{.metadata.uid} {.metadata.resourceVersion}{"\n"}{end}'; }
-
-# shellcheck disable=SC2154 # build is story.sh's
-ctl() { XDG_STATE_HOME=$E2E_STATE in_network "$build/neosetctl" --kubeconfig "$E2E_STATE/admin.kubeconfig" "$@" 2>>"$E2E_STATE/log/neosetctl.log"; }
+versions() { # [SET]: what any write to that StatefulSet or its PVCs would change; by default, of all
+    ns=shop get sts,pvc ".items[].metadata | select(.name | test(\"(^|-)${1:-.*}(-[0-9]+)?$\")) | [.uid, .resourceVersion]"
+}

@@ -4,7 +4,6 @@
 #
 #   storage_may_run                  says why not and fails, where it may not (exit 77 is for the caller)
 #   start_storage LARGEST POOL       after start_node: bytes that one volume, and that all together may have
-#   stop_storage                     before stop_node
 
 E2E_CSI_DRIVER=loop.neo.test # tools/csi/driver
 
@@ -50,10 +49,4 @@ EOF
     start_process csi-provisioner "$E2E_CSI/csi-provisioner" --csi-address="$E2E_CSI_SOCKET" \
         --kubeconfig="$E2E_STATE/admin.kubeconfig" --leader-election=false --default-fstype=xfs -v=3
     start_resizer
-}
-
-stop_storage() {
-    local name
-    [ -n "${E2E_STATE:-}" ] || return 0
-    for name in csi-resizer csi-provisioner csi-loop-1; do end_process "$name"; done
 }
