@@ -64,21 +64,22 @@ expect_two_staged_hops() {
     expect gitlab-migrations-9-9-1 names jobs
 }
 
-# Every second controller ends itself at a journal edge, which a random moment seldom hits.
+# Every second controller ends itself at a journal edge, which a random moment seldom hits. It has no time limit, so the
+# release gets further on a slow machine too.
 kill_until_settled() {
-    local end=$((SECONDS + 4 * PATIENCE)) ticks
+    local end=$((SECONDS + 4 * PATIENCE))
     until is_settled; do
         [ "$SECONDS" -lt "$end" ] || fail "not settled after $kills kills"
         if [ $((++kills % 2)) = 0 ]; then
-            ticks=$((RANDOM % 10 + 1))
             restart
+            sleep "$((RANDOM % 10 + 1))e-1"
         else
-            ticks=$((30 + kills))
             NEOSET_CRASH="${EDGES[RANDOM % 5]}:*:$((RANDOM % (10 + kills) + 1))" restart
+            eventually has_died_or_settled
         fi
-        while [ $((ticks--)) -gt 0 ] && process_pid controller; do sleep 0.1; done
     done
 }
+has_died_or_settled() { not process_pid controller || is_settled; }
 
 case_random_kills_during_install_and_upgrade() {
     local kills=0 seed=${SEED:-1}
