@@ -185,17 +185,15 @@ run_case_on_kubesim() { # shell case-file
 }
 
 run_table() {
-    local file name index shell chosen
+    local file index shell chosen
     for file in "$cases"/*.json; do
         [ "${file##*/}" != fixture.json ] || continue
         jq -c --slurpfile fixture "$cases/fixture.json" '.[] | $fixture[0] + . |
             .claims[].metadata.labels //= $fixture[0].spec.selector.matchLabels' "$file"
-    done | jq -c 'select(.expect | if has("exit") then .exit != null else true end)' >"$work/cases"
+    done | jq -c --arg pattern "$pattern" 'select((.name | contains($pattern)) and (.expect | has("exit") and .exit == null | not))' >"$work/cases"
     index=0
     while read -r line; do
         index=$((index + 1))
-        name=$(gojq -r .name <<<"$line")
-        [[ $name == *"$pattern"* ]] || continue
         chosen=("${shells[@]}")
         [ -n "${EACH_SHELL:-}" ] || chosen=("${shells[index % ${#shells[@]}]}")
         for shell in "${chosen[@]}"; do
