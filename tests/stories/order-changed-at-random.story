@@ -109,7 +109,7 @@ for ((round = 0; round < ${ROUNDS:-4}; round++)); do
     Given "the NeoSets ${sets[*]}"
     render
     deliver "${sets[@]}"
-    for set in "${sets[@]}"; do wait_until settled "$set"; done
+    for set in "${sets[@]}"; do wait_until status_is "$set" currentRevisionProven true; done
     for ((turn = RANDOM % 3; turn > 0; turn--)); do act; done
     When a bad release arrives
     if ((RANDOM % 2)); then setting=bad0; else image=app:crash0; fi
