@@ -155,6 +155,9 @@ $(BUILD)/story-sim: $(call object,$(wildcard tests/stories/*.c)) $(TEST_LIBRARY)
 	$(link)
 $(BUILD)/fake/kubectl: $(call object,tests/volume/kubectl.c) $(LIBRARY)
 	$(link)
+$(BUILD)/fake/neosetctl: $(BUILD)/obj/src/cmd/neosetctl.o $(call object,tests/unit/cmd/skipping_clock.c) $(LIBRARY)
+	$(link)
+$(filter $(BUILD)/tests/unit/cmd/test_neosetctl%,$(TESTS)): | $(BUILD)/fake/neosetctl
 $(BUILD)/chart-client: $(call object,tests/release/chart_client.c) $(LIBRARY)
 	$(link)
 $(BUILD)/chart-server: EXTRA_LIBS := -lssl

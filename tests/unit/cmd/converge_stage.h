@@ -110,6 +110,13 @@ static inline void expect_resize(struct stage *stage, const char *words, const c
     expect_run(stage, line, exit_code, output, errors);
 }
 
+static inline void expect_resize_timeout(struct stage *stage, const char *words, const char *wait,
+                                         const char *errors)
+{
+    CLEANUP_FREE char *line = command(stage, words, "");
+    expect_timeout(stage, line, wait, errors);
+}
+
 #define IN_TIME " --timeout 60s"
 
 /* --- a converge that waits ------------------------------------------------------------------------------ */
@@ -139,8 +146,9 @@ static inline void release_pod(const struct stage *stage)
 /* The claims are asked to grow, and the time runs out before the set is deleted. The pods are old by then. */
 static inline void converge_halfway(struct stage *stage)
 {
+    wait_for_old_pods();
     hold_pod(stage);
-    expect_resize(stage, "converge", IN_VAIN, 1, WAITS_FOR_A_POD, "to resume");
+    expect_resize_timeout(stage, "converge", WAITS_FOR_A_POD, "to resume");
     release_pod(stage);
 }
 

@@ -11,9 +11,6 @@
 #define SETS "/apis/apps/v1/namespaces/default/statefulsets"
 #define PODS "/api/v1/namespaces/default/pods"
 
-/* For a command that meets an obstacle that stays: time to get that far, also after a stall of seconds. */
-#define IN_VAIN " --timeout 5s"
-
 enum { REPLICAS = 3, WAIT_S = 60 };
 
 static inline char *audit_log_of(const struct stage *stage)

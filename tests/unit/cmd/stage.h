@@ -155,14 +155,36 @@ static inline const struct program_run *stage_run(struct stage *stage, const cha
     return &stage->run;
 }
 
-/* neosetctl says output and errors among what else it says; output NULL: whatever, errors NULL: nothing. */
-static inline void expect_run(struct stage *stage, const char *words, int exit_code, const char *output,
-                              const char *errors)
+/* It says output and errors among what else it says; output NULL: whatever, errors NULL: nothing. */
+static inline void expect_program(struct stage *stage, const char *program, const char *words, int exit_code,
+                                  const char *output, const char *errors)
 {
-    const struct program_run *ended = stage_run(stage, "neosetctl", words);
+    const struct program_run *ended = stage_run(stage, program, words);
     if (ended->exit_code != exit_code || (output && !strstr(ended->output, output)) ||
         (errors ? !strstr(ended->errors, errors) : ended->errors[0] != '\0'))
         fail_msg("%s: exit %d, out: %s err: %s", words, ended->exit_code, ended->output, ended->errors);
+}
+
+static inline void expect_run(struct stage *stage, const char *words, int exit_code, const char *output,
+                              const char *errors)
+{
+    expect_program(stage, "neosetctl", words, exit_code, output, errors);
+}
+
+static inline void skip_a_minute(pid_t program, void *context, const void *argument)
+{
+    (void)context;
+    (void)argument;
+    assert_int_equal(kill(program, SIGUSR1), 0);
+}
+
+/* The command's --timeout expires as soon as it has printed `wait` (skipping_clock.c). No request's does. */
+static inline void expect_timeout(struct stage *stage, const char *words, const char *wait,
+                                  const char *errors)
+{
+    CLEANUP_FREE char *line = xasprintf("%s --timeout 60s --request-timeout 10m", words);
+    stage->run.cue = (struct program_cue){.words = wait, .act = skip_a_minute};
+    expect_program(stage, "fake/neosetctl", line, 1, wait, errors);
 }
 
 /* What was said last has these words, too. */

@@ -88,6 +88,7 @@ static int setup_with_late_proofs(void **state)
 }
 
 #define ADOPT "adopt statefulset/db --yes --timeout 60s"
+#define UNSEEN "neoset-controller has not seen NeoSet db"
 #define BACK "adopt --undo db --yes --timeout 60s"
 
 /* --- there and back ------------------------------------------------------------------------------------- */
@@ -457,8 +458,8 @@ static void the_pvcs_are_protected_from_argo_cd_while_the_statefulset_exists(voi
     add_claim(stage, "data-db-7", "1Gi");
     add_claim(stage, "data-db-2-0", "1Gi");
     wait_for_old_pods();
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, "PVC data-db-7 annotated",
-               "has not seen NeoSet db");
+    expect_timeout(stage, "adopt statefulset/db --yes", UNSEEN, UNSEEN);
+    expect_said(stage, "PVC data-db-7 annotated");
     assert_sync_options(stage, "data-db-0", "Prune=false,Delete=false");
     assert_sync_options(stage, "data-db-7", "Prune=false,Delete=false");
     assert_sync_options(stage, "data-db-2-0", "");
@@ -587,8 +588,7 @@ static void without_a_controller_the_statefulset_keeps_its_pods(void **state)
     stage_end(&stage->controller);
     wait_for_old_pods();
     CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
-               "neoset-controller has not seen NeoSet db");
+    expect_timeout(stage, "adopt statefulset/db --yes", UNSEEN, UNSEEN);
     assert_non_null(strstr(stage->run.errors,
                            "`neosetctl adopt statefulset/db -n default` resumes, `neosetctl continue "
                            "-n default` shows the progress and how to undo"));
@@ -696,8 +696,7 @@ static void begin(struct stage *stage)
 {
     stage_end(&stage->controller);
     wait_for_old_pods();
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
-               "neoset-controller has not seen NeoSet db");
+    expect_timeout(stage, "adopt statefulset/db --yes", UNSEEN, UNSEEN);
 }
 
 static void the_statefulset_stays_while_an_older_controller_rejects_the_neoset(void **state)
@@ -709,7 +708,8 @@ static void the_statefulset_stays_while_an_older_controller_rejects_the_neoset(v
                 "{'status':{'observedGeneration':1,'conditions':[{'type':'Stalled','status':'True',"
                 "'reason':'InvalidSpec','message':'type must be InPlace or Recreate',"
                 "'lastTransitionTime':'2026-01-01T00:00:00Z'}]}}");
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL, "type must be InPlace or Recreate");
+    expect_timeout(stage, "adopt statefulset/db --yes", "rejects NeoSet db",
+                   "type must be InPlace or Recreate");
     assert_pods(stage, before, "StatefulSet");
     start_controller(stage);
     expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);
@@ -746,8 +746,7 @@ static void a_statefulset_that_goes_with_its_pods_is_an_alarm(void **state)
     begin(stage);
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN, 1, NULL,
-               "ALARM: StatefulSet db is being deleted together");
+    expect_run(stage, ADOPT, 1, NULL, "ALARM: StatefulSet db is being deleted together");
     /* Nothing was kept: nobody says that there is a way back. */
     expect_run(stage, "continue", 1,
                "  state      ALARM: the StatefulSet is being deleted together with its pods: pods that it "
@@ -871,7 +870,7 @@ static void a_patch_survives_an_interruption_and_stays_out_of_the_journal(void *
     stage_end(&stage->controller);
     wait_for_old_pods();
     CLEANUP_FREE char *before = pods_text(stage, false);
-    expect_run(stage, "adopt statefulset/db --yes" IN_VAIN WITH_HOOK, 1, NULL, "has not seen NeoSet db");
+    expect_timeout(stage, "adopt statefulset/db --yes" WITH_HOOK, UNSEEN, UNSEEN);
     expect_run(stage, ADOPT WITH_ANNOTATION, 2, "", "was begun without this patch");
     start_controller(stage);
     expect_run(stage, ADOPT, 0, "the same 3 pods, none restarted", NULL);

@@ -4,6 +4,9 @@
  * command was asked to do, done. */
 #include "converge_stage.h"
 
+#define WAITS_FOR_THE_RESIZER "the first of its StorageClass"
+#define WAITS_FOR_SIZES "PVCs have not reached their size yet"
+
 static int setup(void **state)
 {
     return setup_with(state, 1, NULL);
@@ -121,7 +124,7 @@ static void only_what_is_half_done_beside_it_is_noted(void **state)
     static const char note[] = "StatefulSet db in namespace default has an unfinished resize";
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "to resume");
+    expect_resize_timeout(stage, "converge", WAITS_FOR_THE_RESIZER, "to resume");
     stage_write(stage, "POST", "/api/v1/namespaces", "{'metadata':{'name':'other'}}");
     grow_quiet_set(stage, "other", "cache");
     assert_null(strstr(stage->run.output, note));
@@ -153,10 +156,10 @@ static void file_systems_that_were_to_be_waited_for_are(void **state)
     wait_for_old_pods();
     CLEANUP_FREE char *pods = pods_text(stage, false);
     set_resizer(stage, "node-pending");
-    expect_resize(stage, "converge", " --wait-for-filesystem --timeout 10s", 1, "recreated",
-                  "PVCs have not reached their size yet");
+    expect_resize_timeout(stage, "converge --wait-for-filesystem", WAITS_FOR_SIZES, WAITS_FOR_SIZES);
+    expect_said(stage, "recreated");
     expect_run(stage, "continue --dry-run", 0, "unfinished volume expansion to data=2Gi", NULL);
-    expect_run(stage, "continue" IN_VAIN, 1, NULL, "PVCs have not reached their size yet");
+    expect_timeout(stage, "continue", WAITS_FOR_SIZES, WAITS_FOR_SIZES);
     assert_int_equal(count_of_size(stage, "2Gi"), 0);
     set_resizer(stage, "ok");
     expect_run(stage, "continue" IN_TIME, 0, "unfinished volume expansion to data=2Gi", NULL);
@@ -177,7 +180,8 @@ static void a_way_back_that_was_begun_is_gone_on_with(void **state)
         fail_msg("not what the resizer said: %s", stage->run.errors);
     set_resizer(stage, "never");
     write_manifest(stage, 1, "3Gi", THREE);
-    expect_resize(stage, "recover", IN_VAIN, 1, "data-db-0: " TOO_LARGE " -> 3Gi", "to resume");
+    expect_resize_timeout(stage, "recover", WAITS_FOR_THE_RESIZER, "to resume");
+    expect_said(stage, "data-db-0: " TOO_LARGE " -> 3Gi");
     expect_run(stage, "continue --dry-run", 0,
                "unfinished volume recovery to data=3Gi: the StatefulSet exists and owns its pods\n", NULL);
     assert_non_null(strstr(stage->run.output, "  lowers the PVC requests that are too large, then, "));
@@ -194,7 +198,7 @@ static void what_somebody_deleted_is_only_closed(void **state)
 {
     struct stage *stage = *state;
     set_resizer(stage, "never");
-    expect_resize(stage, "converge", IN_VAIN, 1, NULL, "to resume");
+    expect_resize_timeout(stage, "converge", WAITS_FOR_THE_RESIZER, "to resume");
     stage_write(stage, "PATCH", SETS "/db", "{'metadata':{'finalizers':['a.b/c']}}");
     stage_write(stage, "DELETE", SETS "/db", "{'kind':'DeleteOptions','propagationPolicy':'Background'}");
     expect_run(stage, "continue --dry-run", 0,

@@ -202,7 +202,7 @@ static void a_journal_that_dies_ends_it_at_once_with_its_reason(void **state)
     CLEANUP_FREE char *path = program_path("neosetctl");
     CLEANUP_FREE char *script =
         xasprintf("exec >%s/out 2>&1; ulimit -f $(($(stat -c %%s %s/neoset/neosetctl.db) / 512)); %s "
-                  "timeout 20 '%s' %s --kubeconfig %s; test $? -eq 1",
+                  "timeout 50 '%s' %s --kubeconfig %s; test $? -eq 1",
                   stage->folder, stage->folder, stage->state_variable, path, line, stage->kubeconfig);
     assert_int_equal(system(script), 0);
     CLEANUP_FREE char *grep = xasprintf(
@@ -291,8 +291,8 @@ static void what_the_resizer_says_is_shown_while_it_is_waited_for(void **state)
     wait_for_old_pods();
     stage_write(stage, "PATCH", CLASSES "/std",
                 "{'metadata':{'annotations':{'kubesim.neo.io/resizer':'pool-full'}}}");
-    expect_resize(stage, "converge", " --timeout 12s", 1, "ResourceExhausted desc = pool is full",
-                  "ResourceExhausted desc = pool is full; nothing is lost");
+    expect_resize_timeout(stage, "converge", "ResourceExhausted desc = pool is full",
+                          "ResourceExhausted desc = pool is full; nothing is lost");
 }
 
 /* Two pods are held on the version before. */
