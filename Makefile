@@ -86,12 +86,12 @@ TESTS := $(patsubst %.c,$(BUILD)/%,$(TEST_SOURCES))
 all: $(PROGRAM_FILES) $(BUILD)/replay $(BUILD)/deciding-fields ## (start) build the programs (default)
 
 .PHONY: tests
-tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/crash-matrix $(BUILD)/sim $(BUILD)/story-sim $(BUILD)/prune-journal ## (develop) build the tests
+tests: $(TESTS) $(BUILD)/fake/kubectl $(BUILD)/sim $(BUILD)/story-sim $(BUILD)/prune-journal ## (develop) build the tests
 
 # Tests include the headers of tests/lib without a folder.
 $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 # Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
-$(foreach folder,unit hostile power process volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
+$(foreach folder,unit hostile power volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
 
 COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/%,$(LIBRARY_SOURCES)))
 $(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
@@ -162,8 +162,6 @@ $(BUILD)/chart-client: $(call object,tests/release/chart_client.c) $(LIBRARY)
 	$(link)
 $(BUILD)/chart-server: EXTRA_LIBS := -lssl
 $(BUILD)/chart-server: $(call object,tests/release/chart_server.c $(addprefix tests/lib/hostile_,server.c tls.c)) $(LIBRARY)
-	$(link)
-$(BUILD)/crash-matrix: $(call object,$(wildcard tests/process/*.c)) $(LIBRARY)
 	$(link)
 # mold links a test in a third of the time. The programs that are shipped use the system's default linker.
 TEST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold -Wl,--no-fork,--no-threads)

@@ -60,7 +60,7 @@ inputs_of_script() { # script
     tests/stories/run | tests/stories/self-test) programs='story-sim|neosetctl|neoset-audit|deciding-fields' kinds+='|story' ;;
     */kubesim/schema.sh | */kubesim/kubectl_smoke.sh | */kubesim/volumes.sh) programs=kubesim ;;
     tests/unit/volume/script_cases.sh) programs='kubesim|kubectl' ;;
-    tests/process/run | */cmd/completion.sh | */cmd/convert.sh | */cmd/other_tools.sh | */cmd/plan.sh) programs='[^ ]+' ;;
+    tests/resume/run | */cmd/completion.sh | */cmd/convert.sh | */cmd/other_tools.sh | */cmd/plan.sh) programs='[^ ]+' ;;
     tests/house/runners) programs=none ;;
     *) kinds='[a-z]+' programs=none ;;
     esac

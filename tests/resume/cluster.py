@@ -38,16 +38,17 @@ def require(condition: object, problem: str) -> None:
         raise Failure(problem)
 
 
-def eventually(check: Callable[[], None]) -> None:
+def eventually(check: Callable[[], object], poll_seconds: float = POLL_SECONDS) -> None:
     """Repeats a check until it raises no Failure."""
     deadline = time.monotonic() + PATIENCE_SECONDS
     while True:
         try:
-            return check()
+            check()
+            return
         except Failure:
             if time.monotonic() > deadline or interrupted[0]:
                 raise
-        time.sleep(POLL_SECONDS)
+        time.sleep(poll_seconds)
 
 
 def manifest(kind: str, name: str, **fields: Any) -> Object:
@@ -65,6 +66,7 @@ class Cluster(ExitStack):
     audit_log: Path
     controller: subprocess.Popen
     controller_flags: list[str] = []
+    headers: dict[str, str] = {}  # of the test's own requests
     signal, bug = "KILL", ""  # what a crash point raises, and the injected bug
 
     def __init__(self, folder: Path, namespace: str) -> None:
@@ -110,8 +112,8 @@ class Cluster(ExitStack):
             time.sleep(POLL_SECONDS / 2)
         return Result(process.returncode, log.read_bytes()[start:].decode().strip())
 
-    def start_controller(self, crash: str = "", **variables: Any) -> None:
-        command = [f"{BUILD}-crash/neoset-controller", "-n", self.namespace, "--listen=none",
+    def start_controller(self, crash: str = "", build: str = f"{BUILD}-crash", **variables: Any) -> None:
+        command = [f"{build}/neoset-controller", "-n", self.namespace, "--listen=none",
                    f"--lease={self.namespace}/neoset", f"--journal={self.home}/journal.db", *self.controller_flags]
         self.controller = self.spawn("controller.log", command, NEOSET_CRASH=crash, ENABLE_DYNAMIC_CHART_PULL="false",
                                      **variables)
@@ -125,7 +127,8 @@ class Cluster(ExitStack):
     def call(self, method: str, path: str, body: Object | None = None, media: str = "json", allow: int = 0) -> bytes:
         """Returns nothing for the HTTP error `allow`."""
         with closing(self.connect()) as connection:
-            connection.request(method, path, body and json.dumps(body), {"Content-Type": f"application/{media}"})
+            headers = {"Content-Type": f"application/{media}", **self.headers}
+            connection.request(method, path, body and json.dumps(body), headers)
             response = connection.getresponse()
             text = response.read()
         if response.status >= 300 and response.status != allow:
@@ -166,13 +169,16 @@ class Cluster(ExitStack):
 
 
 class Kubesim(Cluster):
+    faults = ""
+
     def start(self) -> None:
         self.kubeconfig, self.audit_log = self.folder / "kubeconfig", self.folder / "audit.log"
         crds = self.folder / "crds.yaml"
         crds.write_text("---\n".join(Path(file).read_text() for file in ("deploy/crd.yaml", "deploy/gitlabcore/crd.yaml")))
         self.spawn("kubesim.log", [
             f"{BUILD}/kubesim", "--kubeconfig-out", self.kubeconfig, "--audit-log", self.audit_log, "--kubelet=ok",
-            "--statefulsets", "--volumes", "--workloads=0.1", "--crd", crds])
+            "--statefulsets", "--volumes", "--workloads=0.1", "--crd", crds,
+            *(["--faults", self.faults] if self.faults else [])])
         eventually(lambda: require(self.kubeconfig.exists() and self.kubeconfig.read_text(), "kubesim does not start"))
         self.address = re.findall(r"127\.0\.0\.1:\d+", self.kubeconfig.read_text())[0]
         super().start()

@@ -36,6 +36,11 @@ class Journal:
             LEFT JOIN entry o ON o.step = i.seq AND o.kind IN ('applied', 'rejected', 'overtaken', 'not_sent', 'absent')
             WHERE i.kind = 'intent' AND i.seq > :start ORDER BY i.seq""")
 
+    def doubts(self) -> int:
+        """Counts the attempts that no response settled."""
+        return self.rows("""SELECT count(*) FROM entry WHERE seq > :start
+                            AND (kind = 'unknown' OR kind IN ('applied', 'overtaken', 'absent') AND http IS NULL)""")[0][0]
+
     def outcome(self, kind: str) -> str | None:
         """Of db's first operation of this kind. None if it is open or has not begun."""
         return next((row["outcome"] for row in self.operations() if (row["kind"], row["name"]) == (kind, "db")), None)

@@ -11,8 +11,10 @@ from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import Future, ProcessPoolExecutor, as_completed
 from fnmatch import fnmatchcase
+from functools import partial
 from pathlib import Path
 
+import lifecycle
 from cluster import Cluster, Failure, Kubesim, RealCluster, interrupted, require
 from commands import Adopt, Apply, Command, FirstOfTwo, Replace, Resize, SecondOfTwo, Undo
 from declared import Declared
@@ -32,6 +34,7 @@ SAMPLES = ["resize/orphan-delete.StatefulSet/before/delete", "apply/orphan-delet
 BUGS = {"step-key-is-overlooked": "resize/grow-claim.PersistentVolumeClaim/after/lose-pod",
         "created-object-is-not-found": "resize/create-revision.ControllerRevision/after/lose-pod",
         "unsent-delete-is-applied": "replace/delete.PersistentVolumeClaim/before/same"}
+Play = Callable[[Cluster], object]
 serials = itertools.count(1)
 
 
@@ -94,11 +97,11 @@ def begin(cluster: Cluster, name: str, crash: str = "") -> Operation:
     return operation
 
 
-def find_cells(cluster: Cluster, name: str) -> dict[str, str]:
-    """The crash point of each cell, from the journal of an uninterrupted run."""
+def find_cells(cluster: Cluster, name: str) -> dict[str, Play]:
+    """The crash points are from the journal of an uninterrupted run."""
     with cluster:
         operation = begin(cluster, name)
-    cells: dict[str, str] = {}
+    cells: dict[str, Play] = {}
     actions: Counter[str] = Counter()
     repeats: Counter[tuple[str, str]] = Counter()
     for step in operation.journal.steps():
@@ -116,7 +119,8 @@ def find_cells(cluster: Cluster, name: str) -> dict[str, str]:
             write += f".{repeats[write, step['name']]}"
         for moment, edge in EDGES.items():
             for change in changes_of(operation, moment):
-                cells.setdefault(f"{name}/{write}/{moment}/{change}", f"{edge}:{step['action']}:{actions[step['action']]}")
+                cell, crash = f"{name}/{write}/{moment}/{change}", f"{edge}:{step['action']}:{actions[step['action']]}"
+                cells.setdefault(cell, partial(play, cell=cell, crash=crash))
     return cells
 
 
@@ -136,10 +140,10 @@ def play(cluster: Cluster, cell: str, crash: str) -> None:
     shutil.rmtree(cluster.folder)
 
 
-def catch_bug(cluster: Cluster, cell: str, crash: str, bug: str) -> None:
+def catch_bug(cluster: Cluster, run: Play, bug: str) -> None:
     cluster.bug = bug
     try:
-        play(cluster, cell, crash)
+        run(cluster)
     except Failure as failure:
         require("the audit log disagrees" in str(failure), f"another check failed: {failure}")
     else:
@@ -159,24 +163,25 @@ def matches(name: str, pattern: str) -> bool:
 def run_cells(options: argparse.Namespace, folder: Path) -> list[bool]:
     patterns = options.patterns or (SAMPLES if options.real else ["*"])
     server = RealCluster if options.real else Kubesim
+    finders = dict.fromkeys(OPERATIONS, find_cells) | ({} if options.real else {"lifecycle": lifecycle.find_cells})
     results: list[bool] = []
     selected: list[str] = []
     plays: dict[Future, str] = {}
     with ProcessPoolExecutor(options.jobs, multiprocessing.get_context("fork")) as pool:
-        searches = {pool.submit(find_cells, Kubesim(folder / name / "uninterrupted", "db"), name): name
-                    for name in OPERATIONS if any(matches(name, pattern) for pattern in patterns)}
+        searches = {pool.submit(find, Kubesim(folder / name / "uninterrupted", "db"), name): name
+                    for name, find in finders.items() if any(matches(name, pattern) for pattern in patterns)}
         for search in as_completed(searches):
             if search.exception():
                 results.append(report(searches[search], search.exception()))
                 continue
-            for cell, crash in search.result().items():
+            for cell, run in search.result().items():
                 if any(matches(cell, pattern) for pattern in patterns):
                     selected.append(cell)
                     if not options.list:
-                        plays[pool.submit(play, server(folder / cell, f"cell-{next(serials)}"), cell, crash)] = cell
+                        plays[pool.submit(run, server(folder / cell, f"cell-{next(serials)}"))] = cell
                     for bug in (bug for bug in BUGS if BUGS[bug] == cell and not options.list):
                         cluster = server(folder / bug, f"cell-{next(serials)}")
-                        plays[pool.submit(catch_bug, cluster, cell, crash, bug)] = f"{cell} with the bug {bug}"
+                        plays[pool.submit(catch_bug, cluster, run, bug)] = f"{cell} with the bug {bug}"
         results += [report(plays[done], done.exception()) for done in as_completed(plays)]
     if options.list:
         print(*selected, sep="\n")
