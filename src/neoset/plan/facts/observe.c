@@ -24,6 +24,15 @@ static bool status_shows_available(const struct plan *plan, const struct slot *s
             slot->is_desired && !ordinals_has(&stored->selected, slot->ordinal));
 }
 
+/* A further template empties the list of done members. It records the revision of those that were verified,
+ * so a new leader does not take one that has turned unready for an unfinished update. */
+static bool was_verified_on_former_update(const struct plan *plan, const struct slot *slot)
+{
+    const char *own = own_revision_of(&plan->stored.own, slot->ordinal);
+    return own && str_equal(own, slot->revision_name) && !str_equal(own, plan->stored.update_revision) &&
+           !str_equal(own, plan->stored.current_revision);
+}
+
 static bool was_seen_verified(const struct slot *slot)
 {
     const struct in_place_state *state = slot->pod->state;
@@ -189,8 +198,9 @@ static void observe_pod(struct plan *plan, struct slot *slot)
     completion_check(pod, slot->seen, plan->snapshot->boot_us, &slot->completion);
     plan_requeue_at(plan, slot->completion.again_boot_us);
     plan_observe_resize(plan, slot);
-    if (slot_is_live(slot) && (slot->completion.done || pod->gate_says_verified || was_seen_verified(slot) ||
-                               status_shows_available(plan, slot)))
+    if (slot_is_live(slot) &&
+        (slot->completion.done || pod->gate_says_verified || was_seen_verified(slot) ||
+         status_shows_available(plan, slot) || was_verified_on_former_update(plan, slot)))
         slot->verification = VERIFICATION_DONE;
     if (slot_is_live(slot) && !slot_lost_node(slot) && !plan_awaits_foreign_gate(plan, slot) &&
         is_ready(plan, pod))
