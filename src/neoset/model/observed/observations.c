@@ -35,6 +35,7 @@ struct observations *observations_make(void)
 {
     struct observations *observed = xcalloc(1, sizeof(*observed));
     observed->refusals = refusals_make();
+    observed->gone_ready_boot_us = NEOSET_NEVER;
     return observed;
 }
 

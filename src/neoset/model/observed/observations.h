@@ -84,6 +84,9 @@ struct pod_observation {
 };
 /* NULL if this uid was never observed. */
 const struct pod_observation *observed_pod(const struct observations *observed, int ordinal, const char *uid);
+/* Until when any pod that is gone may have been Ready, or NEOSET_NEVER. After a pod has vanished while Ready,
+ * it is INT64_MAX until the next neoset_observe_time(). */
+int64_t observed_gone_pod_ready_until(const struct observations *observed);
 const struct container_observation *pod_observation_container(const struct pod_observation *pod,
                                                               const char *name);
 /* The container that was in CrashLoopBackOff since the pod's last update, or NULL. *ret_trouble is what it

@@ -9,6 +9,7 @@ struct observations {
     struct pod_observation *pods; /* sorted by ordinal */
     size_t pod_count;
     size_t pod_room;
+    int64_t gone_ready_boot_us; /* see observed_gone_pod_ready_until() */
     struct refusals *refusals;
     struct lookup *lookups;
     size_t lookup_count;

@@ -166,10 +166,18 @@ void neoset_forget_pod(struct observations *observed, int ordinal)
     size_t at = find_pod(observed, ordinal);
     if (at == observed->pod_count || observed->pods[at].ordinal != ordinal)
         return;
+    int64_t until_us = observed->pods[at].not_ready_boot_us;
+    observed->gone_ready_boot_us =
+        MAX(observed->gone_ready_boot_us, until_us == NEOSET_NEVER ? INT64_MAX : until_us);
     free_pod(&observed->pods[at]);
     memmove(&observed->pods[at], &observed->pods[at + 1],
             (observed->pod_count - at - 1) * sizeof(*observed->pods));
     observed->pod_count--;
+}
+
+int64_t observed_gone_pod_ready_until(const struct observations *observed)
+{
+    return observed->gone_ready_boot_us;
 }
 
 static struct pod_observation *ensure_pod(struct observations *observed, int ordinal)
@@ -383,6 +391,7 @@ void neoset_observe_pod(struct observations *observed, const struct cached_pod *
 void neoset_observe_time(struct observations *observed, const struct cached_pod *const *pods,
                          size_t pod_count, int64_t wall_us, int64_t boot_us)
 {
+    observed->gone_ready_boot_us = MIN(observed->gone_ready_boot_us, boot_us);
     for (size_t i = 0; i < pod_count; i++) {
         size_t at = find_pod(observed, pods[i]->ordinal);
         struct pod_observation *seen = at < observed->pod_count ? &observed->pods[at] : NULL;

@@ -32,8 +32,10 @@ static bool goes_back_from(const struct plan *plan, const struct cached_revision
 
 static int64_t outage_boot_us(const struct plan *plan)
 {
-    int64_t since_us = NEOSET_NEVER;
-    for (size_t i = 0; plan->ready_pods == 0 && i < plan->slot_count; i++)
+    if (plan->ready_pods > 0)
+        return INT64_MAX;
+    int64_t since_us = observed_gone_pod_ready_until(plan->snapshot->observed);
+    for (size_t i = 0; i < plan->slot_count; i++)
         if (slot_is_ours(&plan->slots[i]) && plan->slots[i].seen)
             since_us = MAX(since_us, plan->slots[i].seen->not_ready_boot_us);
     return since_us == NEOSET_NEVER ? INT64_MAX : since_us;
