@@ -53,6 +53,17 @@ static bool remove_named_hook(struct world *world, const char *message)
     return false;
 }
 
+/* Sets the annotation that `neosetctl skip-order` sets: the update revision and its number. */
+static void skip_order(struct world *world, const cJSON *status)
+{
+    CLEANUP_FREE char *patch = xasprintf(
+        "{\"metadata\":{\"annotations\":{\"apps.neo.io/skip-order\":\"%s/%lld\"}}}",
+        json_str(status, "updateRevisionName"), (long long)json_int64_or(status, "currentRevision", 0));
+    report_tell(world->report, "* as advised, a person skips the order");
+    (void)world_ask(world, "PATCH", "/apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db",
+                    "application/merge-patch+json", patch);
+}
+
 void advice_follow(struct world *world)
 {
     CLEANUP_JSON cJSON *set = world_set(world, 0);
@@ -65,8 +76,8 @@ void advice_follow(struct world *world)
         return;
     if (strcasestr(message, "raise maxUnavailable"))
         act(world, &(struct operation){.kind = DO_BUDGET, .text = "\"100%\""});
-    else if (strstr(message, "remove its spec.updateStrategy.order"))
-        act(world, &(struct operation){.kind = DO_SETTING, .text = "{\"updateStrategy\":{\"order\":null}}"});
+    else if (strstr(message, "neosetctl skip-order"))
+        skip_order(world, json_get(set, "status"));
     else if (strcasestr(message, "raise readinessTimeoutSeconds"))
         act(world, &(struct operation){.kind = DO_PATIENCE, .a = 120});
 }
