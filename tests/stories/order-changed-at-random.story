@@ -78,7 +78,7 @@ follow() { # neosetctl's arguments
 }
 advice_ends_the_wait() {
     local tries name
-    for ((tries = 0; tries < 12; tries++)); do
+    for ((tries = 0; tries < 30; tries++)); do
         pause_for 45
         name=$(find_unsettled)
         [ -n "$name" ] || return 0

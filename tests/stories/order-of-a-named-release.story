@@ -17,6 +17,9 @@ wait_until waits_for db-b db-a OtherRelease
 check plan_says db-b 'held",.*db-a has another apps.neo.io/release'
 wait_until reports db-b Stalled AwaitingTurn
 check why_says db-b 'Next: neosetctl undo db-b'
+kill_controller
+start_controller
+stays 12 reports db-b Stalled AwaitingTurn
 And it goes on once the first has that release, even without a change of its own
 deploy r2 db-a first
 wait_until config_is db-b-0 second

@@ -13,7 +13,10 @@ Then it stops at one replica
 wait_until 150 waits_for db-primary db-secondary Stalled
 check reports db-primary Stalled AwaitingTurn
 check images_are db-secondary app:v1 app:unready
-And a pipeline that watches the primary fails too
+And a pipeline that watches the primary fails too, whatever their release names
+for set in db-primary db-secondary; do patch neoset "$set" '{"metadata": {"annotations": {"apps.neo.io/release": "'"$set"'"}}}'; done
+stays 3 waits_for db-primary db-secondary Stalled
+patch neoset db-primary '{"metadata": {"annotations": {"apps.neo.io/release": null}}}'
 check neosetctl_ends_with 3 status db-primary -w
 check neosetctl_ends_with 0 status db-primary
 [[ $SERVER_HAS != *clock* ]] || check why_says db-primary 'neosetctl why db-secondary'

@@ -150,6 +150,7 @@ struct cached_set {
     char *refusal;              /* the message, while the template of this generation is rejected */
     bool shows_primaries;       /* status has primaryPods */
     bool shows_stall;           /* Stalled is True for this generation */
+    bool shows_turn_stall;      /* and its reason is NEOSET_AWAITING_TURN */
     bool shows_overlap;         /* status has the condition MultiplePrimaries */
     bool retries_exhausted;     /* a pod of this generation failed all its recreations */
     bool retries_suspended;     /* status has that condition */

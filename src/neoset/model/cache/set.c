@@ -229,6 +229,9 @@ static void read_changing(struct cached_set *cached, const cJSON *object)
     cached->shows_primaries = json_get(status, "primaryPods") != NULL;
     cached->shows_stall =
         cached->observed_generation == cached->generation && kube_object_condition_is_true(object, "Stalled");
+    cached->shows_turn_stall =
+        cached->shows_stall &&
+        str_equal(json_str(object_find_item(conditions, "type", "Stalled"), "reason"), NEOSET_AWAITING_TURN);
     cached->shows_overlap = object_find_item(conditions, "type", NEOSET_MULTIPLE_PRIMARIES) != NULL;
     cached->retries_suspended = object_find_item(conditions, "type", NEOSET_RETRIES_SUSPENDED) != NULL;
     read_retries(cached, status);

@@ -239,10 +239,13 @@ static enum turn_rule check_peer(const struct turn_input *input, const struct pe
         return is_earlier ? check_earlier(input, peer) : TURN_GO;
     if (peer->set->group && !cJSON_Compare(peer->set->group, own->set->group, true))
         return TURN_OTHER_ORDER;
+    bool is_ahead = !input->is_forecast && peer->is_pending && goes_before(peer, own);
+    if (is_ahead && peer->set->shows_stall)
+        return TURN_STALLED;
     if (awaits_release(own, peer))
         return TURN_OTHER_RELEASE;
-    if (!input->is_forecast && peer->is_pending && goes_before(peer, own))
-        return peer->set->shows_stall ? TURN_STALLED : peer->is_held ? TURN_HELD : TURN_AHEAD;
+    if (is_ahead)
+        return peer->is_held ? TURN_HELD : TURN_AHEAD;
     enum turn_rule rule = is_earlier ? check_earlier(input, peer) : TURN_GO;
     if (rule != TURN_GO || input->is_forecast)
         return rule;

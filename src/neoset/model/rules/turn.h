@@ -20,9 +20,9 @@ cJSON *order_group(const cJSON *order, const char *name);
     X(SETTLING, "TemplateChanged", "has a new template, and the rest of the release gets 10 s to arrive")    \
     X(MISSING, "Missing", "does not exist as a NeoSet")                                                      \
     X(OTHER_ORDER, "OtherOrder", "has another spec.updateStrategy.order")                                    \
+    X(STALLED, "Stalled", "goes first, and is stalled")                                                      \
     X(OTHER_RELEASE, "OtherRelease",                                                                         \
       "has another " NEOSET_RELEASE_ANNOTATION ", so a deployment is incomplete")                            \
-    X(STALLED, "Stalled", "goes first, and is stalled")                                                      \
     X(HELD, "Held", "goes first, and is held by pause, partition or OnDelete")                               \
     X(AHEAD, "RollingOut", "goes first")                                                                     \
     X(WENT_BACK, "RolledBack", "was rolled back from this release, so roll this NeoSet back too")            \
