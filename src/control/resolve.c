@@ -170,10 +170,12 @@ enum step_verdict step_resolve_gate(const struct step_doubt *doubt, const cJSON 
     return open_or_absent(doubt, object);
 }
 
-/* A CRD that has stored previousStart also stores ownRevisions, so that may be all that a step adds. */
+/* A CRD that has stored previousStart also stores ownRevisions, so that may be all that a step adds. The same
+ * goes for coldStart and sharedChanges. */
 static bool crd_stores(const cJSON *live, const char *field)
 {
-    return json_get(live, field) || (str_equal(field, "ownRevisions") && json_get(live, "previousStart"));
+    return json_get(live, field) || (str_equal(field, "ownRevisions") && json_get(live, "previousStart")) ||
+           (str_equal(field, "sharedChanges") && json_get(live, "coldStart"));
 }
 
 /* The fields to compare: the deciding ones that were sent, because unjournaled writes may have changed the
