@@ -10,8 +10,11 @@ for set in undone fixed led; do wait_until completed "$set"; done
 promote led-0
 pause_for 8
 When the pods hang, except the replica of that primary
-for pod in undone-0 undone-1 fixed-0 fixed-1 led-0; do behave "$pod" never-ready; done
-for pod in undone-0 undone-1 fixed-0 fixed-1 led-0; do wait_until pod_ready "$pod" False; done
+# The rollback first reaches the pod that has hung for 5 s first.
+behave undone-1 never-ready
+wait_until pod_ready undone-1 False
+for pod in undone-0 fixed-0 fixed-1 led-0; do behave "$pod" never-ready; done
+for pod in undone-0 fixed-0 fixed-1 led-0; do wait_until pod_ready "$pod" False; done
 And two are rolled back, and one gets a fix
 for set in undone led; do set_image "$set" app:v1; done
 set_image fixed app:v3
