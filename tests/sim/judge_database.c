@@ -351,7 +351,7 @@ void judge_take_replacement(struct judge *judge, struct seen_set *set, int ordin
     struct seen_member *member = &pod->member;
     int64_t now_us = judge_now_us(judge);
     if (before->there && !pod->there)
-        member->replaced_us = before->done_generation != 0 ? now_us : 0;
+        member->replaced_us = before->ours && before->done_generation != 0 ? now_us : 0;
     /* During a rollout the controller may take the first pod of an ordinal for a replacement. */
     const struct seen_status *status = seen_status_now(set);
     if (!before->there && pod->there &&

@@ -311,8 +311,10 @@ static void check_decision(const struct move *move)
         judge_break(move->judge, 10, "%s is moved (%s), and status did not say that it may leave stable",
                     name_of(move), move->key->action);
     /* A new template cancels afterUpdate, and updates that pod first. So it does after a resize has begun. */
-    if (is_below(move, at->stage) && !(at->owed & (1U << move->ordinal)) && !may_be_broken(move) &&
-        !may_be_past_proof(move) && !was_prepared_in_turn(move) && !judge_is_announced(move->change->before))
+    /* A pod that recovers after its fix has begun keeps its place too. */
+    bool is_owed = at->owed & (1U << move->ordinal) || move->pod->member.fix_began_epoch == at->epoch;
+    if (is_below(move, at->stage) && !is_owed && !may_be_broken(move) && !may_be_past_proof(move) &&
+        !was_prepared_in_turn(move) && !judge_is_announced(move->change->before))
         judge_break(move->judge, 10, "%s is moved (%s) below the stage, which is %d", name_of(move),
                     move->key->action, at->stage);
 }

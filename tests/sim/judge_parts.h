@@ -74,6 +74,7 @@ struct seen_member {
     int64_t changed_us;
     int64_t restarted_us; /* by our update */
     int restarted_epoch;
+    int fix_began_epoch; /* afterUpdate became due while it was down, before we touched it */
     int64_t scaled_down_us;
     int64_t replaced_us;     /* when a pod that was done went away */
     int64_t unsettled_us;    /* when a replacement was created, or we took the pod down */

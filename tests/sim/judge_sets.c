@@ -308,6 +308,10 @@ static void take_status(struct judge *judge, struct seen_set *set, const cJSON *
     note_stable(set, &now);
     if (by_us)
         check_stable_names(judge, set, json_get(object, "status"));
+    for (int i = 0; old && i < POD_ORDINALS_MAX; i++)
+        if (now.owed & (1U << i) && set->pods[i].there && !set->pods[i].ready &&
+            set->pods[i].moved_epoch != set->epoch)
+            set->pods[i].member.fix_began_epoch = set->epoch;
     if (old && same_decision(old, &now))
         return;
     bool new_target = !old || strcmp(old->target, now.target) != 0;

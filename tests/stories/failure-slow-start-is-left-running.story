@@ -7,7 +7,8 @@ neoset re replicas=1 timeout=2 type=Recreate
 for set in db re; do wait_until settled "$set" 1; done
 When the new containers run, and are not ready by then
 for set in db re; do set_image "$set" app:unready; done
-for set in db re; do wait_until 120 message_says "$set" 'not recreated while it is starting'; done
+# In the crash matrix, the writes for one NeoSet kill the controller, which gives the deadline of the other 60 s more.
+for set in db re; do wait_until 200 message_says "$set" 'not recreated while it is starting'; done
 before="$(uids db) $(uids re)"
 Then both have failed, and keep their pods past the first retry
 stays 15 phase_is db Failed
