@@ -321,6 +321,16 @@ static cJSON *spec_without_defaults(const cJSON *set)
     return spec;
 }
 
+/* The name of a release changes with any template of its group, so it is no change of this NeoSet. NULL if
+ * nothing else is left. */
+static cJSON *own_metadata(const cJSON *set, const char *map)
+{
+    const cJSON *all = json_path(set, "metadata", map, NULL);
+    CLEANUP_JSON cJSON *own = cJSON_IsObject(all) ? json_copy(all) : json_new_object();
+    json_remove(own, NEOSET_RELEASE_ANNOTATION);
+    return own->child ? STEAL(own) : NULL;
+}
+
 static void add_other_change(struct workload *workload)
 {
     static const char *const maps[] = {"labels", "annotations"};
@@ -333,8 +343,9 @@ static void add_other_change(struct workload *workload)
     if (first && workload->forecast->count == 0)
         forecast_add(workload->forecast, FORECAST_PATCH, NULL, "%s changes%s; no pod changes", first, more);
     for (size_t i = 0; i < ARRAY_SIZE(maps) && workload->forecast->count == 0; i++) {
-        const cJSON *after = json_path(workload->object, "metadata", maps[i], NULL);
-        if (after && !json_equal(after, json_path(workload->live, "metadata", maps[i], NULL)))
+        CLEANUP_JSON cJSON *after = own_metadata(workload->object, maps[i]);
+        CLEANUP_JSON cJSON *before = own_metadata(workload->live, maps[i]);
+        if (after && !json_equal(after, before))
             forecast_add(workload->forecast, FORECAST_PATCH, NULL, "metadata.%s changes; no pod changes",
                          maps[i]);
     }
