@@ -236,11 +236,17 @@ static void a_resize_without_a_backup_says_that_it_is_cancelled(void **state)
 
 /* --- a request that nobody wants any more --- */
 
+static bool is_rolled_out(const struct stage *stage)
+{
+    return is_observed(stage) && status_is(stage, SETS "/db", "updatedReplicas", REPLICAS) &&
+           set_is_ready(stage);
+}
+
 static void stop_and_deploy(struct stage *stage)
 {
     signal_converge(stage, SIGINT, SIG_DFL, 1, "neosetctl continue -n default --cancel db");
     stage_write(stage, "PATCH", SETS "/db", NEW_IMAGE);
-    wait_until(stage, "the change is observed", is_observed);
+    wait_until(stage, "its pods are replaced", is_rolled_out);
     expect_run(stage, "continue", 0, "only by name", NULL);
     assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
 }
