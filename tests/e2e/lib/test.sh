@@ -123,4 +123,5 @@ run_test() { # COMMAND...: another test, whose counts are added to ours
     try "$@"
     indented <<<"$output" >&2
     add_counts "$(tail -n 1 <<<"$output")"
+    [ "$code" = 0 ] || count_failure "$*: exit code $code"
 }

@@ -9,6 +9,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -43,6 +44,10 @@ static inline bool side_by_side_wait(void)
 /* Starts with the last test, so put the longest ones there. Returns how many failed. */
 static inline int run_side_by_side(const char *group, const struct CMUnitTest *tests, size_t count)
 {
+    /* A process of its own would fail for each test that the pattern leaves out. */
+    const char *pattern = getenv("NEOSET_TEST_CASE");
+    if (pattern && *pattern)
+        return _cmocka_run_group_tests(group, tests, count, NULL, NULL);
     CLEANUP_FREE FILE **outputs = xcalloc(count, sizeof(FILE *));
     int failed = 0, running = 0;
     for (size_t i = count; i-- > 0; running++) {
