@@ -1,19 +1,22 @@
 # A node upgrade evicts the pod of a long catch-up again and again. That says nothing about the member, so drains keep waiting.
-# A controller that is down while a hook pod is evicted sees no failure, and repeats the same attempt.
+# A controller that is down or busy while a hook pod is evicted sees no failure, and repeats the same attempt.
 needs behaviours one-life
 
-attempt_runs() { status_is db 'hooks[0].attempt' "$1" && pod_is "$(status db 'hooks[0].pod')" .status.phase Running; }
+evict_until_stalled() {
+    local pod
+    ! reports db Stalled HookFailed || return 0
+    pod=$(status db 'hooks[0].pod')
+    pod_is "$pod" .status.phase Running && evict "$pod"
+    return 1
+}
 Given an evicted member that has yet to catch up
 neoset db podDisruptionBudget=db "$(hook afterUpdate hang)" hooks.afterUpdate.afterReplacement=true
 pdb db 2 db
 wait_until settled db
 wait_until evict db-1
 When three attempts are evicted
-for attempt in 1 2 3; do
-    wait_until 120 attempt_runs "$attempt"
-    check evict "$(status db 'hooks[0].pod')"
-done
-wait_until reports db Stalled HookFailed
+wait_until 360 evict_until_stalled
+check status_is db 'hooks[0].attempt' 3
 Then the next member cannot be evicted
 stays 10 eviction_is_refused db-0
 When the hook passes

@@ -24,12 +24,12 @@ start_controller() {
     NEOSET_CRASH=${1:-} exec_in_network "$program" --kubeconfig "$controller_kubeconfig" --journal "$journal" -n "$namespace" \
         --lease "$lease" --listen none >>"$folder/controller.log" 2>&1 &
     controller=$!
-    background+=("$controller")
 }
 controller_lives() { kill -0 "$controller" 2>/dev/null; }
 kill_controller() {
     kill -KILL "$controller" 2>/dev/null || true
     { wait "$controller" || true; } 2>/dev/null
+    controller='' # another process can get its pid
 }
 # It names its run when it has its handler for TERM. The log is that of all its lives.
 controller_began_or_ended() {
@@ -41,6 +41,7 @@ stop_controller() {
     wait_until 60 controller_began_or_ended
     kill -TERM "$controller" 2>/dev/null || true
     { wait "$controller" || code=$?; } 2>/dev/null
+    controller=''
     [ "$code" -eq 0 ] || fail "the controller ended with $code"
 }
 lost_events() { :; }
