@@ -3,7 +3,8 @@
 needs behaviours
 
 Given a paused NeoSet with two pods that crash after a rollback
-neoset db replicas=3 maxUnavailable=2 podManagementPolicy=Parallel
+# With slow-stop, the grace period is the time in which the pause must arrive.
+neoset db replicas=3 maxUnavailable=2 podManagementPolicy=Parallel template.spec.terminationGracePeriodSeconds=20
 wait_until settled db
 behave db-0 never-ready
 behave db-1 never-ready
@@ -11,11 +12,11 @@ wait_until pod_ready db-0 False
 wait_until pod_ready db-1 False
 set_image db app:unready
 wait_until 120 images_are db app:unready app:unready app:v1
+behave db-0 slow-stop,never-ready,crash
+behave db-1 slow-stop,never-ready,crash
 set_image db app:v1
 wait_until images_are db app:v1 app:v1 app:v1
 edit db pause=true maxUnavailable=1
-behave db-0 never-ready,crash
-behave db-1 never-ready,crash
 wait_until 120 pod_waits_with db-0 CrashLoopBackOff
 wait_until 120 pod_waits_with db-1 CrashLoopBackOff
 Then the plan of its resumption recreates both
