@@ -1,13 +1,11 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # SPDX-License-Identifier: Apache-2.0
-# What the demos share. Source it with $out set: it stops the processes in $pids on exit.
+# What the demos share. Source it with $out set: on exit, it stops the background jobs and waits for $pids.
 
 pids=()
 cleanup() {
-    local pid
-    for pid in "${pids[@]}"; do
-        kill "$pid" 2>/dev/null || true
-    done
+    # Not $pids: another process may have the pid of a controller that was killed.
+    jobs -pr | xargs -r kill 2>/dev/null || true
     # Without pids, bash can also wait for the control plane, which is still running.
     [ "${#pids[@]}" = 0 ] || wait "${pids[@]}" 2>/dev/null || true
     [ -z "${real:-}" ] || stop_control_plane || true
