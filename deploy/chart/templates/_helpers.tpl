@@ -46,6 +46,9 @@ Templates return text: a condition returns "true" or nothing.
   {{- if and .Values.gitlabcore.enabled (not $image.digest) (eq (toString $image.tag) (print .Chart.AppVersion "-slim")) }}
     {{- fail (printf "GitLabCore needs Helm, which the slim image lacks; run `make image` and set image.tag=%s" .Chart.AppVersion) }}
   {{- end }}
+  {{- if and .Values.resizeStatefulSets (not $image.digest) (regexMatch `^0\.[1-6]\.0(-slim)?$` (toString $image.tag)) }}
+    {{- fail (printf "version %s does not start with resizeStatefulSets; set it to false, or set image.tag=%s" $image.tag .Chart.AppVersion) }}
+  {{- end }}
   {{- $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
 
