@@ -28,10 +28,10 @@
 #define HISTORY_REQUEST_SETS "request_sets" /* in its resizes: array of "namespace/name" of them all */
 #define HISTORY_TEMPLATES "templates"       /* of `replace`: each claim template's class and size, by name */
 #define HISTORY_COMMAND "command"           /* of neosetctl's `apply`: the command line that finishes it */
-/* Of a StatefulSet's resize: its metadata.generation, status.updateRevision and declared sizes when that was
+/* Of a StatefulSet's resize: its metadata.generation, pod template hash and declared sizes when that was
  * requested. */
 #define HISTORY_SET_GENERATION "set_generation"
-#define HISTORY_SET_REVISION "set_revision"
+#define HISTORY_SET_TEMPLATE "set_template"
 #define HISTORY_SET_SIZES "set_sizes"
 #define HISTORY_CHART "chart" /* the object's label helm.sh/chart after the edit */
 /* Of a NeoSet's rollout or undo, and of a container's trouble: {revision, chart?}. The number is that of the

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "volume/converge/goal.h"
 
+#include "base/sha256.h"
 #include "journal/history.h"
 #include "kube/object.h"
 #include "volume/converge/recreate.h"
@@ -79,13 +80,15 @@ bool converge_goal_is_of(const char *come_from, const cJSON *set)
     return come_from && uid && strstr(come_from, uid);
 }
 
-/* NULL while the status describes an earlier spec. */
-static const char *revision_of(const cJSON *set)
+/* Unlike status.updateRevision, this never lags behind the spec. It is as short as the hash in that name, and
+ * so reveals no more about the template. The caller frees it. */
+static char *template_hash_of(const cJSON *set)
 {
-    const cJSON *status = json_get(set, "status");
-    return json_int64_or(status, "observedGeneration", 0) >= kube_object_generation(set)
-               ? json_str(status, "updateRevision")
-               : NULL;
+    const cJSON *template = json_path(set, "spec", "template", NULL);
+    CLEANUP_FREE char *text = template ? json_print_sorted(template) : xstrdup("");
+    uint8_t digest[SHA256_SIZE];
+    sha256_once(text, strlen(text), digest);
+    return hex_encode(digest, sizeof(uint32_t));
 }
 
 static const char *declared_sizes_of(const cJSON *set)
@@ -95,12 +98,13 @@ static const char *declared_sizes_of(const cJSON *set)
 
 void converge_goal_note_set(cJSON *detail, const cJSON *set)
 {
-    if (set)
-        json_add_int64(detail, HISTORY_SET_GENERATION, kube_object_generation(set));
+    if (!set)
+        return;
+    CLEANUP_FREE char *hash = template_hash_of(set);
+    json_add_int64(detail, HISTORY_SET_GENERATION, kube_object_generation(set));
+    json_add_str(detail, HISTORY_SET_TEMPLATE, hash);
     if (declared_sizes_of(set))
         json_add_str(detail, HISTORY_SET_SIZES, declared_sizes_of(set));
-    if (revision_of(set))
-        json_add_str(detail, HISTORY_SET_REVISION, revision_of(set));
 }
 
 /* The generation also rises with a change of replicas, which an autoscaler makes at any time. */
@@ -109,8 +113,8 @@ bool converge_goal_is_outdated(const cJSON *detail, const cJSON *set)
     int64_t generation = 0;
     if (!json_int64(detail, HISTORY_SET_GENERATION, &generation))
         return false;
+    CLEANUP_FREE char *hash = template_hash_of(set);
     bool has_template =
-        generation == kube_object_generation(set) ||
-        (revision_of(set) && str_equal(revision_of(set), json_str(detail, HISTORY_SET_REVISION)));
+        generation == kube_object_generation(set) || str_equal(hash, json_str(detail, HISTORY_SET_TEMPLATE));
     return !has_template || !str_equal(declared_sizes_of(set), json_str(detail, HISTORY_SET_SIZES));
 }

@@ -901,6 +901,18 @@ static void an_older_program_refuses_what_it_does_not_understand(void **state)
     }
 }
 
+static void a_lagging_status_does_not_decide_whether_a_request_is_outdated(void **state)
+{
+    struct scene *scene = *state;
+    CLEANUP_JSON cJSON *detail = parse("{}");
+    change(scene->set, "{'metadata':{'generation':2},'status':{'observedGeneration':1}}");
+    converge_goal_note_set(detail, scene->set);
+    change(scene->set, "{'metadata':{'generation':3},'spec':{'replicas':9}}");
+    assert_false(converge_goal_is_outdated(detail, scene->set));
+    change(scene->set, "{'metadata':{'generation':4},'spec':{'template':{'spec':{'hostname':'other'}}}}");
+    assert_true(converge_goal_is_outdated(detail, scene->set));
+}
+
 /* Trace b3: the pool is full, and nothing but Events says so. */
 static void what_the_resizer_says_is_shown_while_it_does_not_get_on(void **state)
 {
@@ -1002,6 +1014,7 @@ int main(void)
         RULE(the_file_systems_are_waited_for_when_that_is_wanted),
         RULE(what_is_asked_for_stands_in_the_journal),
         RULE(an_older_program_refuses_what_it_does_not_understand),
+        RULE(a_lagging_status_does_not_decide_whether_a_request_is_outdated),
         RULE(what_the_resizer_says_is_shown_while_it_does_not_get_on),
         RULE(the_file_system_of_an_unused_claim_is_not_waited_for),
     };
