@@ -40,6 +40,7 @@ deploy r3b db-b other
 neosetctl undo db-b >/dev/null
 neosetctl restart db-b >/dev/null
 wait_until pod_is db-b-0 '.metadata.annotations | has("kubectl.kubernetes.io/restartedAt")' true
+wait_until completed db-b
 When a new image has reached both
 for set in db-b db-a; do deploy r4 "$set" fourth app:v3; done
 wait_until 120 completed db-b
