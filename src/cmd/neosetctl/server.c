@@ -120,6 +120,12 @@ void ctl_server_catch_signals(struct ctl_server *server)
     env_on_stop_signal(server->env, on_signal, server);
 }
 
+int ctl_server_check_interrupt(const struct ctl_server *server, struct error **err)
+{
+    return server->is_interrupted ? error_set(err, ERROR_TIMED_OUT, "interrupted, but nothing is left to do")
+                                  : 0;
+}
+
 void ctl_server_forget_interrupt(struct ctl_server *server)
 {
     env_timer_cancel(server->env, &server->exit_timer);

@@ -36,6 +36,9 @@ char *ctl_continue_command(const struct ctl_server *server, const char *namespac
                            bool cancels);
 /* From now on, SIGTERM, SIGINT and SIGHUP set the flags above instead of ending the process. */
 void ctl_server_catch_signals(struct ctl_server *server);
+/* Fails after a stop signal. For a command that has done all its work: a signal that comes together with the
+ * last response ends no wait. */
+int ctl_server_check_interrupt(const struct ctl_server *server, struct error **err);
 /* Lets an interrupted command clean up. A further signal still sets must_exit. */
 void ctl_server_forget_interrupt(struct ctl_server *server);
 

@@ -678,5 +678,5 @@ int ctl_adopt(const struct ctl_adopt *wanted, struct error **err)
     ctl_session_close(&adoption.session, "adopt", r == 0 ? "completed" : NULL, NULL);
     free(adoption.waits_for);
     json_delete(adoption.seen);
-    return r;
+    return r == 0 ? ctl_server_check_interrupt(wanted->server, err) : r;
 }

@@ -422,7 +422,7 @@ static int write_everything(struct apply *apply, struct error **err)
     if (r < 0 && r != -ERROR_TIMED_OUT && apply->session.gateway)
         apply_give_up_resizes(apply);
     ctl_session_close(&apply->session, NULL, NULL, NULL);
-    return r;
+    return r == 0 ? ctl_server_check_interrupt(apply->wanted->server, err) : r;
 }
 
 void apply_done(struct apply *apply)

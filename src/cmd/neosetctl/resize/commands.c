@@ -207,8 +207,6 @@ static int converge_parts(struct part *parts, size_t count, struct error **err)
     for (size_t i = 0; r < 0 && r != -ERROR_TIMED_OUT && r != -ERROR_UNREACHABLE && i < count; i++)
         if (parts[i].is_waiting)
             ctl_converge_give_up(&parts[i].converge);
-    if (r == 0 && parts->converge.server->is_interrupted)
-        return error_set(err, ERROR_TIMED_OUT, "interrupted, but no StatefulSet is left to resize");
     return r;
 }
 
@@ -229,7 +227,7 @@ static int converge_all(const struct ctl_resize *run, bool recovers, struct erro
     ctl_session_close(&session, NULL, NULL, NULL);
     free(parts);
     sets_done(&sets);
-    return r;
+    return r == 0 ? ctl_server_check_interrupt(run->server, err) : r;
 }
 
 int ctl_resize_converge(const struct ctl_resize *run, struct error **err)
