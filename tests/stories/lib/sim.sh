@@ -12,6 +12,9 @@ story_sim=$build${CRASH_AT:+-crash}/story-sim
 # Go's threads and garbage collector only add to the cost of starting gojq.
 export GOMAXPROCS=1 GOGC=400
 
+# Seconds until the simulator counts as hung. At a low priority beside real clusters, one long pause_for can take minutes.
+sim_timeout=600
+
 open_server() { [ -x "$story_sim" ] || die "no $story_sim: make tests${CRASH_AT:+ VARIANT=crash}"; }
 close_server() { :; }
 
@@ -44,14 +47,16 @@ close_story() { :; }
 audit_of_story() { grep -vF '"user":{"username":"person"}' "$audit_log"; }
 
 tell_sim() { # command: its answer is in `answer`
-    echo "$1" >&"$sim_in" && read -r -t 60 answer <&"$sim_out" || fail "the simulator has ended: $(tail -n 5 "$folder/sim.log")"
+    echo "$1" >&"$sim_in" && read -r -t "$sim_timeout" answer <&"$sim_out" && return 0
+    [ $? -le 128 ] || fail "the simulator did not respond to '$1' within $sim_timeout s"
+    fail "the simulator has ended: $(tail -n 5 "$folder/sim.log")"
 }
 # Scenarios poll hundreds of times, so these two start no process (../requests.h).
 request() { # method path [body content-type [jq]]
     local socket response=''
     exec {socket}<>"/dev/tcp/127.0.0.1/$request_port" || return 1
     printf '%s\0' "$1" "$2" "${4:-}" "${3:-}" "${5:-}" >&"$socket"
-    read -r -t 60 -N 1000000000 response <&"$socket" || true # it reads to the end
+    read -r -t "$sim_timeout" -N 1000000000 response <&"$socket" || true # it reads to the end
     exec {socket}>&-
     printf %s "${response#*$'\n'}"
     [[ $response != $'\n'* ]] || return 0
