@@ -233,6 +233,38 @@ static void one_pod_a_node_fetches_for_all_and_is_gone_when_it_found(void **stat
     }
 }
 
+/* The registry may have gone down while the rollout waited at its partition. */
+static void an_updated_neighbor_proves_nothing_if_the_image_is_always_pulled(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *tag, *policy, *type;
+        int prefetches;
+    } cases[] = {{"1", "IfNotPresent", "\"InPlace\"", 1},
+                 {"1", "Always", "\"InPlace\"", 2},
+                 {"1", "Always", "\"Recreate\"", 2},
+                 {"1", "", "\"Recreate\"", 1},
+                 {"latest", "", "\"Recreate\"", 2}};
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        CLEANUP_FAKE struct fake *fake = fake_make(3, "db:1");
+        fake->node = "node-a";
+        fake_edit(fake, cases[i].type, "updateStrategy", "type", NULL);
+        fake_edit(fake, "2", "updateStrategy", "partition", NULL);
+        for (int version = 1; version <= 2; version++) {
+            CLEANUP_FREE char *containers =
+                xasprintf("[{\"name\":\"main\",\"image\":\"db%d:%s\",\"imagePullPolicy\":\"%s\"}]", version,
+                          cases[i].tag, cases[i].policy);
+            fake_edit(fake, containers, "template", "spec", "containers", NULL);
+            fake_run(fake, 700);
+        }
+        assert_int_equal(fake_number(fake, "updatedReplicas"), 1);
+        assert_int_equal(fake->counts.prefetches, 1);
+        fake_edit(fake, "0", "updateStrategy", "partition", NULL);
+        assert_true(fake_run_until(fake, "Completed", 90));
+        assert_int_equal(fake->counts.prefetches, cases[i].prefetches);
+    }
+}
+
 static void never_writes_what_it_wrote_before_there_was_any(void **state)
 {
     (void)state;
@@ -629,6 +661,7 @@ int main(void)
         cmocka_unit_test(of_several_images_all_must_be_there),
         cmocka_unit_test(the_fetching_pod_can_do_nothing_else),
         cmocka_unit_test(one_pod_a_node_fetches_for_all_and_is_gone_when_it_found),
+        cmocka_unit_test(an_updated_neighbor_proves_nothing_if_the_image_is_always_pulled),
         cmocka_unit_test(never_writes_what_it_wrote_before_there_was_any),
         cmocka_unit_test(nothing_is_fetched_where_no_image_changes),
         cmocka_unit_test(the_canary_alone_is_fetched_for_then_as_many_as_the_budget_lets_go),

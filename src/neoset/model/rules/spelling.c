@@ -147,7 +147,7 @@ static void unify_divisor(cJSON *selector)
         json_set_str(selector, "divisor", stored);
 }
 
-static const char *default_pull_policy(const char *image)
+const char *spelling_default_pull_policy(const char *image)
 {
     if (!image || !*image)
         return NULL;
@@ -159,7 +159,7 @@ static const char *default_pull_policy(const char *image)
 const char *spelling_pull_policy(const cJSON *container)
 {
     const char *written = json_str(container, "imagePullPolicy");
-    return written && *written ? written : default_pull_policy(json_str(container, "image"));
+    return written && *written ? written : spelling_default_pull_policy(json_str(container, "image"));
 }
 
 static void set_if_absent(cJSON *object, const char *key, const char *value)
@@ -184,7 +184,7 @@ static void unify_object(cJSON *object, const char *key)
     } else if (str_equal(key, "containers")) {
         set_if_absent(object, "imagePullPolicy", spelling_pull_policy(object));
     } else if (str_equal(key, "image")) {
-        set_if_absent(object, "pullPolicy", default_pull_policy(json_str(object, "reference")));
+        set_if_absent(object, "pullPolicy", spelling_default_pull_policy(json_str(object, "reference")));
     } else if (str_equal(key, "resources")) {
         unify_resource_list(object, "limits");
         unify_resource_list(object, "requests");

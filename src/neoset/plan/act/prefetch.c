@@ -10,6 +10,7 @@
 #include "neoset/model/bodies/helper_pod.h"
 #include "neoset/model/cache/object_read.h"
 #include "neoset/model/rules/kubelet_reason.h"
+#include "neoset/model/rules/spelling.h"
 #include "neoset/plan/act/act.h"
 
 /* A result is trusted this long, because the node may remove an unused image. */
@@ -191,6 +192,18 @@ static bool runs_on_node(const struct plan *plan, const char *node)
     return false;
 }
 
+/* With imagePullPolicy Always, a container needs the registry even if its image is on the node. */
+static bool needs_registry(const struct need *need)
+{
+    for (size_t i = 0; i < need->image_count; i++) {
+        const struct prefetch_image *image = &need->images[i];
+        if (image->policy == PULL_ALWAYS ||
+            (image->policy == PULL_UNSAID && str_equal(spelling_default_pull_policy(image->image), "Always")))
+            return true;
+    }
+    return false;
+}
+
 static bool is_pulled(const struct plan *plan, const struct need *need)
 {
     const struct prefetch_observation *seen = observed_prefetch(plan->snapshot->observed, need->name);
@@ -198,7 +211,7 @@ static bool is_pulled(const struct plan *plan, const struct need *need)
         plan->snapshot->boot_us < seen->found_boot_us + FOUND_FOR_US)
         return true;
     bool found = need->pod && is_ours(plan, need->pod) && prefetch_state_of(need->pod) == PREFETCH_FOUND;
-    return found || runs_on_node(plan, need->node);
+    return found || (!needs_registry(need) && runs_on_node(plan, need->node));
 }
 
 /* Each form of the prefetch pod has its own fingerprint, because a new fingerprint is sent without a
