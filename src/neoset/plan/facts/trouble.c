@@ -30,9 +30,10 @@ static char *describe_crash(const struct slot *slot, const struct cached_contain
 {
     CLEANUP_FREE char *time = backoff_time(trouble);
     CLEANUP_FREE char *ended = exit_text(trouble);
+    /* The kubelet also reports this reason between two failed pulls of a patched image. */
     if (!slot_is_verified(slot) && completion_is_previous(slot->pod, container))
         return xasprintf("the kubelet waits%s%s before it starts container %s with the new image, because "
-                         "the previous container kept exiting (CrashLoopBackOff)",
+                         "the previous container kept exiting or a pull failed (CrashLoopBackOff)",
                          *time ? " up to " : "", time, container->name);
     return xasprintf(
         "container %s keeps exiting%s%s%s; the kubelet waits%s%s before restarting it (CrashLoopBackOff)",
