@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The controller's resize of a StatefulSet that declares a larger size."""
 from cluster import PVC, Object, eventually, require
-from operation import Operation, Request, is_terminating, size_of
+from operation import Operation, Request, is_terminating, size_of, uid_of
 from rollouts import InPlace
 
 
@@ -14,6 +14,7 @@ class Declared(InPlace):
     same, newer = Request("db:1", 2), Request("db:3", 3)
     more_changes = ("no_replicas",)
     has_replicas = True
+    kept_uid = ""  # of a StatefulSet that must not be recreated
 
     def install(self) -> None:
         self.cluster.start_resizer()
@@ -49,6 +50,13 @@ class Declared(InPlace):
         require(self.cluster.apply(workload), "the manifest is invalid")
         self.wanted = request
 
+    def scale(self) -> None:
+        """The manifest now has too few replicas, so a deployment during a recreation would delete a pod."""
+        super().scale()
+        live = self.sets().get(self.kind)
+        if live and not is_terminating(live) and template_size(live) < self.same.gibibytes:
+            self.kept_uid = uid_of(live)
+
     def then_no_replicas(self) -> None:
         """A manifest that drops `replicas` asks for one pod, also without a resize. In the gap, that gets a Warning."""
         is_in_gap = not self.workload_names()
@@ -66,7 +74,12 @@ class Declared(InPlace):
         return {(event["type"], event["reason"]) for event in self.cluster.all("Event").values()}
 
     def check_template(self, statefulset: Object, least: int) -> None:
-        require(template_size(statefulset) >= least, f"the claim template has less than {least}Gi")
+        if self.kept_uid:
+            require(uid_of(statefulset) == self.kept_uid, "the scaled StatefulSet was recreated")
+            require(("Normal", "VolumeSizesNotApplied") in self.events(),
+                    "no Event says why the claim template keeps its size")
+        else:
+            require(template_size(statefulset) >= least, f"the claim template has less than {least}Gi")
 
     def check_sizes(self) -> None:
         sets = self.sets()
