@@ -18,7 +18,8 @@ static void set_timer(struct kubelet_loop *kubelet)
     uv_timer_stop(&kubelet->timer);
     if (next_us == INT64_MAX)
         return;
-    int64_t wait_us = MAX(next_us - kubesim_now_us(kubelet->sim), 0);
+    int64_t now_us = kubesim_now_us(kubelet->sim); /* MAX() would read the clock twice */
+    int64_t wait_us = MAX(next_us - now_us, 0);
     uv_timer_start(&kubelet->timer, on_timer, (uint64_t)((wait_us + US_PER_MS - 1) / US_PER_MS), 0);
 }
 
