@@ -53,7 +53,7 @@ VARIANT_FLAGS := $(if $(filter crash,$(VARIANT)),-DNEOSET_CRASH_POINTS) $(if $(f
 # --- what ------------------------------------------------------------------------------------------------------
 # BRIDGE=0 leaves out the folders with these names, and the commands, test helpers, fuzzers and benchmarks named after them.
 LEFT_OUT := $(if $(filter 0,$(BRIDGE)),release secrets bridge)
-sources = $(filter-out $(foreach part,$(LEFT_OUT),$(addsuffix $(part)%,src/ src/cmd/neosetctl/ tests/unit/ tests/lib/ tests/bench/ tests/fuzz/fuzz_)), \
+sources = $(filter-out $(foreach part,$(LEFT_OUT),$(addsuffix $(part)%,src/ src/ctl/ tests/unit/ tests/lib/ tests/bench/ tests/fuzz/fuzz_)), \
                        $(wildcard $(1)))
 PROGRAMS := neoset-controller neoset-audit neosetctl
 PROGRAM_SOURCES := $(PROGRAMS:%=src/cmd/%.c)
@@ -93,7 +93,7 @@ $(BUILD)/obj/tests/%.o $(BASE)/obj/tests/%.o: CPPFLAGS += -Itests/lib
 # Optimizing a test takes longer than running it. The simulation, tests/lib and the benchmarks stay optimized.
 $(foreach folder,unit hostile power volume,$(BASE)/obj/tests/$(folder)/%.o): CFLAGS := -O0 $(filter-out -O% $(FORTIFY),$(CFLAGS))
 
-COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/%,$(LIBRARY_SOURCES)) tests/resume/injected_crash.c)
+COMMAND_OBJECTS := $(PROGRAM_SOURCES:%.c=$(BUILD)/obj/%.o) $(call object,$(filter src/cmd/% src/ctl/%,$(LIBRARY_SOURCES)) tests/resume/injected_crash.c)
 $(COMMAND_OBJECTS): CPPFLAGS += -DNEOSET_BRIDGE=$(BRIDGE)
 $(COMMAND_OBJECTS): $(BASE)/gen/left-out
 

@@ -3,8 +3,8 @@
 #include "audit/query/time_arg.h"
 #include "base/time_text.h"
 #include "cmd/audit_complete.h"
-#include "cmd/library_text.h"
-#include "cmd/state_path.h"
+#include "ctl/library_text.h"
+#include "ctl/state_path.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

@@ -11,7 +11,7 @@
 #include "cli/style.h"
 #include "cmd/audit_cluster.h"
 #include "cmd/audit_scope.h"
-#include "cmd/state_path.h"
+#include "ctl/state_path.h"
 #include "env/file.h"
 
 #include <errno.h>

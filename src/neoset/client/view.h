@@ -52,7 +52,7 @@ struct set_view {
     bool is_way_back;    /* it is a rollback to the current revision */
     bool template_waits; /* the template is rejected, or not the update revision yet */
 
-    /* Set by the caller if it knows them; see cmd/neosetctl/status/leader.h. */
+    /* Set by the caller if it knows them; see ctl/status/leader.h. */
     bool is_led;
     const char *away, *away_next;  /* why no controller leads, and what to run; or NULL */
     const char *away_journal;      /* the journal ID of the last leader, or NULL */

@@ -2,7 +2,7 @@
  *
  * Of a rejection's causes, only the messages of our own rules are quoted. convert.sh tests a patch's types.
  */
-#include "cmd/neosetctl/crd.h"
+#include "ctl/crd.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

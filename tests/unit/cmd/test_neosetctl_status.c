@@ -4,9 +4,9 @@
  * (GOLDEN_UPDATE=1 writes them anew). */
 #include "set_objects.h"
 
-#include "cmd/neosetctl/status/report.h"
-#include "cmd/neosetctl/status/snapshot.h"
-#include "cmd/neosetctl/status/watch.h"
+#include "ctl/status/report.h"
+#include "ctl/status/snapshot.h"
+#include "ctl/status/watch.h"
 
 #define UPDATED_AT_07_58                                                                                     \
     ",'annotations':{'apps.neo.io/in-place-state':'{\\\"at\\\":\\\"2026-11-30T07:58:00Z\\\",\\\"target\\\":" \

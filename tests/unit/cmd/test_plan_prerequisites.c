@@ -2,7 +2,7 @@
  *
  * Rejections by the admission plugins that are off in tests/e2e/plan-prerequisites, and the objects that may
  * lift them. */
-#include "cmd/neosetctl/plan/internal.h"
+#include "ctl/plan/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

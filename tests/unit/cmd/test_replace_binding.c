@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Whether the new PVC of `neosetctl replace` can get a volume. If not, the old one must not be deleted. */
-#include "cmd/neosetctl/replace/internal.h"
+#include "ctl/replace/internal.h"
 
 #include "base/time_text.h"
 #include "env_sim.h"

@@ -2,7 +2,7 @@
  *
  * From a StatefulSet to a NeoSet and back, as objects: what is refused, what the NeoSet looks like, what goes
  * back, when the pods are quiet. */
-#include "neoset/client/migration.h"
+#include "ctl/adopt/migration.h"
 
 #include "base/time_text.h"
 #include "kube/object.h"

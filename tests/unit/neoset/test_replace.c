@@ -2,7 +2,7 @@
  *
  * When `neosetctl replace` may delete a pod's PVCs. tests/e2e/replace runs the command. */
 #include "base/time_text.h"
-#include "neoset/client/replacement.h"
+#include "ctl/replace/rules.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * An adoption creates no pod, so a policy that rejects a NeoSet's pods would show only when one is lost, and
+ * one that rejects its hooks only in a rollout. Server-side dry runs find both beforehand.
+ *
+ * The dry runs have the user's identity and not the controller's. So a rejection counts only if the same user
+ * may create the StatefulSet's pod. */
+#include "ctl/admission.h"
+
+#include "ctl/adopt/internal.h"
+#include "kube/fields.h"
+#include "kube/manifest.h"
+#include "kube/response.h"
+#include "neoset/controller/dry_runs.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/rules/admitted_template.h"
+
+/* The NeoSet that the adoption will create. */
+struct preview {
+    struct adoption *adoption;
+    const struct sight *sight;
+    struct cached_set *set;
+};
+
+static void warn(const struct preview *preview, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+static void warn(const struct preview *preview, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    CLEANUP_FREE char *warning = xvasprintf(format, args);
+    va_end(args);
+    warnings_print(&preview->adoption->wanted->server->warnings, warning);
+}
+
+/* The caller frees it. */
+static cJSON *make_pod(const struct preview *preview, const cJSON *template, const char *name)
+{
+    const char *revision = json_path_str(preview->sight->set, "status", "updateRevision", NULL);
+    CLEANUP_FREE char *text = template ? json_print(template) : xstrdup(preview->set->template_text);
+    return body_pod(preview->set, text, revision ? revision : preview->set->name, preview->set->spec.start,
+                    name);
+}
+
+static const cJSON *live_template(const struct preview *preview)
+{
+    return json_path(preview->sight->set, "spec", "template", NULL);
+}
+
+/* --- pods and hooks ------------------------------------------------------------------------------------- */
+
+static bool admits_statefulset_pod(const struct preview *preview)
+{
+    struct cached_set *set = preview->set;
+    bool no_gate = set->spec.no_gate;
+    set->spec.no_gate = true;
+    CLEANUP_JSON cJSON *pod = make_pod(preview, live_template(preview), NULL);
+    set->spec.no_gate = no_gate;
+    json_remove(json_get(pod, "metadata"), "ownerReferences");
+    json_append_item(json_add_array(json_get(pod, "metadata"), "ownerReferences"),
+                     kube_owner_reference(KUBE_STATEFULSET, set->name, set->uid, true));
+    CLEANUP_VERDICT struct ctl_verdict verdict = ctl_try_pod(&preview->adoption->session, pod);
+    return verdict.state == DRY_RUN_ACCEPTED;
+}
+
+static void check_hooks(const struct preview *preview)
+{
+    for (enum hook_kind kind = 0; kind < HOOK_KIND_COUNT; kind++) {
+        if (!preview->set->hooks[kind].template_text)
+            continue;
+        CLEANUP_VERDICT struct ctl_verdict verdict =
+            ctl_try_hook(&preview->adoption->session, preview->set, kind);
+        if (verdict.state == DRY_RUN_REJECTED)
+            warn(preview,
+                 "the %s hook of NeoSet %s cannot run, because the API server rejects its pod: %s. Correct "
+                 "the hook or the policy before the next %s",
+                 hook_kind_text(kind), preview->set->name, verdict.words,
+                 kind == HOOK_BEFORE_SCALE_DOWN ? "scale-down" : "rollout");
+    }
+}
+
+static int check_pods(const struct preview *preview, struct error **err)
+{
+    const char *name = preview->set->name;
+    CLEANUP_JSON cJSON *pod = make_pod(preview, NULL, NULL);
+    CLEANUP_VERDICT struct ctl_verdict verdict = ctl_try_pod(&preview->adoption->session, pod);
+    if (verdict.state == DRY_RUN_REJECTED && admits_statefulset_pod(preview))
+        return error_set(
+            err, ERROR_REFUSED,
+            "StatefulSet %s cannot become a NeoSet, because a lost pod would not return. The API server "
+            "admits the StatefulSet's pod, but rejects the NeoSet's: %s. Let the policy admit pods with the "
+            "owner kind NeoSet and its readiness gate, or correct your patch",
+            name, verdict.words);
+    if (verdict.state == DRY_RUN_ACCEPTED)
+        check_hooks(preview);
+    else
+        warn(preview,
+             "it is unchecked whether NeoSet %s can replace a lost pod, because your dry run of a pod "
+             "failed: %s. Check that no admission policy rejects the owner kind NeoSet",
+             name, verdict.words);
+    return 0;
+}
+
+/* --- the running pods ----------------------------------------------------------------------------------- */
+
+struct owner_change {
+    const cJSON *pod;
+    char *problem;
+};
+
+static void pod_updated(void *context, const struct kube_answer *response)
+{
+    struct owner_change *update = context;
+    CLEANUP_FREE char *words = kube_answer_words(response);
+    CLEANUP_JSON cJSON *before = admission_images(update->pod, update->pod);
+    CLEANUP_JSON cJSON *after = admission_images(update->pod, response->body);
+    if (response->outcome == KUBE_OK && !json_equal(before, after))
+        update->problem = xstrdup("admission would change its images, which restarts it");
+    else if (response->outcome == KUBE_REFUSED && (response->http == 422 || kube_is_admission_denial(words)))
+        update->problem = xasprintf("the API server would reject that: %.600s", words);
+}
+
+/* The garbage collector and then the controller change each pod's owner, and admission sees both as updates.
+ * If it rejects one, the pods stay with a StatefulSet that is terminating and replaces none. */
+static int check_updates(const struct preview *preview, struct error **err)
+{
+    CLEANUP_JSON cJSON *nothing = json_new_object();
+    const cJSON *pod = NULL;
+    cJSON_ArrayForEach (pod, preview->sight->pods) {
+        const struct unjournaled_request request = {.kind = UNJOURNALED_DRY_RUN,
+                                                    .method = "PATCH",
+                                                    .resource = KUBE_POD,
+                                                    .namespace = preview->set->namespace,
+                                                    .name = kube_object_name(pod),
+                                                    .content_type = KUBE_MERGE,
+                                                    .body = nothing};
+        struct owner_change update = {.pod = pod};
+        if (pod_is_member(preview->sight->set, pod))
+            ctl_admission_ask(&preview->adoption->session, &request, pod_updated, &update);
+        CLEANUP_FREE char *problem = update.problem;
+        if (problem)
+            return error_set(
+                err, ERROR_REFUSED,
+                "StatefulSet %s cannot become a NeoSet. That updates the owner of pod %s, and %s. "
+                "Correct the policy, or recreate the pods under it first",
+                preview->set->name, request.name, problem);
+    }
+    return 0;
+}
+
+/* --- the first deployment ------------------------------------------------------------------------------- */
+
+/* The StatefulSet's template as its clients sent it, or NULL if that is unknown. No field manager owns a
+ * field that admission added. Only kubectl's annotation also shows a value that admission changed. */
+static cJSON *declared_template(const cJSON *statefulset)
+{
+    const char *annotation = kube_object_annotation(statefulset, MIGRATION_LAST_APPLIED);
+    CLEANUP_JSON cJSON *applied = body_parse(annotation), *fields = json_new_object();
+    if (json_path(applied, "spec", "template", "spec", NULL))
+        return json_copy(json_path(applied, "spec", "template", NULL));
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(statefulset, "metadata", "managedFields", NULL))
+        kube_fields_add(fields, json_path(entry, "fieldsV1", "f:spec", "f:template", NULL));
+    return json_path(fields, "f:spec", "f:containers", NULL)
+               ? kube_fields_extract(json_path(statefulset, "spec", "template", NULL), fields)
+               : NULL;
+}
+
+struct comparison {
+    struct admission_check check;
+    cJSON *responses;
+    enum admission_state state;
+    char *failure;
+};
+
+static void compared(void *context, const struct kube_answer *response)
+{
+    struct comparison *comparison = context;
+    comparison->state = dry_run_note_check(NULL, &comparison->check, comparison->responses, response, 0);
+    if (comparison->state == ADMISSION_FAILING || comparison->state == ADMISSION_REJECTED)
+        comparison->failure = kube_answer_words(response);
+}
+
+/* The controller's own check. Returns why it would not keep the pods, or NULL. The caller frees it. */
+static char *compare_pods(const struct preview *preview, const cJSON *declared, const char *field)
+{
+    CLEANUP_FREE char *name = xasprintf("%s-try", preview->set->name);
+    CLEANUP_JSON cJSON *responses = json_new_array();
+    CLEANUP_JSON cJSON *bodies = admission_same_pod_bodies(make_pod(preview, live_template(preview), name),
+                                                           make_pod(preview, declared, name));
+    struct comparison comparison = {{.kind = ADMISSION_SAME_POD, .bodies = bodies}, responses, 0, NULL};
+    while (comparison.state == ADMISSION_UNCHECKED) {
+        struct unjournaled_request request =
+            dry_run_of_check(preview->set->namespace, &comparison.check, responses, 0);
+        ctl_admission_ask(&preview->adoption->session, &request, compared, &comparison);
+    }
+    CLEANUP_FREE char *failure = comparison.failure;
+    if (failure)
+        return xasprintf("%s differs, and a dry run could not show whether a new pod would: %s", field,
+                         failure);
+    CLEANUP_FREE char *difference = admission_difference(&comparison.check, responses);
+    return difference ? xasprintf("a new pod would differ in %s", difference) : NULL;
+}
+
+/* The NeoSet starts with the template as admission left it, and the user's next deployment replaces that. */
+static void check_manifest(const struct preview *preview)
+{
+    CLEANUP_JSON cJSON *declared = declared_template(preview->sight->set);
+    if (!declared)
+        return;
+    CLEANUP_FREE char *from = json_print(live_template(preview)), *to = json_print(declared);
+    struct template_diff diff;
+    template_diff_make(from, to, &diff);
+    const char *field = diff.recreate ? diff.recreate : diff.resources;
+    CLEANUP_FREE char *why = field ? compare_pods(preview, declared, field) : NULL;
+    if (field && !why && !admitted_may_explain(&diff, true))
+        why = xasprintf("the manifest sets more than the template, from %s on", field);
+    if (why)
+        warn(preview,
+             "deploying your unchanged manifest as NeoSet %s may recreate its pods. Admission or a later "
+             "edit has changed the StatefulSet's template: %s. Copy the live value into your manifest, and "
+             "check it with `neosetctl plan`",
+             preview->set->name, why);
+    template_diff_done(&diff);
+}
+
+int adoption_try_pod(struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    CLEANUP_JSON cJSON *neoset = migration_neoset(sight->set);
+    int r = patch_apply(adoption, sight, neoset, err);
+    if (r < 0)
+        return r;
+    /* The NeoSet has no UID yet. */
+    json_set_str(json_get(neoset, "metadata"), "uid", kube_object_uid(sight->set));
+    struct intern *pool = intern_make();
+    const struct preview preview = {adoption, sight, cached_set_make(pool, neoset)};
+    r = check_updates(&preview, err);
+    if (r == 0)
+        r = check_pods(&preview, err);
+    if (r == 0)
+        check_manifest(&preview);
+    cached_set_free(preview.set);
+    intern_free(pool);
+    return r;
+}

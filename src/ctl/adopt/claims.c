@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * What an adoption means for the StatefulSet's PVCs. A StatefulSet ignores a PVC that is smaller than its
+ * template; a NeoSet expands it, and a volume cannot shrink again. And Argo CD spares the PVCs only while the
+ * StatefulSet exists (volume/claim_protection.h). */
+#include "ctl/adopt/internal.h"
+
+#include "neoset/model/rules/selector.h"
+#include "volume/claim_protection.h"
+#include "volume/deploy/progress.h"
+#include "volume/deploy/sizes.h"
+
+enum { PROTECTIONS_MAX = 10 };
+
+static const cJSON *templates_of(const struct sight *sight)
+{
+    return json_path(sight->set, "spec", "volumeClaimTemplates", NULL);
+}
+
+static int list_claims(const struct adoption *adoption, const struct sight *sight, cJSON **ret,
+                       struct error **err)
+{
+    struct ctl_server *server = adoption->wanted->server;
+    if (cJSON_GetArraySize(templates_of(sight)) == 0)
+        return 0;
+    return ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", ret, err);
+}
+
+/* The PVC is made from this template, and the NeoSet will take it for its own: a pod of the StatefulSet
+ * mounts it, or it has the selector's labels, as after a scale-down. */
+static bool is_of_template(const struct sight *sight, const cJSON *template, const cJSON *claim)
+{
+    const char *name = kube_object_name(claim), *volume = kube_object_name(template);
+    CLEANUP_FREE char *prefix = volume ? xasprintf("%s-%s", volume, kube_object_name(sight->set)) : NULL;
+    size_t length = 0;
+    int ordinal = 0;
+    if (!name || !prefix || !neoset_split_pod_name(name, &length, &ordinal) || length != strlen(prefix) ||
+        !str_starts_with(name, prefix) || kube_object_is_deleting(claim))
+        return false;
+    CLEANUP_JSON cJSON *selector = json_copy(json_path(sight->set, "spec", "selector", NULL));
+    json_remove(selector, "matchExpressions");
+    return selector_matches(selector, json_path(claim, "metadata", "labels", NULL)) ||
+           kube_object_find(sight->pods, name + strlen(volume) + 1);
+}
+
+/* --- protection from Argo CD ---------------------------------------------------------------------------- */
+
+static int protect(struct adoption *adoption, const cJSON *claim, cJSON *annotations, struct error **err)
+{
+    const char *name = kube_object_name(claim);
+    struct step_request *request =
+        adoption_step(adoption, STEP_PATCH, KUBE_CLAIM, name, claim, "protect",
+                      xasprintf("PVC %s annotated so that Argo CD does not delete it", name));
+    request->body = claim_protection_patch(annotations);
+    bool again = false;
+    return adoption_send(adoption, request, &again, err);
+}
+
+static int protect_all(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                       struct error **err)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    int r = list_claims(adoption, sight, &claims, err);
+    const cJSON *template = NULL, *claim = NULL;
+    cJSON_ArrayForEach (template, templates_of(sight)) {
+        cJSON_ArrayForEach (claim, claims) {
+            cJSON *missing =
+                r == 0 && is_of_template(sight, template, claim) ? claim_protection_missing(claim) : NULL;
+            if (missing)
+                r = protect(adoption, claim, missing, err);
+            *ret_any = *ret_any || missing;
+        }
+    }
+    return r;
+}
+
+int adoption_protect_claims(struct adoption *adoption, const struct sight *sight, bool *ret_any,
+                            struct error **err)
+{
+    CLEANUP_ERROR struct error *own = NULL;
+    *ret_any = false;
+    int r = adoption->skips_protection ? 0 : protect_all(adoption, sight, ret_any, &own);
+    if (r == 0 && *ret_any && ++adoption->protections > PROTECTIONS_MAX)
+        r = error_set(&own, ERROR_REFUSED, "another client or a webhook keeps removing the annotations");
+    if (r == 0)
+        return 0;
+    if (r != -ERROR_FORBIDDEN && r != -ERROR_INVALID && r != -ERROR_REFUSED)
+        return error_set(err, (enum error_code) - r, "%s", error_text(own));
+    if (migration_is_tracked_by_argo(sight->set))
+        return error_set(
+            err, ERROR_REFUSED,
+            "Argo CD could delete the PVCs once StatefulSet %s is gone, and they cannot be annotated "
+            "against that: %s. Correct that, and run the command again",
+            adoption->wanted->name, error_text(own));
+    adoption_say(adoption,
+                 "the PVCs are not annotated against Argo CD yet; neoset-controller does that after the "
+                 "adoption: %s",
+                 error_text(own));
+    adoption->skips_protection = true;
+    return 0;
+}
+
+/* --- expansions ----------------------------------------------------------------------------------------- */
+
+int adoption_check_declared_sizes(const struct adoption *adoption, const struct sight *sight,
+                                  struct error **err)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    if (sight->neo || !kube_object_annotation(sight->set, SIZES_ANNOTATION))
+        return 0;
+    int r = list_claims(adoption, sight, &claims, err);
+    if (r < 0)
+        return r;
+    CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(
+        &(struct volume_input){.live = sight->set, .claims = claims, .pods = sight->pods}, NULL, 0);
+    if (progress->is_provided)
+        return 0;
+    const char *name = adoption->wanted->name, *namespace = adoption->wanted->server->namespace;
+    CLEANUP_FREE char *command = sizes_withdraw_command(namespace, name);
+    return error_set(err, ERROR_REFUSED,
+                     "StatefulSet %s declares sizes that its PVCs do not have yet (%s). Wait with `neosetctl "
+                     "status statefulset/%s -n %s -w`, or withdraw them with `%s`",
+                     name, progress->message, name, namespace, command);
+}
+
+static void add(struct plan_rows *rows, char *text)
+{
+    APPEND(rows->items, rows->count, (struct plan_row){"irreversible", text});
+}
+
+/* The storage request of a PVC or a claim template, or NULL. The caller frees it. */
+static char *read_request(const cJSON *claim, struct quantity *ret)
+{
+    CLEANUP_FREE char *text = NULL;
+    const cJSON *node = json_path(claim, "spec", "resources", "requests", "storage", NULL);
+    return node && quantity_read(node, ret, &text, NULL) == 0 ? STEAL(text) : NULL;
+}
+
+static void add_expansions(struct plan_rows *rows, const struct sight *sight, const cJSON *claims,
+                           const cJSON *template)
+{
+    struct quantity size, request;
+    CLEANUP_FREE char *size_text = read_request(template, &size);
+    const cJSON *claim = NULL;
+    cJSON_ArrayForEach (claim, claims) {
+        CLEANUP_FREE char *request_text =
+            is_of_template(sight, template, claim) ? read_request(claim, &request) : NULL;
+        if (size_text && request_text && quantity_compare(&request, &size) < 0)
+            add(rows, xasprintf("PVC %s will be expanded from %s to %s, the size of its claim template",
+                                kube_object_name(claim), request_text, size_text));
+    }
+}
+
+void adoption_add_irreversible(const struct adoption *adoption, const struct sight *sight,
+                               struct plan_rows *rows)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    CLEANUP_ERROR struct error *unlisted = NULL;
+    /* An adoption does not require the permission to list PVCs. */
+    (void)list_claims(adoption, sight, &claims, &unlisted);
+    size_t before = rows->count;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, templates_of(sight)) {
+        struct quantity size;
+        CLEANUP_FREE char *size_text = read_request(template, &size);
+        if (unlisted && size_text && kube_object_name(template))
+            add(rows, xasprintf("any PVC %s-%s-N that is smaller than %s will be expanded (not checked: %s)",
+                                kube_object_name(template), adoption->wanted->name, size_text,
+                                error_text(unlisted)));
+        add_expansions(rows, sight, claims, template);
+    }
+    if (rows->count == before)
+        add(rows, xstrdup("nothing"));
+}

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * `adopt --patch`. The pods must be adopted under the StatefulSet's own spec, so the patches take effect in
+ * the write that unpauses the NeoSet. Until then an annotation holds them, for whoever resumes. */
+#include "ctl/adopt/internal.h"
+
+#include "ctl/convert/patch.h"
+#include "neoset/model/rules/change.h"
+
+#define PATCHES_ANNOTATION "apps.neo.io/adoption-patches"
+enum { TEXT_MAX = 4096 };
+
+static bool is_adopting(const struct sight *sight)
+{
+    return kube_object_annotation(sight->neo, NEOSET_ADOPTS_ANNOTATION) != NULL;
+}
+
+/* Those that an unfinished adoption began with, or else the command's. The caller frees the array. */
+static int read_patches(const struct adoption *adoption, const struct sight *sight, cJSON **ret,
+                        struct error **err)
+{
+    const char *text = kube_object_annotation(sight->neo, PATCHES_ANNOTATION);
+    if (!is_adopting(sight) || !text) {
+        *ret = is_adopting(sight) ? json_new_array() : json_copy(adoption->wanted->patches);
+        return 0;
+    }
+    int r = json_parse(text, strlen(text), ret, err);
+    return r < 0 ? error_wrap(err, r, "the annotation " PATCHES_ANNOTATION " of the NeoSet") : 0;
+}
+
+void patch_store(const struct adoption *adoption, cJSON *neoset)
+{
+    CLEANUP_FREE char *text = json_print(adoption->wanted->patches);
+    if (adoption->wanted->patches->child)
+        json_set_str(json_path(neoset, "metadata", "annotations", NULL), PATCHES_ANNOTATION, text);
+}
+
+int patch_apply(const struct adoption *adoption, const struct sight *sight, cJSON *set, struct error **err)
+{
+    CLEANUP_JSON cJSON *patches = NULL;
+    int r = read_patches(adoption, sight, &patches, err);
+    const cJSON *patch = NULL;
+    cJSON_ArrayForEach (patch, patches)
+        if (r == 0)
+            r = convert_patch_apply(set, patch, err);
+    return r;
+}
+
+/* The merge patch that turns one object into the other. The caller frees it. */
+static cJSON *difference(const cJSON *from, const cJSON *to)
+{
+    cJSON *patch = json_new_object();
+    const cJSON *member = NULL;
+    cJSON_ArrayForEach (member, from)
+        if (!json_get(to, member->string))
+            json_add_item(patch, member->string, cJSON_CreateNull());
+    cJSON_ArrayForEach (member, to) {
+        const cJSON *old = json_get(from, member->string);
+        if (!old || !json_equal(old, member))
+            json_add_item(patch, member->string,
+                          cJSON_IsObject(old) && cJSON_IsObject(member) ? difference(old, member)
+                                                                        : json_copy(member));
+    }
+    return patch;
+}
+
+cJSON *patch_follow(const struct sight *sight)
+{
+    cJSON *patch = migration_neoset_patch(sight->neo, sight->set);
+    /* A merge patch has to name what the template has lost. */
+    const cJSON *template = json_path(patch, "spec", "template", NULL);
+    if (template)
+        json_set_item(json_get(patch, "spec"), "template",
+                      difference(json_path(sight->neo, "spec", "template", NULL), template));
+    return patch;
+}
+
+int patch_finish(const struct adoption *adoption, const struct sight *sight, cJSON **ret, struct error **err)
+{
+    CLEANUP_JSON cJSON *finished = json_copy(sight->neo);
+    json_set_item(json_ensure_object(json_get(finished, "spec"), "updateStrategy"), "pause",
+                  cJSON_CreateFalse());
+    int r = patch_apply(adoption, sight, finished, err);
+    if (r < 0)
+        return r;
+    cJSON *annotations = json_ensure_object(json_get(finished, "metadata"), "annotations");
+    json_remove(annotations, NEOSET_ADOPTS_ANNOTATION);
+    json_remove(annotations, PATCHES_ANNOTATION);
+    *ret = difference(sight->neo, finished);
+    return 0;
+}
+
+/* --- checks --------------------------------------------------------------------------------------------- */
+
+int patch_check_rerun(const struct adoption *adoption, const struct sight *sight, struct error **err)
+{
+    const struct ctl_adopt *wanted = adoption->wanted;
+    if (!sight->neo || !wanted->patches->child)
+        return 0;
+    CLEANUP_JSON cJSON *patched = json_copy(sight->neo), *stored = NULL;
+    if (is_adopting(sight)
+            ? read_patches(adoption, sight, &stored, NULL) == 0 && json_equal(stored, wanted->patches)
+            : patch_apply(adoption, sight, patched, NULL) == 0 && json_equal(patched, sight->neo))
+        return 0;
+    return error_set(err, ERROR_REFUSED,
+                     "the adoption of %s was begun without this patch: run the command without it, and then "
+                     "`kubectl patch neoset %s -n %s --type merge --patch-file FILE`",
+                     wanted->name, wanted->name, wanted->server->namespace);
+}
+
+int patch_check_result(const cJSON *neoset, const cJSON *patched, struct error **err)
+{
+    static const char *const kept[] = {
+        "replicas", "ordinals", "selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"};
+    CLEANUP_JSON cJSON *changes = difference(neoset, patched);
+    if (!changes->child)
+        return 0;
+    for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
+        if (json_path(changes, "spec", kept[i], NULL))
+            return error_set(err, ERROR_REFUSED,
+                             "the patch changes spec.%s, but an adoption keeps the same pods and PVCs, and "
+                             "what a StatefulSet cannot change: "
+                             "remove that field from the patch",
+                             kept[i]);
+    struct intern *pool = intern_make();
+    struct cached_set *set = cached_set_make(pool, patched);
+    int r = cached_set_invalid(set)
+                ? error_set(err, ERROR_REFUSED, "the patched NeoSet is invalid: %s", cached_set_invalid(set))
+                : 0;
+    cached_set_free(set);
+    intern_free(pool);
+    return r;
+}
+
+/* --- the plan ------------------------------------------------------------------------------------------- */
+
+static void describe_rollout(const struct cached_set *from, const struct cached_set *to, struct buf *text)
+{
+    if (str_equal(from->template_digest, to->template_digest)) {
+        buf_add_text(text, "; starts no rollout");
+        return;
+    }
+    if (to->spec.strategy == NEOSET_ON_DELETE) {
+        buf_add_text(text, "; a pod gets the new template when you delete it");
+        return;
+    }
+    struct template_diff diff;
+    template_diff_make(from->template_text, to->template_text, &diff);
+    struct pod_change change = pod_change_classify(&(struct change_input){.strategy = to->spec.strategy,
+                                                                          .options = to->spec.in_place,
+                                                                          .diff = &diff,
+                                                                          .lacks_gate = !to->spec.no_gate});
+    if (change.method == CHANGE_RECREATE)
+        buf_addf(text, "; starts a rollout that recreates the pods: %s", change.reasons[0]);
+    else
+        buf_add_text(text, "; starts a rollout in place");
+    pod_change_done(&change);
+    template_diff_done(&diff);
+}
+
+char *patch_describe(const cJSON *neoset, const cJSON *patched)
+{
+    CLEANUP_JSON cJSON *changes = difference(neoset, patched);
+    if (!changes->child)
+        return NULL;
+    struct buf text = BUF_INIT(TEXT_MAX);
+    const cJSON *part = NULL, *field = NULL;
+    cJSON_ArrayForEach (part, changes)
+        cJSON_ArrayForEach (field, part)
+            buf_addf(&text, "%s%s.%s", text.length > 0 ? ", " : "changes ", part->string, field->string);
+    struct intern *pool = intern_make();
+    struct cached_set *from = cached_set_make(pool, neoset), *to = cached_set_make(pool, patched);
+    describe_rollout(from, to, &text);
+    cached_set_free(from);
+    cached_set_free(to);
+    intern_free(pool);
+    return buf_take(&text);
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/bridge.h"
+
+#include "audit/postmortem/postmortem.h"
+#include "bridge/server.h"
+#include "ctl/write.h"
+#include "kube/object.h"
+#include "release/names.h"
+#include "release/view/view.h"
+
+static bool is_requested(void *context, const cJSON *object)
+{
+    const struct bridge_upgrade *upgrade = context;
+    const char *version = upgrade->is_confirmation
+                              ? kube_object_annotation(object, RELEASE_CONFIRM_ANNOTATION)
+                              : json_path_str(object, "spec", "version", "version", NULL);
+    return str_equal(kube_object_uid(object), upgrade->uid) && str_equal(version, upgrade->version);
+}
+
+static int check_upgrade(const struct bridge_upgrade *upgrade, const cJSON *object, struct error **err)
+{
+    if (!str_equal(kube_object_uid(object), upgrade->uid) ||
+        !str_equal(kube_object_version(object), upgrade->resource_version))
+        return error_set(
+            err, ERROR_CONFLICT,
+            "GitLabCore %s in %s changed after the page showed it, so nothing was written. Review it "
+            "and try again.",
+            upgrade->name, upgrade->namespace);
+    CLEANUP_RELEASE_VIEW struct release_view view;
+    release_view_make(object, &view);
+    return upgrade->is_confirmation ? release_view_check_confirmation(&view, upgrade->version, err)
+                                    : release_view_check_upgrade(&view, upgrade->version, err);
+}
+
+static void fill_confirmation(const struct bridge_upgrade *upgrade, struct step_request *request)
+{
+    json_add_str(json_add_object(json_add_object(request->body, "metadata"), "annotations"),
+                 RELEASE_CONFIRM_ANNOTATION, upgrade->version);
+    request->fingerprint = xasprintf("confirmed=%s", upgrade->version);
+    request->reason =
+        xasprintf("%s: batched migrations of chart %s confirmed in Bridge", upgrade->name, upgrade->version);
+    request->go_to = xasprintf("batched migrations of %s confirmed", upgrade->version);
+}
+
+static int fill_upgrade(void *context, const cJSON *object, struct step_request *request, struct error **err)
+{
+    const struct bridge_upgrade *upgrade = context;
+    /* After a lost response, the change may be our own. */
+    int r = is_requested(context, object) ? 0 : check_upgrade(upgrade, object, err);
+    if (r < 0)
+        return r;
+    request->body = json_new_object();
+    if (upgrade->is_confirmation) {
+        fill_confirmation(upgrade, request);
+        return 0;
+    }
+    json_add_str(json_add_object(json_add_object(request->body, "spec"), "version"), "version",
+                 upgrade->version);
+    request->fingerprint = xasprintf("version=%s", upgrade->version);
+    request->reason =
+        xasprintf("%s: upgrade to chart %s requested in Bridge", upgrade->name, upgrade->version);
+    request->come_from = xstrdup_or_null(json_path_str(object, "spec", "version", "version", NULL));
+    request->go_to = xstrdup(upgrade->version);
+    return 0;
+}
+
+/* The journal is open only during this call. The loop keeps serving the page meanwhile. */
+static void write_upgrade(struct ctl_server *server, struct bridge *bridge, struct out *out)
+{
+    struct bridge_upgrade upgrade = *bridge_pending_upgrade(bridge);
+    struct ctl_change change = {.resource = KUBE_GITLABCORE,
+                                .kind = "settings",
+                                .is_done = is_requested,
+                                .fill = fill_upgrade,
+                                .context = &upgrade};
+    CLEANUP_ERROR struct error *err = NULL;
+    enum ctl_written written = CTL_ALREADY;
+    str_replace(&server->namespace, upgrade.namespace);
+    int r = ctl_write(server, upgrade.name, &change, &written, &err);
+    CLEANUP_FREE char *line = xasprintf("gitlabcore/%s in %s: %s %s: %s", upgrade.name, upgrade.namespace,
+                                        upgrade.is_confirmation ? "continue the upgrade after" : "upgrade to",
+                                        upgrade.version, r < 0 ? error_text(err) : "requested");
+    out_say(out, line);
+    bridge_finish_upgrade(bridge, err);
+}
+
+struct owner {
+    struct env *env;
+    const struct options *options;
+};
+
+static void on_upgrade(void *context)
+{
+    const struct owner *owner = context;
+    env_stop(owner->env);
+}
+
+static int open_journals(const struct options *options, struct audit *audit, struct error **err)
+{
+    int count = option_count(options, "journal");
+    CLEANUP_FREE const char **paths = xcalloc((size_t)count, sizeof *paths);
+    for (int i = 0; i < count; i++)
+        paths[i] = option_text_at(options, "journal", i);
+    return audit_open(audit, paths, (size_t)count, err) < 0 ? -ERROR_FAILED : 0;
+}
+
+/* Only files named by --journal must be readable at the start: NEOSET_JOURNAL may be set for other uses. */
+static int check_journals(const struct options *options, struct error **err)
+{
+    struct audit audit = {0};
+    int r = option_is_given(options, "journal") ? open_journals(options, &audit, err) : 0;
+    audit_close(&audit);
+    return r;
+}
+
+/* Opens the journals for each report, so that it has their newest entries even if a copy was replaced. */
+static int write_postmortem(void *context, const struct bridge_subject *subject, struct buf *html,
+                            struct error **err)
+{
+    const struct owner *owner = context;
+    struct audit audit = {.now_us = env_wall_us(owner->env)};
+    struct postmortem_request request = {
+        .filter = {.object = subject->kind,
+                   .namespace = subject->namespace,
+                   .name = subject->name,
+                   .since_us = subject->age_us ? MAX(audit.now_us - subject->age_us, 0) : 0}};
+    int r = open_journals(owner->options, &audit, err);
+    if (r == 0)
+        r = audit_postmortem(&audit, &request, html, err);
+    audit_close(&audit);
+    return r;
+}
+
+int ctl_bridge(struct ctl_server *server, const struct options *options, struct out *out, struct error **err)
+{
+    int64_t port = 0;
+    int r = option_number(options, "port", UINT16_MAX, &port, err);
+    if (r == 0)
+        r = check_journals(options, err);
+    if (r < 0)
+        return r;
+    CLEANUP_FREE char *namespace = server->all_namespaces ? NULL : xstrdup(server->namespace);
+    struct owner owner = {.env = server->env, .options = options};
+    struct bridge_options wanted = {.env = server->env,
+                                    .client = server->client,
+                                    .namespace = namespace,
+                                    .port = (unsigned)port,
+                                    .on_upgrade = on_upgrade,
+                                    .postmortem =
+                                        option_count(options, "journal") > 0 ? write_postmortem : NULL,
+                                    .context = &owner};
+    struct bridge *bridge = NULL;
+    r = bridge_start(&wanted, &bridge, err);
+    if (r < 0)
+        return error_wrap(err, r, "choose another --port");
+    ctl_server_catch_signals(server);
+    CLEANUP_FREE char *url = bridge_url(bridge);
+    buf_addf(&out->text,
+             "Bridge is at %s\nKeep this URL private: it acts with your credentials. Press Ctrl-C to stop.\n",
+             url);
+    r = out_flush(out, err);
+    while (r == 0 && !server->is_interrupted) {
+        if (bridge_pending_upgrade(bridge))
+            write_upgrade(server, bridge, out);
+        else
+            env_run(server->env);
+    }
+    bridge_free(bridge);
+    return r;
+}

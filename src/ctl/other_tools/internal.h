@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * table.c has the warnings, objects.c finds the objects that they depend on, helm.c reads a chart's
+ * output and release, network.c evaluates NetworkPolicies, zones.c orders a rollout group, and argocd.c reads
+ * Argo CD's Applications. */
+#pragma once
+
+#include "ctl/other_tools/other_tools.h"
+#include "kube/object.h"
+
+#define ROLLOUT_GROUP_LABEL "rollout-group"
+#define ARGOCD_COMPARE_OPTIONS "argocd.argoproj.io/compare-options"
+
+/* The cluster's objects of a kind, or NULL if they cannot be listed. The caller frees the array. */
+cJSON *other_tools_list_live(const struct other_tools *tools, const struct kube_resource_info *kind,
+                             const char *namespace);
+/* An array of the objects of a kind in the namespace, which tools owns. NULL if the user may not list them.
+ * A NULL namespace, also in a manifest, matches any. */
+const cJSON *other_tools_objects(struct other_tools *tools, const struct kube_resource_info *kind,
+                                 const char *namespace);
+/* Those in the set's namespace whose selector may match the labels, or whose targetRef or rules may name the
+ * set. The array ends with NULL, and the caller frees it. */
+const cJSON **other_tools_candidates(struct other_tools *tools, const struct kube_resource_info *kind,
+                                     const cJSON *set, const cJSON *labels);
+/* A candidate for the set and its pods for which `refers` is true, or NULL. */
+const cJSON *other_tools_find(struct other_tools *tools, const struct kube_resource_info *kind,
+                              const cJSON *set, bool (*refers)(const cJSON *object, const cJSON *set));
+/* An empty or absent selector selects every pod. */
+bool other_tools_selects(const cJSON *selector, const cJSON *labels);
+/* Whether a Role's rule lists this resource or one of its subresources. Wildcards do not count. */
+bool other_tools_rule_lists(const cJSON *rule, const char *resource);
+/* A live ConfigMap, which tools owns, or NULL. */
+const cJSON *other_tools_config_map(struct other_tools *tools, const char *namespace, const char *name);
+
+/* The name of a NetworkPolicy that keeps this member of spec.hooks from the set's pods, or NULL. */
+const char *other_tools_policy_that_blocks(struct other_tools *tools, const cJSON *set, const cJSON *hook);
+
+/* The updateStrategy.order for the set's rollout group, as "[zone-a, zone-b]". NULL if the group has too few
+ * or too many sets for one. The caller frees it. */
+char *other_tools_zone_order(struct other_tools *tools, const cJSON *set);
+
+/* The set's Application if it uses server-side diff without IncludeMutationWebhook, or NULL. tools owns it.
+ */
+const cJSON *other_tools_application_that_misses_changes(struct other_tools *tools, const cJSON *set);
+
+/* The chart's templates that Helm 4 would damage, as "a.yaml, b.yaml", or "". They come from the manifests
+ * and from the deployed release of the set. tools owns the text. */
+const char *other_tools_folded_templates(struct other_tools *tools, const cJSON *set);
+/* The path of a hook or similar field that the set has, the live NeoSet lacks, and a Helm upgrade would not
+ * write, or NULL. The caller frees it. */
+char *other_tools_field_that_helm_skips(struct other_tools *tools, const cJSON *set);

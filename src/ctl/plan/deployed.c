@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * A server-side apply cannot predict a workload: under another field manager than the user's tool, it keeps
+ * what the manifest has dropped. So the manifest's spec replaces the live one, except for the fields that
+ * people and autoscalers set by other means. */
+#include "base/json_make.h"
+#include "ctl/edit.h"
+#include "ctl/plan/internal.h"
+#include "kube/fields.h"
+#include "neoset/model/rules/turn.h"
+
+static bool is_given(const cJSON *object, const char *key)
+{
+    return json_get(object, key) && !cJSON_IsNull(json_get(object, key));
+}
+
+static void keep(cJSON *object, const cJSON *live, const char *key)
+{
+    if (!is_given(object, key) && is_given(live, key))
+        json_set_item(object, key, json_copy(json_get(live, key)));
+}
+
+/* For an entry of managedFields. Every full manifest has the selector. */
+static bool is_deployment_tool(const cJSON *entry)
+{
+    return json_path(entry, "fieldsV1", "f:spec", "f:selector", NULL) != NULL;
+}
+
+/* The spec fields of the tools that deploy the object. */
+static cJSON *deployed_fields(const cJSON *live)
+{
+    cJSON *fields = json_new_object();
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
+        if (is_deployment_tool(entry))
+            kube_fields_add(fields, json_path(entry, "fieldsV1", "f:spec", NULL));
+    return fields;
+}
+
+/* Client-side kubectl and Helm 3 send a merge patch, in which a dropped object is null. */
+static bool is_deployed_client_side(const cJSON *live)
+{
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, json_path(live, "metadata", "managedFields", NULL))
+        if (is_deployment_tool(entry) && str_equal(json_str(entry, "operation"), "Apply"))
+            return false;
+    return true;
+}
+
+/* A client-side tool also owns the defaults, which its manifest never had. */
+static bool has_default(const char *key)
+{
+    return str_equal(key, "updateStrategy") || str_equal(key, "inPlaceUpdateStrategy") ||
+           str_equal(key, "rollingUpdate");
+}
+
+/* Keeps live[key], as far as the manifest omits it and it is not among the deployed fields. If the manifest
+ * drops a whole object, such as a hook, only a server-side apply keeps other managers' fields in it. */
+static void keep_foreign(cJSON *object, const cJSON *live, const cJSON *deployed, const char *key,
+                         bool is_client_side)
+{
+    CLEANUP_FREE char *field = xasprintf("f:%s", key);
+    const cJSON *own = json_get(deployed, field), *value = json_get(live, key), *member = NULL;
+    bool is_omitted = !is_given(object, key);
+    if (own && is_omitted && is_client_side && !has_default(key))
+        return;
+    if (!own && is_omitted) {
+        keep(object, live, key);
+    } else if (cJSON_IsObject(value) && (!own || own->child) &&
+               (is_omitted || cJSON_IsObject(json_get(object, key)))) {
+        cJSON *merged = json_ensure_object(object, key);
+        cJSON_ArrayForEach (member, value)
+            keep_foreign(merged, value, own, member->string, is_client_side);
+        if (is_omitted && !merged->child)
+            json_remove(object, key);
+    }
+}
+
+static void add_metadata(cJSON *object, const cJSON *manifest, const char *map)
+{
+    const cJSON *member = NULL;
+    if (cJSON_IsObject(json_path(manifest, "metadata", map, NULL)))
+        cJSON_ArrayForEach (member, json_path(manifest, "metadata", map, NULL))
+            if (!cJSON_IsNull(member))
+                json_set_item(json_ensure_object(json_get(object, "metadata"), map), member->string,
+                              json_copy(member));
+}
+
+/* Keeps the pod template's labels or annotations that only others have set, such as Reloader or admission. */
+static void keep_template_metadata(cJSON *spec, const cJSON *live, const cJSON *deployed, const char *map)
+{
+    const cJSON *values = json_path(live, "spec", "template", "metadata", map, NULL), *value = NULL;
+    cJSON *template = json_get(spec, "template");
+    CLEANUP_FREE char *key = xasprintf("f:%s", map);
+    if (!deployed->child || !cJSON_IsObject(template))
+        return;
+    cJSON_ArrayForEach (value, values) {
+        CLEANUP_FREE char *field = xasprintf("f:%s", value->string);
+        if (!json_path(deployed, "f:template", "f:metadata", key, field, NULL))
+            keep(json_ensure_object(json_ensure_object(template, "metadata"), map), values, value->string);
+    }
+}
+
+cJSON *deployed_object(const cJSON *manifest, const cJSON *live)
+{
+    cJSON *object = json_copy(live);
+    const cJSON *old = json_get(live, "spec"), *declared = json_get(manifest, "spec");
+    cJSON *spec = cJSON_IsObject(declared) ? json_copy(declared) : json_new_object();
+    json_set_item(object, "spec", spec);
+    add_metadata(object, manifest, "labels");
+    add_metadata(object, manifest, "annotations");
+    CLEANUP_JSON cJSON *deployed = deployed_fields(live);
+    keep(spec, old, "replicas");
+    static const char *const shared[] = {"updateStrategy", "hooks", "newVolumesMayBeSmaller", "paused"};
+    for (size_t i = 0; i < ARRAY_SIZE(shared); i++)
+        keep_foreign(spec, old, deployed, shared[i], is_deployed_client_side(live));
+    keep_template_metadata(spec, live, deployed, "labels");
+    keep_template_metadata(spec, live, deployed, "annotations");
+    if (json_bool_or(json_get(old, "updateStrategy"), "pause", false))
+        keep(json_ensure_object(spec, "updateStrategy"), json_get(old, "updateStrategy"), "pause");
+    const cJSON *annotations = json_path(old, "template", "metadata", "annotations", NULL);
+    if (is_given(annotations, EDIT_RESTARTED_AT) && cJSON_IsObject(json_get(spec, "template")))
+        keep(json_ensure_object(json_ensure_object(json_get(spec, "template"), "metadata"), "annotations"),
+             annotations, EDIT_RESTARTED_AT);
+    return object;
+}
+
+static const cJSON *find_manifest(const struct apply *apply, const char *namespace, const char *name)
+{
+    for (const struct apply_item *item = apply->items; item < apply->items + apply->count; item++)
+        if (item->is_known && item->resource == KUBE_NEOSET && str_equal(item->name, name) &&
+            str_equal(item->namespace, namespace))
+            return item->manifest->object;
+    return NULL;
+}
+
+cJSON *deployed_group(const struct apply *apply, const struct apply_item *item, const cJSON *set)
+{
+    CLEANUP_JSON cJSON *group =
+        order_group(json_path(set, "spec", "updateStrategy", "order", NULL), item->name);
+    CLEANUP_JSON cJSON *others = group ? json_new_array() : NULL;
+    const cJSON *entry = NULL;
+    cJSON_ArrayForEach (entry, group) {
+        const char *name = entry->valuestring;
+        if (str_equal(name, item->name))
+            continue;
+        CLEANUP_FREE char *path = kube_path(KUBE_NEOSET, item->namespace, name, NULL);
+        CLEANUP_JSON cJSON *live = NULL;
+        int r = ctl_get(apply->wanted->server, path, "a NeoSet", &live, NULL);
+        if (r < 0 && r != -ERROR_NOT_FOUND)
+            return NULL;
+        const cJSON *manifest = find_manifest(apply, item->namespace, name);
+        if (manifest && !live)
+            live = json_make("{metadata: {name: %s, namespace: %s, uid: new}}", name, item->namespace);
+        if (live)
+            json_append_item(others, manifest ? deployed_object(manifest, live) : STEAL(live));
+    }
+    return STEAL(others);
+}
+
+bool deployed_may_reset_replicas(const cJSON *manifest, const cJSON *live)
+{
+    CLEANUP_JSON cJSON *deployed = deployed_fields(live);
+    return !is_given(json_get(manifest, "spec"), "replicas") && json_get(deployed, "f:replicas") &&
+           json_int64_or(json_get(live, "spec"), "replicas", 1) != 1;
+}

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads the cluster and the user's journal, and says how far the replacement is. */
+#include "ctl/replace/internal.h"
+
+#include "journal/history.h"
+#include "kube/object.h"
+
+enum kube_resource replace_core_resource(const char *kind, const char *plural)
+{
+    struct kube_resource_info info = {.kind = kind, .group = "", .version = "v1", .plural = plural};
+    enum kube_resource resource = KUBE_POD;
+    ENSURE(kube_resource_intern(&info, &resource) == 0);
+    return resource;
+}
+
+void replace_forget(struct replace *replace)
+{
+    json_delete(STEAL(replace->object));
+    json_delete(STEAL(replace->pods));
+    json_delete(STEAL(replace->claims));
+    json_delete(STEAL(replace->node));
+    json_delete(STEAL(replace->budgets));
+    standings_done(&replace->standings);
+    ctl_leader_done(&replace->leader);
+}
+
+static const char *node_of(const cJSON *pod)
+{
+    const char *node = json_path_str(pod, "spec", "nodeName", NULL);
+    return node && *node ? node : NULL;
+}
+
+int replace_read(struct replace *replace, struct error **err)
+{
+    struct ctl_server *server = replace->server;
+    replace_forget(replace);
+    ctl_leader_read(server, &replace->leader);
+    int r = ctl_get_set(server, replace->set_name, &replace->object, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &replace->claims, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_POD, server->namespace, NULL, "pods", &replace->pods, err);
+    if (r < 0)
+        return r;
+    const char *node = node_of(kube_object_find(replace->pods, replace->pod));
+    if (node)
+        (void)ctl_get_node(server, node, &replace->node);
+    set_view_make(replace->object, &replace->set);
+    replace->set.away = replace->leader.away;
+    int64_t now_us = kube_client_server_us(server->client);
+    standings_make(replace->object, replace->pods, NULL, now_us, &replace->standings);
+    if (node && replace->standings.available < replace->set.desired)
+        (void)ctl_list(server, KUBE_BUDGET, server->namespace, NULL, "PodDisruptionBudgets",
+                       &replace->budgets, NULL);
+    replace->seen = (struct replacement){.set = &replace->set,
+                                         .object = replace->object,
+                                         .pods = replace->pods,
+                                         .claims = replace->claims,
+                                         .name = replace->pod,
+                                         .node = replace->node,
+                                         .budgets = replace->budgets,
+                                         .standings = &replace->standings,
+                                         .others_have_data = replace->others_have_data,
+                                         .now_us = now_us};
+    return 0;
+}
+
+/* --- the old PVCs --------------------------------------------------------------------------------------- */
+
+const cJSON *replace_templates(const struct replace *replace)
+{
+    return json_path(replace->object, "spec", "volumeClaimTemplates", NULL);
+}
+
+static const cJSON *find_claim(const struct replace *replace, const cJSON *template)
+{
+    CLEANUP_FREE char *name = replacement_claim_name(template, replace->pod);
+    return kube_object_find(replace->claims, name);
+}
+
+static bool lists_uid(const char *uids, const cJSON *object)
+{
+    CLEANUP_FREE char *word = xasprintf(" %s ", kube_object_uid(object) ? kube_object_uid(object) : "-");
+    CLEANUP_FREE char *words = xasprintf("%s ", uids);
+    return strstr(words, word) != NULL;
+}
+
+const cJSON *replace_old_claim(const struct replace *replace, const cJSON *template)
+{
+    const cJSON *claim = find_claim(replace, template);
+    return claim && lists_uid(replace->old_uids, claim) ? claim : NULL;
+}
+
+const cJSON *replace_claim_to_delete(const struct replace *replace)
+{
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        const cJSON *claim = replace_old_claim(replace, template);
+        if (claim && !kube_object_is_deleting(claim))
+            return claim;
+    }
+    return NULL;
+}
+
+const cJSON *replace_pod_to_evict(const struct replace *replace)
+{
+    const cJSON *pod = kube_object_find(replace->pods, replace->pod), *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace))
+        if (replace_old_claim(replace, template) && node_of(pod) && !kube_object_is_deleting(pod))
+            return pod;
+    return NULL;
+}
+
+static const struct ctl_unfinished *find_unfinished(const struct replace *replace,
+                                                    const struct ctl_journals *journals)
+{
+    for (size_t i = 0; i < journals->count; i++) {
+        const struct journal_operation_record *record = journals->items[i].record;
+        /* The NeoSet's UID tells it from an earlier one of the same name. */
+        if (journals->items[i].is_here && str_equal(record->kind, "replace") &&
+            str_equal(record->go_to, replace->pod) && record->come_from &&
+            lists_uid(record->come_from, replace->object))
+            return &journals->items[i];
+    }
+    return NULL;
+}
+
+/* Another run has deleted the new PVC, or the template has changed since that PVC was created. */
+static bool needs_replacing_again(const struct replace *replace, const struct ctl_unfinished *unfinished,
+                                  const cJSON *claim, const cJSON *template)
+{
+    const char *earlier =
+        json_path_str(unfinished->evidence.detail, HISTORY_TEMPLATES, kube_object_name(template), NULL);
+    return kube_object_is_deleting(claim) || replacement_is_due(&replace->set, claim, template, earlier);
+}
+
+cJSON *replace_operation_detail(const struct replace *replace)
+{
+    cJSON *detail = json_new_object(), *templates = json_add_object(detail, HISTORY_TEMPLATES);
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        CLEANUP_FREE char *text = replacement_describe_claim(template);
+        json_set_str(templates, kube_object_name(template) ?: "", text);
+    }
+    return detail;
+}
+
+int replace_find_old_uids(struct replace *replace, bool may_resume, struct error **err)
+{
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    int r = may_resume ? ctl_journals_read(replace->server, &journals, err) : 0;
+    const struct ctl_unfinished *unfinished = find_unfinished(replace, &journals);
+    if (unfinished)
+        str_replace(&replace->old_uids, unfinished->record->come_from);
+    struct buf uids = BUF_INIT(SIZE_MAX);
+    buf_addf(&uids, "NeoSet %s PVCs", replace->set.uid ? replace->set.uid : "?");
+    bool is_stale = false;
+    const cJSON *template = NULL;
+    cJSON_ArrayForEach (template, replace_templates(replace)) {
+        const cJSON *claim = find_claim(replace, template);
+        if (kube_object_uid(claim))
+            buf_addf(&uids, " %s", kube_object_uid(claim));
+        is_stale = is_stale || (unfinished && claim && !lists_uid(replace->old_uids, claim) &&
+                                needs_replacing_again(replace, unfinished, claim, template));
+    }
+    CLEANUP_FREE char *current = buf_take(&uids);
+    replace->is_resumed = replace->old_uids && !is_stale;
+    if (!replace->is_resumed)
+        str_replace(&replace->old_uids, current);
+    return r;
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/resize/commands.h"
+
+#include "base/time_text.h"
+#include "ctl/manifest.h"
+#include "ctl/resize/converge.h"
+#include "ctl/status/report.h"
+#include "kube/object.h"
+#include "volume/backup.h"
+#include "volume/decide/decide.h"
+
+#include <unistd.h>
+
+/* The StatefulSets of -f, with their namespaces defaulted. */
+struct sets {
+    struct manifests manifests;
+    struct ctl_converge common;
+    cJSON **items; /* borrowed from the manifests */
+    size_t count;
+};
+
+static bool is_set(const cJSON *object)
+{
+    return str_equal(json_str(object, "kind"), "StatefulSet") &&
+           str_equal(json_str(object, "apiVersion"), "apps/v1");
+}
+
+static int read_options(const struct ctl_resize *run, struct ctl_converge *ret, struct error **err)
+{
+    *ret =
+        (struct ctl_converge){.server = run->server,
+                              .out = run->out,
+                              .look = run->look,
+                              .field_manager = option_text(run->options, "field-manager"),
+                              .is_forced = option_flag(run->options, "force-conflicts"),
+                              .goal.allows_unready = option_flag(run->options, "allow-degraded"),
+                              .goal.waits_for_file_system = option_flag(run->options, "wait-for-filesystem")};
+    int r = duration_parse(option_text(run->options, "timeout"), &ret->limit_us, err);
+    return r == -ERROR_INVALID ? error_wrap(err, -ERROR_USAGE, "--timeout") : r;
+}
+
+static int read_sets(const struct ctl_resize *run, struct sets *ret, struct error **err)
+{
+    *ret = (struct sets){0};
+    int r = read_options(run, &ret->common, err);
+    if (r == 0)
+        r = manifests_read(run->options, &ret->manifests, err);
+    if (r < 0)
+        return r;
+    for (size_t i = 0; i < ret->manifests.count; i++) {
+        cJSON *object = ret->manifests.items[i].object;
+        if (!is_set(object))
+            continue;
+        if (!kube_object_namespace(object))
+            json_set_str(json_ensure_object(object, "metadata"), "namespace", run->server->namespace);
+        APPEND(ret->items, ret->count, object);
+    }
+    r = manifests_check_unique(&ret->manifests, err);
+    if (r == 0 && ret->count == 0)
+        return error_set(
+            err, ERROR_INVALID,
+            "no StatefulSet (apps/v1) is among the %zu object%s in -f: there is nothing to expand",
+            ret->manifests.count, ret->manifests.count == 1 ? "" : "s");
+    return r;
+}
+
+static void sets_done(struct sets *sets)
+{
+    manifests_done(&sets->manifests);
+    free(sets->items);
+}
+
+static struct ctl_converge converge_of(const struct sets *sets, size_t i)
+{
+    struct ctl_converge one = sets->common;
+    one.desired = sets->items[i];
+    one.namespace = kube_object_namespace(sets->items[i]);
+    one.name = kube_object_name(sets->items[i]);
+    return one;
+}
+
+static const struct sheet_column plan_columns[] = {
+    {.name = "claim", .title = "CLAIM", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "class", .title = "CLASS", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "from", .title = "FROM", .type = SHEET_TEXT, .where = IN_ALL},
+    {.name = "to", .title = "TO", .type = SHEET_TEXT, .where = IN_ALL},
+};
+
+struct plan_output {
+    const struct ctl_resize *run;
+    struct sheet *sheet; /* a program gets one for all StatefulSets, and a person one for each */
+};
+
+static void print_plan(void *context, const struct volume_decision *decision)
+{
+    struct plan_output *output = context;
+    const struct ctl_resize *run = output->run;
+    if (run->look->format == SHEET_JSON) {
+        CLEANUP_JSON cJSON *tree = volume_decision_json(decision);
+        CLEANUP_FREE char *text = json_print(tree);
+        buf_addf(&run->out->text, "%s\n", text);
+        (void)out_flush(run->out, NULL);
+        return;
+    }
+    if (sheet_is_table(run->look) && decision->claims.count == 0)
+        return;
+    if (!output->sheet)
+        output->sheet = sheet_begin(run->out, run->look, plan_columns, ARRAY_SIZE(plan_columns));
+    for (size_t i = 0; i < decision->claims.count; i++) {
+        const struct volume_item *claim = &decision->claims.items[i];
+        struct sheet_cell cells[] = {cell_text(claim->name), cell_text(claim->class), cell_text(claim->from),
+                                     cell_text(claim->to)};
+        sheet_row(output->sheet, cells);
+    }
+    if (sheet_is_table(run->look))
+        sheet_end(STEAL(output->sheet));
+}
+
+int ctl_resize_plan(const struct ctl_resize *run, struct error **err)
+{
+    struct sets sets;
+    struct plan_output output = {.run = run};
+    struct out messages;
+    out_init(&messages, STDERR_FILENO);
+    int r = read_sets(run, &sets, err);
+    if (!sheet_is_table(run->look))
+        sets.common.out = &messages;
+    for (size_t i = 0; r == 0 && i < sets.count; i++) {
+        struct ctl_converge one = converge_of(&sets, i);
+        r = ctl_converge_plan(&one, print_plan, &output, err);
+    }
+    if (output.sheet)
+        sheet_end(output.sheet);
+    out_done(&messages);
+    sets_done(&sets);
+    return r;
+}
+
+/* One StatefulSet of a command that has several. */
+struct part {
+    struct ctl_converge converge;
+    bool is_unfinished;             /* an earlier run has deleted it */
+    struct step_request *operation; /* from its check, until it is journaled */
+    bool is_waiting;                /* it is journaled, and has written nothing */
+};
+
+/* Whether an earlier run has deleted the StatefulSet, and not finished. That run has passed the checks. */
+static bool is_unfinished(const struct ctl_converge *one)
+{
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
+    CLEANUP_JSON cJSON *backups = NULL, *set = NULL;
+    (void)ctl_list(one->server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions", &backups,
+                   NULL);
+    if (!backup_find_for_resize(backups, NULL, one->name, NULL))
+        return false;
+    (void)ctl_get(one->server, path, one->name, &set, NULL);
+    return kube_object_is_deleting(set) ||
+           !backup_is_of(backup_find_for_resize(backups, NULL, one->name, set), set);
+}
+
+/* No resize starts if one would be refused, and none before `continue` would find them all. */
+static int check_and_journal(struct part *parts, size_t count, struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < count; i++)
+        r = parts[i].is_unfinished ? 0 : ctl_converge_check(&parts[i].converge, &parts[i].operation, err);
+    bool has_work = false;
+    for (size_t i = 0; i < count; i++)
+        has_work |= parts[i].operation != NULL;
+    for (size_t i = 0; r == 0 && has_work && i < count; i++)
+        if (parts[i].operation || parts[i].is_unfinished)
+            ctl_request_add_resize(&parts[i].converge.session->request, parts[i].converge.namespace,
+                                   parts[i].converge.name);
+    for (size_t i = 0; i < count; i++) {
+        parts[i].is_waiting = r == 0 && parts[i].operation;
+        if (parts[i].is_waiting)
+            r = ctl_converge_begin(&parts[i].converge, parts[i].operation, err);
+        else
+            step_request_free(parts[i].operation);
+    }
+    return r;
+}
+
+static bool is_refusal(int result)
+{
+    return result == -ERROR_REFUSED || result == -ERROR_INVALID || result == -ERROR_FORBIDDEN;
+}
+
+/* A StatefulSet that may be absent goes first, and does so even if another is refused. */
+static int converge_parts(struct part *parts, size_t count, struct error **err)
+{
+    CLEANUP_ERROR struct error *refusal = NULL;
+    int r = 0, checked = check_and_journal(parts, count, &refusal);
+    bool has_resumed = false;
+    for (size_t i = 0; r == 0 && i < count; i++) {
+        has_resumed |= parts[i].is_unfinished;
+        r = parts[i].is_unfinished ? ctl_converge(&parts[i].converge, err) : 0;
+    }
+    if (r == 0 && checked < 0) /* "Refused" promises that nothing was written. */
+        return error_set(err, has_resumed && is_refusal(checked) ? ERROR_FAILED : (enum error_code) - checked,
+                         "%s", error_text(refusal));
+    for (size_t i = 0; r == 0 && i < count; i++) {
+        if (parts[i].is_unfinished || (parts[i].converge.server->is_interrupted && !parts[i].is_waiting))
+            continue;
+        r = ctl_converge(&parts[i].converge, err);
+        parts[i].is_waiting &= is_refusal(r);
+    }
+    for (size_t i = 0; r < 0 && r != -ERROR_TIMED_OUT && r != -ERROR_UNREACHABLE && i < count; i++)
+        if (parts[i].is_waiting)
+            ctl_converge_give_up(&parts[i].converge);
+    return r;
+}
+
+static int converge_all(const struct ctl_resize *run, bool recovers, struct error **err)
+{
+    struct sets sets;
+    struct ctl_session session = {0};
+    int r = read_sets(run, &sets, err);
+    sets.common.goal.recovers = recovers;
+    sets.common.session = sets.count > 1 ? &session : NULL;
+    struct part *parts = xcalloc(sets.count + 1, sizeof *parts);
+    for (size_t i = 0; r == 0 && i < sets.count; i++) {
+        parts[i].converge = converge_of(&sets, i);
+        parts[i].is_unfinished = sets.count > 1 && is_unfinished(&parts[i].converge);
+    }
+    if (r == 0)
+        r = sets.count > 1 ? converge_parts(parts, sets.count, err) : ctl_converge(&parts->converge, err);
+    ctl_session_close(&session, NULL, NULL, NULL);
+    free(parts);
+    sets_done(&sets);
+    return r == 0 ? ctl_server_check_interrupt(run->server, err) : r;
+}
+
+int ctl_resize_converge(const struct ctl_resize *run, struct error **err)
+{
+    return converge_all(run, false, err);
+}
+
+int ctl_resize_recover(const struct ctl_resize *run, struct error **err)
+{
+    return converge_all(run, true, err);
+}

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/resize/continue.h"
+
+#include "ctl/journals.h"
+#include "ctl/resize/converge.h"
+#include "kube/object.h"
+#include "volume/backup.h"
+#include "volume/converge/recreate.h"
+#include "volume/outdated.h"
+
+enum { RESIZES_MAX = 1000 };
+
+static const struct half_resizes none;
+
+static void half_resized_done(struct half_resized *one)
+{
+    free(one->namespace);
+    free(one->name);
+    converge_goal_done(&one->goal);
+    free(one->come_from);
+    json_delete(one->detail);
+    ctl_request_done(&one->request);
+}
+
+void half_resizes_done(struct half_resizes *resizes)
+{
+    for (size_t i = 0; i < resizes->count; i++)
+        half_resized_done(&resizes->items[i]);
+    free(resizes->items);
+    *resizes = none;
+}
+
+/* --- finding -------------------------------------------------------------------------------------------- */
+
+/* Finds or adds the entry. Returns NULL if there are too many. */
+static struct half_resized *need(struct half_resizes *resizes, const char *namespace, const char *name)
+{
+    for (size_t i = 0; i < resizes->count; i++)
+        if (str_equal(resizes->items[i].namespace, namespace) && str_equal(resizes->items[i].name, name))
+            return &resizes->items[i];
+    if (resizes->count == RESIZES_MAX)
+        return NULL;
+    return APPEND(resizes->items, resizes->count,
+                  (struct half_resized){.namespace = xstrdup(namespace), .name = xstrdup(name)});
+}
+
+static int find_kept(struct half_resizes *resizes, struct ctl_server *server, const char *only,
+                     struct error **err)
+{
+    CLEANUP_JSON cJSON *kept = NULL;
+    int r = ctl_list(server, KUBE_REVISION, server->all_namespaces ? NULL : server->namespace, BACKUP_LABEL,
+                     "ControllerRevisions", &kept, err);
+    const cJSON *revision = NULL;
+    cJSON_ArrayForEach (revision, kept) {
+        const char *namespace = kube_object_namespace(revision);
+        const char *name = kube_object_name(backup_resize_manifest(revision));
+        if (namespace && name && (!only || str_equal(name, only)))
+            (void)need(resizes, namespace, name);
+    }
+    return r;
+}
+
+int half_resizes_find(struct ctl_server *server, const char *name, struct half_resizes *ret,
+                      struct error **err)
+{
+    CLEANUP_CTL_JOURNALS struct ctl_journals journals = {0};
+    *ret = none;
+    int r = find_kept(ret, server, name, err);
+    if (r == 0)
+        r = ctl_journals_read(server, &journals, err);
+    /* A journal lists the newest first, and a request's resizes are to run in their order. */
+    for (size_t i = journals.count; r == 0 && i-- > 0;) {
+        struct ctl_unfinished *one = &journals.items[i];
+        if (!str_equal(one->record->kind, CONVERGE_OPERATION) ||
+            !ctl_journals_select(&journals, one, server, name))
+            continue;
+        struct half_resized *found = need(ret, one->record->namespace, one->record->name);
+        if (found && !found->goal.sizes) {
+            converge_goal_read(one->record->go_to, &found->goal);
+            found->come_from = xstrdup(one->record->come_from);
+            found->detail = one->evidence.detail ? json_copy(one->evidence.detail) : NULL;
+            found->request = ctl_request_read(found->detail);
+            found->is_unbegun = one->record->steps == 0;
+            found->has_lost_sibling = one->has_lost_sibling;
+        }
+    }
+    return r;
+}
+
+/* What was deployed since the request, or NULL. Sets *ret_is_void if resuming would only close the operation,
+ * because the StatefulSet is another one without the sizes. */
+static const char *find_deployment(struct ctl_server *server, const struct half_resized *one,
+                                   bool *ret_is_void)
+{
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, one->namespace, one->name, NULL);
+    CLEANUP_JSON cJSON *set = NULL, *backups = NULL, *pods = NULL;
+    int r = ctl_get(server, path, one->name, &set, NULL);
+    if (r == -ERROR_NOT_FOUND || kube_object_is_deleting(set))
+        return NULL;
+    if (r == 0 && converge_goal_is_of(one->come_from, set))
+        return converge_goal_is_outdated(one->detail, set) ? "its pod template or declared sizes have changed"
+                                                           : NULL;
+    if (r < 0 || ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions",
+                          &backups, NULL) < 0)
+        return "a failed read hides whether it was deployed again";
+    *ret_is_void = one->goal.sizes && !converge_goal_is_met(one->goal.sizes, set);
+    /* With a new UID, only a backup would start the resize over, and only beside the original pods. */
+    const cJSON *backup = backup_find_for_resize(backups, NULL, one->name, set);
+    if (!backup || backup_is_of(backup, set) || recreate_has_sizes(set, backup_manifest(backup)))
+        return NULL;
+    (void)ctl_list(server, KUBE_POD, one->namespace, NULL, "pods", &pods, NULL);
+    return pods && backup_has_lost_pods(backup, pods)
+               ? NULL
+               : "another client recreated the StatefulSet without the new sizes";
+}
+
+static bool is_sibling(const struct half_resized *one, const struct half_resized *other)
+{
+    return one != other && ctl_request_resizes(&one->request, other->namespace, other->name);
+}
+
+const char *half_resized_why_held(struct ctl_server *server, const struct half_resizes *resizes,
+                                  const struct half_resized *one)
+{
+    bool is_void = false;
+    const char *own = find_deployment(server, one, &is_void);
+    if (own || is_void || !one->is_unbegun)
+        return own;
+    if (one->has_lost_sibling)
+        return "another resize of the same command was given up or has failed";
+    for (size_t i = 0; i < resizes->count; i++)
+        if (is_sibling(one, &resizes->items[i]) &&
+            (find_deployment(server, &resizes->items[i], &is_void) || is_void))
+            return "another StatefulSet of the same command was deployed again";
+    return NULL;
+}
+
+/* --- finishing ------------------------------------------------------------------------------------------ */
+
+char *half_resized_text(const struct half_resized *one)
+{
+    const char *sizes = one->goal.sizes;
+    return xasprintf("unfinished volume %s%s%s", one->goal.recovers ? "recovery" : "expansion",
+                     sizes ? " to " : "", sizes ? sizes : "");
+}
+
+static void say(struct out *out, const struct half_resized *one)
+{
+    CLEANUP_FREE char *half = half_resized_text(one);
+    CLEANUP_FREE char *line =
+        xasprintf("StatefulSet %s in namespace %s: resuming %s", one->name, one->namespace, half);
+    out_say(out, line);
+}
+
+static int end_one(const struct half_resized *one, const struct half_resizes_end *how, struct error **err)
+{
+    say(how->out, one);
+    return ctl_converge(&(struct ctl_converge){.server = how->server,
+                                               .out = how->out,
+                                               .look = how->look,
+                                               .namespace = one->namespace,
+                                               .name = one->name,
+                                               .goal = one->goal,
+                                               .come_from = one->come_from,
+                                               .mode = str_equal(one->name, how->recreates)
+                                                           ? CONVERGE_MODE_RESTORE
+                                                           : CONVERGE_MODE_RESIZE,
+                                               .limit_us = how->limit_us},
+                        err);
+}
+
+/* Adds the number of resizes that were not started to the error. */
+static void count_rest(size_t rest, struct error **err)
+{
+    CLEANUP_ERROR struct error *first = STEAL(*err);
+    error_set(err, ERROR_TIMED_OUT, "%s (%zu other%s not started)", error_text(first), rest,
+              rest == 1 ? " was" : "s were");
+}
+
+static bool has_name(const struct half_resizes *resizes, const char *name)
+{
+    for (size_t i = 0; i < resizes->count; i++)
+        if (str_equal(resizes->items[i].name, name))
+            return true;
+    return false;
+}
+
+static bool is_wanted(const struct half_resizes *resizes, const struct half_resized *one,
+                      const struct half_resizes_end *how)
+{
+    bool is_named = str_equal(one->namespace, how->server->namespace) &&
+                    (str_equal(one->name, how->name) || str_equal(one->name, how->recreates));
+    return is_named || !half_resized_why_held(how->server, resizes, one);
+}
+
+static void remove_one(struct half_resizes *resizes, size_t i)
+{
+    half_resized_done(&resizes->items[i]);
+    memmove(&resizes->items[i], &resizes->items[i + 1], (--resizes->count - i) * sizeof *resizes->items);
+}
+
+/* Ends the resize, and tells the others of its request if it did not succeed. The command would have stopped.
+ */
+static int end_and_remove(struct half_resizes *resizes, size_t i, const struct half_resizes_end *how,
+                          struct error **err)
+{
+    const struct half_resized *one = &resizes->items[i];
+    bool is_void = false, is_redeployed = find_deployment(how->server, one, &is_void) || is_void;
+    int r = end_one(one, how, err);
+    for (size_t k = 0; k < resizes->count; k++)
+        resizes->items[k].has_lost_sibling |= (r < 0 || is_redeployed) && is_sibling(&resizes->items[k], one);
+    remove_one(resizes, i);
+    return r;
+}
+
+int half_resizes_end(struct half_resizes *resizes, const struct half_resizes_end *how, struct error **err)
+{
+    if (how->recreates && !has_name(resizes, how->recreates))
+        return error_set(err, ERROR_NOT_FOUND,
+                         "StatefulSet %s has no manifest backup in namespace %s: `neosetctl continue -A "
+                         "--dry-run` lists the unfinished resizes",
+                         how->recreates, how->server->namespace);
+    int result = 0;
+    CLEANUP_ERROR struct error *newest = NULL;
+    for (size_t i = 0; i < resizes->count && result != -ERROR_TIMED_OUT;) {
+        if (!is_wanted(resizes, &resizes->items[i], how)) {
+            i++;
+            continue;
+        }
+        CLEANUP_ERROR struct error *own = NULL;
+        int r = end_and_remove(resizes, i, how, &own);
+        if (r == 0)
+            continue;
+        if (newest)
+            how->say(how->context, error_text(newest));
+        error_free(newest);
+        newest = STEAL(own);
+        result = r;
+        if (r == -ERROR_TIMED_OUT && i < resizes->count)
+            count_rest(resizes->count - i, &newest);
+    }
+    if (result < 0 && err)
+        *err = STEAL(newest);
+    return result;
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/status/snapshot.h"
+
+#include "ctl/hook_log.h"
+#include "ctl/replace/rules.h"
+#include "kube/container_error.h"
+#include "kube/object.h"
+#include "neoset/client/view_database.h"
+#include "neoset/model/rules/change.h"
+#include "volume/backup.h"
+
+void ctl_picture_done(struct ctl_picture *picture)
+{
+    pod_views_done(&picture->pods);
+    ctl_leader_done(&picture->leader);
+    free(picture->recreates);
+    json_delete(picture->revisions);
+    json_delete(picture->differing_claims);
+    json_delete(picture->hook_output);
+    json_delete(picture->object);
+    json_delete(picture->pod_objects);
+    *picture = (struct ctl_picture){0};
+}
+
+char *ctl_picture_recreates(const struct set_view *set, const cJSON *revisions)
+{
+    struct intern *pool = intern_make();
+    struct cached_revision *from =
+        cached_revision_make(pool, kube_object_find(revisions, set->current_revision));
+    struct cached_revision *to =
+        cached_revision_make(pool, kube_object_find(revisions, set->update_revision));
+    char *why = NULL;
+    if (from && to && from->template_text && to->template_text) {
+        struct template_diff diff;
+        template_diff_make(from->template_text, to->template_text, &diff);
+        CLEANUP_POD_CHANGE struct pod_change change = pod_change_classify(&(struct change_input){
+            .strategy = set->spec.strategy, .options = set->spec.in_place, .diff = &diff});
+        why = change.reason_count > 0 ? xstrdup(change.reasons[0]) : NULL;
+        template_diff_done(&diff);
+    }
+    cached_revision_free(from);
+    cached_revision_free(to);
+    intern_free(pool);
+    return why;
+}
+
+/* Whether an adoption left a manifest backup for this NeoSet. If the NeoSet is terminating, that means an
+ * undo. */
+static bool is_kept(const cJSON *revisions, const char *name)
+{
+    const cJSON *revision = NULL;
+    cJSON_ArrayForEach (revision, revisions)
+        if (kube_object_label(revision, BACKUP_LABEL) &&
+            str_equal(kube_object_annotation(revision, BACKUP_ADOPTED_BY), name))
+            return true;
+    return false;
+}
+
+/* Adds detail from the ControllerRevisions during a rollout or deletion, if the user may list them. */
+static void look_at_revisions(struct ctl_server *server, struct ctl_picture *picture)
+{
+    struct set_view *set = &picture->set;
+    CLEANUP_JSON cJSON *revisions = NULL;
+    if ((!set->is_rolling && !set->is_deleting) ||
+        ctl_list(server, KUBE_REVISION, server->namespace, NULL, "ControllerRevisions", &revisions, NULL) < 0)
+        return;
+    set->is_adopting |= set->is_deleting && is_kept(revisions, set->name);
+    if (set->is_rolling && !set->recreates)
+        set->recreates = picture->recreates = ctl_picture_recreates(set, revisions);
+    set->revisions = picture->revisions = STEAL(revisions);
+}
+
+/* Hook pods need a list of their own, because they do not match the NeoSet's selector. */
+static int add_hook_pods(struct ctl_server *server, const char *what, struct ctl_picture *picture,
+                         struct error **err)
+{
+    CLEANUP_FREE char *selector = xasprintf(NEOSET_HOOK_LABEL "=%s", picture->set.name);
+    CLEANUP_JSON cJSON *pods = NULL;
+    int r = ctl_list(server, KUBE_POD, server->namespace, selector, what, &pods, err);
+    while (r == 0 && pods->child)
+        json_append_item(picture->pod_objects, cJSON_DetachItemViaPointer(pods, pods->child));
+    return r;
+}
+
+static void look_at_leader(struct ctl_server *server, struct ctl_picture *picture)
+{
+    ctl_leader_read(server, &picture->leader);
+    picture->set.is_led = picture->leader.is_here;
+    picture->set.leader_conflict = picture->leader.conflict;
+    picture->set.away = picture->leader.away;
+    picture->set.away_next = picture->leader.next;
+    picture->set.away_journal = picture->leader.journal;
+    picture->set.seen_us = picture->leader.seen_us;
+}
+
+/* A Node that is deleted cannot be tainted. A user who may not read Nodes gets the usual advice. */
+static void look_at_lost_node(struct ctl_server *server, struct pod_views *pods)
+{
+    if (!pods->lost_pod)
+        return;
+    CLEANUP_JSON cJSON *node = NULL;
+    pods->node_is_deleted = ctl_get_node(server, json_path_str(pods->lost_pod, "spec", "nodeName", NULL),
+                                         &node) == -ERROR_NOT_FOUND;
+}
+
+void ctl_picture_read_claims(struct ctl_server *server, struct ctl_picture *picture)
+{
+    CLEANUP_JSON cJSON *claims = NULL;
+    if (cJSON_GetArraySize(json_path(picture->object, "spec", "volumeClaimTemplates", NULL)) == 0 ||
+        ctl_list(server, KUBE_CLAIM, server->namespace, NULL, "PVCs", &claims, NULL) < 0)
+        return;
+    picture->differing_claims = replacement_differences(&picture->set, picture->object, claims);
+    picture->set.differing_claims = picture->differing_claims;
+}
+
+static void keep_line(void *lines, const char *line)
+{
+    if (*line)
+        json_append_str(lines, line);
+}
+
+static void add_hook_output(struct ctl_server *server, const cJSON *pod, cJSON *output)
+{
+    enum { LOGS_MAX = 4 };
+    if (!pod || !hook_object_has_log(pod) || cJSON_GetArraySize(output) == LOGS_MAX)
+        return;
+    CLEANUP_ERROR struct error *err = NULL;
+    cJSON *lines = json_add_array(output, kube_object_name(pod));
+    if (hook_log_tail(server, pod, keep_line, lines, &err) < 0)
+        json_set_str(output, kube_object_name(pod), error_text(err));
+}
+
+void ctl_picture_read_hook_output(struct ctl_server *server, struct ctl_picture *picture)
+{
+    picture->set.hook_output = picture->hook_output = json_new_object();
+    for (size_t i = 0; i < picture->pods.count; i++) {
+        add_hook_output(server, picture->pods.items[i].failed_hook_pod, picture->hook_output);
+        add_hook_output(server, picture->pods.items[i].hook_pod, picture->hook_output);
+    }
+}
+
+int ctl_picture_read(struct ctl_server *server, const char *name, struct ctl_picture *ret, struct error **err)
+{
+    *ret = (struct ctl_picture){0};
+    int r = ctl_get_set(server, name, &ret->object, err);
+    if (r < 0)
+        return r;
+    set_view_make(ret->object, &ret->set);
+    CLEANUP_FREE char *selector = set_view_selector(ret->object);
+    CLEANUP_FREE char *what = xasprintf("pods in namespace %s", server->namespace);
+    r = ctl_list(server, KUBE_POD, server->namespace, selector, what, &ret->pod_objects, err);
+    if (r == 0 && ret->set.owes_hooks)
+        r = add_hook_pods(server, what, ret, err);
+    if (r < 0)
+        return r;
+    look_at_revisions(server, ret);
+    look_at_leader(server, ret);
+    ret->at_us = kube_client_server_us(server->client);
+    pod_views_make(&ret->set, ret->pod_objects, ret->at_us, &ret->pods);
+    look_at_lost_node(server, &ret->pods);
+    return 0;
+}
+
+static const char *failure_of(const struct pod_view *pod)
+{
+    static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
+    if (pod->lost_node)
+        return "NodeNotReady";
+    if (pod->state != POD_BROKEN)
+        return NULL;
+    const char *failure = pod->crashing ? "CrashLoopBackOff" : NULL;
+    const cJSON *container = NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
+        cJSON_ArrayForEach (container, json_path(pod->object, "status", lists[i], NULL))
+            failure =
+                failure ?: kube_container_error(json_path_str(container, "state", "waiting", "reason", NULL));
+    return failure ?: json_str(kube_object_condition(pod->object, "PodScheduled"), "reason");
+}
+
+cJSON *ctl_read_failures(struct ctl_server *server, const cJSON *sets)
+{
+    enum { LISTS_MAX = 50 };
+    int lists = 0;
+    cJSON *failures = json_new_object();
+    const cJSON *object = NULL;
+    cJSON_ArrayForEach (object, sets) {
+        struct set_view set;
+        set_view_make(object, &set);
+        CLEANUP_FREE char *selector = set.ready < set.replicas ? set_view_selector(object) : NULL;
+        CLEANUP_JSON cJSON *objects = NULL;
+        if (!selector)
+            continue;
+        if (++lists > LISTS_MAX ||
+            ctl_list(server, KUBE_POD, set.namespace, selector, "pods", &objects, NULL) < 0)
+            break;
+        struct pod_views pods;
+        pod_views_make(&set, objects, kube_client_server_us(server->client), &pods);
+        for (size_t i = 0; i < pods.count; i++)
+            if (failure_of(&pods.items[i]))
+                json_set_str(failures, set.uid, failure_of(&pods.items[i]));
+        pod_views_done(&pods);
+    }
+    return failures;
+}

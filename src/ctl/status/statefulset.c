@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/status/statefulset.h"
+
+#include "cli/escape.h"
+#include "ctl/status/leader.h"
+#include "ctl/status/report.h"
+#include "kube/object.h"
+#include "volume/backup.h"
+#include "volume/converge/recreate.h"
+#include "volume/decide/ownership.h"
+#include "volume/deploy/progress.h"
+#include "volume/deploy/sizes.h"
+#include "volume/expansion.h"
+
+enum { REPORT_BYTES_MAX = 1024 * 1024, CLAIMS_MAX = 8 };
+/* The controller repeats a Warning every 30 s while its cause lasts. */
+#define WARNING_HOLDS_US (45 * US_PER_S)
+
+struct report {
+    bool is_why;
+    const struct ctl_follow *what;
+    bool was_read;
+    cJSON *set; /* NULL: a resize has deleted it */
+    enum sizes_state state;
+    char *message, *next;
+    bool is_unattended;
+    struct findings findings;
+};
+
+static void report_done(struct report *report)
+{
+    findings_done(&report->findings);
+    json_delete(report->set);
+    free(report->message);
+    free(report->next);
+}
+#define CLEANUP_REPORT __attribute__((cleanup(report_done)))
+
+static int list(const struct report *report, enum kube_resource resource, const char *selector, cJSON **ret,
+                struct error **err)
+{
+    const struct kube_resource_info *info = kube_resource_info(resource);
+    struct ctl_server *server = report->what->server;
+    return ctl_list(server, resource, info->namespaced ? server->namespace : NULL, selector, info->plural,
+                    ret, err);
+}
+
+/* Takes ownership of command. */
+static void advise(struct report *report, char *command)
+{
+    free(report->next);
+    report->next = command;
+}
+
+/* Between its delete and its recreation, the StatefulSet is only a manifest backup. */
+static bool read_absent(struct report *report)
+{
+    const char *name = report->what->name, *namespace = report->what->server->namespace;
+    CLEANUP_JSON cJSON *backups = NULL;
+    (void)list(report, KUBE_REVISION, BACKUP_LABEL, &backups, NULL);
+    if (!backup_find_for_resize(backups, NULL, name, NULL))
+        return false;
+    report->state = SIZES_RESIZING;
+    report->message = xstrdup("a resize has deleted it with cascade=orphan, and has not recreated it yet");
+    report->is_unattended = true;
+    advise(report, xasprintf("neosetctl continue -n %s", namespace));
+    return true;
+}
+
+/* The controller's current Warning about the sizes, or NULL. The caller frees it. */
+static char *read_warning(const struct report *report)
+{
+    struct ctl_server *server = report->what->server;
+    CLEANUP_FREE char *path = kube_path(KUBE_EVENT, server->namespace, NULL, NULL);
+    CLEANUP_FREE char *selector =
+        xasprintf("involvedObject.uid=%s,reason=VolumeGrowthFailed", kube_object_uid(report->set));
+    kube_path_add_query(&path, "fieldSelector", selector);
+    CLEANUP_JSON cJSON *events = NULL;
+    (void)ctl_get(server, path, "Events", &events, NULL);
+    int64_t newest_us = kube_client_server_us(server->client) - WARNING_HOLDS_US;
+    const char *message = NULL;
+    const cJSON *event = NULL;
+    cJSON_ArrayForEach (event, json_get(events, "items")) {
+        if (growth_event_us(event) >= newest_us) {
+            newest_us = growth_event_us(event);
+            message = json_str(event, "message");
+        }
+    }
+    return xstrdup_or_null(message);
+}
+
+/* Only the controller's dry run shows that admission refuses a patch. Its Warning counts if it is about the
+ * patch that is due now, since the user may just have deployed another size. */
+static void find_refusal(struct report *report, const struct sizes_progress *progress)
+{
+    CLEANUP_FREE char *warning = read_warning(report);
+    const struct volume_items *claims = &progress->decision.claims;
+    for (size_t i = 0; warning && report->state == SIZES_GROWING && i < claims->count; i++) {
+        CLEANUP_FREE char *patch = xasprintf("PVC %s cannot be expanded from %s to %s", claims->items[i].name,
+                                             claims->items[i].from, claims->items[i].to);
+        if (strstr(warning, patch)) {
+            report->state = SIZES_REFUSED;
+            str_replace(&report->message, warning);
+            return;
+        }
+    }
+    if (warning && (report->state != SIZES_DONE || progress->needs_recreation) &&
+        !strstr(warning, report->message))
+        findings_add(&report->findings, "event", "%s", warning);
+}
+
+static void find_sizes(struct report *report, const struct sizes_progress *progress)
+{
+    const char *declared = kube_object_annotation(report->set, SIZES_ANNOTATION);
+    const char *by = kube_object_annotation(report->set, SIZES_BY_ANNOTATION);
+    CLEANUP_FREE char *templates = recreate_sizes_text(report->set);
+    CLEANUP_FREE char *skipped = volume_decision_skipped_text(&progress->decision);
+    findings_add(&report->findings, "templates", "%s%s", *templates ? templates : "none",
+                 str_equal(templates, progress->goal) ? ""
+                 : progress->needs_recreation
+                     ? "; unless it has --volumes-only, the controller recreates the StatefulSet with the "
+                       "declared sizes once its pods are Ready and it has been unchanged for --resize-quiet"
+                     : "; they stay so, and each new PVC is expanded once it is Bound");
+    CLEANUP_FREE char *advice = sizes_template_advice(report->what->server->namespace);
+    if (progress->why_not_recreated)
+        findings_add(&report->findings, "templates", "%s. %s", progress->why_not_recreated, advice);
+    if (declared)
+        findings_add(&report->findings, "declared", "%.200s%s%.128s%s", declared, by ? ", by " : "", by ?: "",
+                     by && str_equal(templates, progress->goal)
+                         ? "; no template is smaller, and none can shrink"
+                         : "");
+    else if (report->is_why)
+        findings_add(
+            &report->findings, "declared",
+            "only the templates' sizes. To expand the PVCs further, deploy a larger size, which "
+            "works if %s has the label apps.neo.io/resize=auto. Or set the annotation " SIZES_ANNOTATION,
+            kube_object_controller(report->set) ? "the StatefulSet itself, since it has an owner,"
+                                                : "the StatefulSet or its namespace");
+    if (skipped)
+        findings_add(&report->findings, "PVCs", "%s", skipped);
+}
+
+/* After a rollback or a corrected size, volumes are larger than any manifest says. */
+static void find_larger_claims(struct report *report, const struct volume_input *input)
+{
+    CLEANUP_JSON cJSON *own = volume_own_claims(input->live, input->claims, input->pods, NULL);
+    const cJSON *claim = NULL;
+    int count = 0;
+    cJSON_ArrayForEach (claim, own) {
+        const cJSON *size = volume_request(volume_template_of(input->desired, claim));
+        if (size && volume_size_compare(volume_capacity(claim), size) > 0 && ++count <= CLAIMS_MAX)
+            findings_add(&report->findings, "PVCs", "%s has %s, but a new PVC gets %s",
+                         kube_object_name(claim), volume_size_text(volume_capacity(claim)),
+                         volume_size_text(size));
+    }
+    if (count > CLAIMS_MAX)
+        findings_add(&report->findings, "PVCs", "... and %d more", count - CLAIMS_MAX);
+}
+
+static void find_controller(struct report *report)
+{
+    struct ctl_leader leader;
+    ctl_leader_read(report->what->server, &leader);
+    report->is_unattended = true;
+    if (leader.away) {
+        findings_add(&report->findings, "controller", "none is active: %s", leader.away);
+        advise(report, xstrdup(leader.next));
+    } else {
+        findings_add(&report->findings, "controller",
+                     "none has patched the next PVC yet; if that lasts, check that neoset-controller has "
+                     "--resize-statefulsets (chart value resizeStatefulSets)");
+        advise(report, xstrdup("kubectl get pods -A -l app.kubernetes.io/name=neoset-controller"));
+    }
+    ctl_leader_done(&leader);
+}
+
+static void take_progress(struct report *report, const struct sizes_progress *progress)
+{
+    const char *name = report->what->name, *namespace = report->what->server->namespace;
+    report->state = progress->state;
+    report->message = xstrdup(progress->message);
+    find_sizes(report, progress);
+    find_refusal(report, progress);
+    if (sizes_state_has_failed(report->state) && report->state != SIZES_INFEASIBLE &&
+        kube_object_annotation(report->set, SIZES_ANNOTATION)) {
+        CLEANUP_FREE char *command = sizes_withdraw_command(namespace, name);
+        advise(report, xasprintf("%s   (withdraws the sizes; correct your manifest too. Or fix the cause, "
+                                 "and the controller retries)",
+                                 command));
+    } else if (report->state == SIZES_GROWING && !progress->survey.expanding) {
+        find_controller(report);
+    } else if (report->state != SIZES_DONE) {
+        advise(report, xasprintf("kubectl describe pvc -n %s", namespace));
+    }
+}
+
+static int read_progress(struct report *report, struct error **err)
+{
+    CLEANUP_JSON cJSON *pods = NULL, *claims = NULL, *quotas = NULL, *sets = NULL, *classes = NULL;
+    int r = list(report, KUBE_POD, NULL, &pods, err);
+    if (r == 0)
+        r = list(report, KUBE_CLAIM, NULL, &claims, err);
+    if (r < 0)
+        return r;
+    /* Without these, the controller's Warning still tells of a refusal. */
+    (void)list(report, KUBE_STATEFULSET, NULL, &sets, NULL);
+    (void)list(report, KUBE_CLASS, NULL, &classes, NULL);
+    (void)list(report, KUBE_QUOTA, NULL, &quotas, NULL);
+    struct volume_input input = {
+        .live = report->set, .claims = claims, .others = sets, .pods = pods, .classes = classes};
+    CLEANUP_SIZES_PROGRESS struct sizes_progress *progress = sizes_progress_make(&input, quotas, 0);
+    input.desired = progress->desired;
+    take_progress(report, progress);
+    find_larger_claims(report, &input);
+    if (report->state == SIZES_DONE && progress->undeclared) {
+        report->state = SIZES_NOT_DECLARED;
+        str_replace(&report->message, progress->undeclared);
+        advise(report,
+               sizes_declare_command(report->what->server->namespace, report->what->name, progress->goal));
+    }
+    return 0;
+}
+
+static int report_read(const struct ctl_follow *what, struct report *report, struct error **err)
+{
+    const char *namespace = what->server->namespace;
+    CLEANUP_FREE char *path = kube_path(KUBE_STATEFULSET, namespace, what->name, NULL);
+    CLEANUP_FREE char *object = xasprintf("StatefulSet %s in namespace %s", what->name, namespace);
+    report->what = what;
+    report->next = xstrdup("");
+    int r = ctl_get(what->server, path, object, &report->set, NULL);
+    if (r == -ERROR_NOT_FOUND && read_absent(report))
+        r = 0;
+    else if (r < 0) /* it may have been recreated, and its backup deleted, between the two reads */
+        r = ctl_get(what->server, path, object, &report->set, err);
+    if (r == 0 && report->set)
+        r = read_progress(report, err);
+    report->was_read = r == 0;
+    struct kube_ref ref = {KUBE_STATEFULSET, namespace, what->name};
+    return r == 0 && what->journal ? ctl_find_in_journal(what->journal, &ref, &report->findings, err) : r;
+}
+
+static char *cause_of(const struct report *report)
+{
+    return xasprintf("StatefulSet %s in %s: %s: %s", report->what->name, report->what->server->namespace,
+                     sizes_state_text(report->state), report->message);
+}
+
+static void add_text(struct buf *text, const struct report *report)
+{
+    CLEANUP_FREE char *cause = cause_of(report);
+    ctl_add_wrapped(text, report->what->look, 0, cause);
+    ctl_add_findings(text, report->what->look, &report->findings);
+    if (*report->next)
+        ctl_add_next(text, report->what->look, report->next);
+}
+
+static void add_row(const struct report *report)
+{
+    const struct ctl_follow *what = report->what;
+    static const char *const names[] = {"name", "namespace", "state", "message", "declared", "next"};
+    const char *const texts[] = {what->name,
+                                 what->server->namespace,
+                                 sizes_state_text(report->state),
+                                 report->message,
+                                 kube_object_annotation(report->set, SIZES_ANNOTATION) ?: "",
+                                 report->next};
+    struct sheet_column columns[ARRAY_SIZE(names)];
+    struct sheet_cell cells[ARRAY_SIZE(names)];
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        columns[i] = (struct sheet_column){.name = names[i], .title = names[i], .where = IN_ALL};
+        cells[i] = cell_text(texts[i]);
+    }
+    if (what->look->format == SHEET_JSON || what->look->format == SHEET_YAML) {
+        sheet_add_json_row(&what->out->text, what->look, columns, ARRAY_SIZE(columns), cells);
+        buf_add_char(&what->out->text, '\n');
+        return;
+    }
+    struct sheet *sheet = sheet_begin(what->out, what->look, columns, ARRAY_SIZE(columns));
+    sheet_set_name_prefix(sheet, "statefulset/");
+    sheet_row(sheet, cells);
+    sheet_end(sheet);
+}
+
+int ctl_statefulset_report(const struct ctl_follow *what, bool is_why, bool *ret_has_failed,
+                           struct error **err)
+{
+    CLEANUP_REPORT struct report report = {.is_why = is_why};
+    int r = report_read(what, &report, err);
+    if (r < 0)
+        return r;
+    CLEANUP_FREE char *cause = cause_of(&report);
+    if (sheet_is_table(what->look))
+        add_text(&what->out->text, &report);
+    else if (is_why)
+        ctl_add_why_rows(what->out, what->look, &report.findings, cause, report.next);
+    else
+        add_row(&report);
+    *ret_has_failed = sizes_state_has_failed(report.state);
+    return 0;
+}
+
+int ctl_statefulset_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err)
+{
+    CLEANUP_REPORT struct report report = {0};
+    int r = report_read(what, &report, err);
+    frame->was_read = report.was_read;
+    if (r < 0)
+        return r;
+    struct buf text = BUF_INIT(REPORT_BYTES_MAX);
+    add_text(&text, &report);
+    frame->text = buf_take(&text);
+    CLEANUP_FREE char *cause = cause_of(&report);
+    escape_plain(&text, cause);
+    frame->line = buf_take(&text);
+    if (report.is_unattended)
+        frame->unattended = xasprintf("no neoset-controller with --resize-statefulsets seems to resize "
+                                      "StatefulSet %s; still watching. Check: %s",
+                                      what->name, report.next);
+    if (sizes_state_has_failed(report.state))
+        frame->end = CTL_FAILED;
+    else if (report.state == SIZES_DONE)
+        frame->end = CTL_SETTLED;
+    return 0;
+}

@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/status/watch.h"
+
+#include "base/time_text.h"
+#include "cli/escape.h"
+#include "cli/style.h"
+#include "ctl/status/report.h"
+#include "ctl/status/snapshot.h"
+#include "ctl/undo_rules.h"
+
+#define LOOK_AGAIN_US (1 * US_PER_S)
+/* An active controller observes a change within a second. One that is taking over may need longer. */
+#define UNATTENDED_US (10 * US_PER_S)
+
+enum { FRAME_BYTES_MAX = 16 * 1024 * 1024, STALE_FRAMES_MAX = 3 };
+
+struct follower {
+    const struct ctl_follow *what;
+    ctl_frame_reader *read_frame;
+    bool is_stopped;
+    bool is_due;
+    cJSON *first;        /* see struct ctl_frame */
+    char *line;          /* the last line that was printed */
+    size_t rows;         /* terminal rows of the frame, above the cursor */
+    bool is_within;      /* the terminal has one row, so the cursor is still inside the frame */
+    int64_t attended_us; /* when a controller was last seen active, or the watch began */
+    int doubted;         /* frames in a row whose end may have been stale */
+    bool is_told;        /* the warning that no controller is active was printed */
+};
+
+static void stop(void *context)
+{
+    struct follower *follower = context;
+    follower->is_stopped = true;
+    env_stop(follower->what->server->env);
+}
+
+static void due(void *context)
+{
+    struct follower *follower = context;
+    follower->is_due = true;
+    env_stop(follower->what->server->env);
+}
+
+static void pause_between(struct follower *follower)
+{
+    struct env *env = follower->what->server->env;
+    follower->is_due = false;
+    struct env_timer *timer = env_timer_start(env, LOOK_AGAIN_US, due, follower);
+    while (!follower->is_due && !follower->is_stopped)
+        env_run(env);
+    if (follower->is_due)
+        timer = NULL;
+    env_timer_cancel(env, &timer);
+}
+
+bool ctl_is_settled(const struct ctl_picture *picture)
+{
+    const struct set_view *set = &picture->set;
+    if (set->is_deleting || !set->has_status || set->observed_generation < set->generation ||
+        set->template_waits || set->owes_hooks || str_equal(set->update_revision, "-"))
+        return false;
+    for (size_t i = 0; i < picture->pods.count; i++) {
+        enum pod_state state = picture->pods.items[i].state;
+        if (state != POD_DONE && state != POD_HELD)
+            return false;
+    }
+    /* A rollout with zero replicas never completes, so do not wait for it. */
+    if (set->desired == 0 && picture->pods.count == 0)
+        return true;
+    /* All pods can be updated shortly before the status reports the rollout as complete. */
+    return !set->is_rolling || set->partition > 0;
+}
+
+/* --- on a terminal --- */
+
+/* Color escape sequences do not count. */
+static size_t width_of_line(const char *line, size_t length)
+{
+    CLEANUP_BUF struct buf plain = BUF_INIT(FRAME_BYTES_MAX);
+    for (size_t i = 0; i < length; i++) {
+        if (line[i] == '\x1b') {
+            while (i < length && line[i] != 'm')
+                i++;
+            continue;
+        }
+        buf_add_char(&plain, line[i]);
+    }
+    return text_width(buf_text(&plain));
+}
+
+size_t ctl_rows_of(const char *text, size_t columns)
+{
+    size_t rows = 0;
+    while (*text) {
+        size_t length = strcspn(text, "\n");
+        size_t width = width_of_line(text, length);
+        rows += width == 0 ? 1 : (width + columns - 1) / columns;
+        text += length + (text[length] == '\n');
+    }
+    return rows;
+}
+
+/* Draws the start of a line that does not fit on the whole screen. It has no color codes, because
+ * show_frame() puts the plain log line first when the report does not fit. */
+static void draw_beginning(struct follower *follower, const char *line, size_t columns, size_t height)
+{
+    size_t room = MAX(height - 1, 1);
+    /* One column less: a wide character may not fit into the last. */
+    int length = (int)text_fit(line, room * MAX(columns - 1, 1));
+    follower->is_within = height == 1;
+    follower->rows = follower->is_within ? 0 : room;
+    buf_addf(&follower->what->out->text, "%.*s\x1b[K%s", length, line, follower->is_within ? "" : "\n");
+}
+
+/* Draws text over the last frame. Lines that do not fit are omitted, because the top of the frame would
+ * scroll away and could not be redrawn. */
+static void draw(struct follower *follower, const char *text)
+{
+    struct buf *out = &follower->what->out->text;
+    size_t columns = MAX(follower->what->look->columns, 1);
+    size_t height = look_rows();
+    if (follower->rows > 0)
+        buf_addf(out, "\x1b[%zuA\r", follower->rows);
+    else if (follower->is_within)
+        buf_add_char(out, '\r');
+    follower->rows = 0;
+    follower->is_within = false;
+    while (*text) {
+        size_t length = strcspn(text, "\n");
+        CLEANUP_FREE char *line = xstrndup(text, length);
+        size_t rows = MAX(ctl_rows_of(line, columns), 1);
+        /* The cursor needs one more row. */
+        bool fits = height == 0 || follower->rows + rows + 1 <= height;
+        if (!fits && follower->rows == 0)
+            draw_beginning(follower, line, columns, height);
+        if (!fits)
+            break;
+        buf_addf(out, "%s\x1b[K\n", line);
+        follower->rows += rows;
+        text += length + (text[length] == '\n');
+    }
+    buf_add_text(out, "\x1b[J");
+}
+
+/* --- polling --- */
+
+/* Reads the journal entries that were added since the last poll. */
+static int refresh(const struct ctl_follow *what, int64_t now_us, struct error **err)
+{
+    int r = 0;
+    if (what->journal)
+        what->journal->now_us = now_us;
+    for (size_t i = 0; r == 0 && what->journal && i < what->journal->count; i++) {
+        bool moved;
+        r = journal_reader_refresh(what->journal->journals[i].reader, &moved, err);
+    }
+    return r;
+}
+
+static int report(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
+                  struct error **err)
+{
+    /* Render into a separate buffer, not into the pending output. */
+    struct out apart;
+    out_init(&apart, -1);
+    struct out *before = NULL;
+    if (what->journal) {
+        before = what->journal->out;
+        what->journal->out = &apart;
+    }
+    int r = ctl_report_status(&apart, what->look, &picture->set, &picture->pods, picture->at_us,
+                              what->journal, err);
+    if (what->journal)
+        what->journal->out = before;
+    if (r == 0)
+        *ret = buf_take(&apart.text);
+    out_done(&apart);
+    return r;
+}
+
+/* Removes the suggestion to run `status -w`, which is already running. */
+static void drop_own_command(const struct set_view *set, char *text)
+{
+    CLEANUP_FREE char *own = xasprintf("\nNext: neosetctl status %s -n %s -w\n", set->name, set->namespace);
+    if (str_ends_with(text, own))
+        text[strlen(text) - strlen(own)] = '\0';
+}
+
+/* The one-line status for a log. The caller frees *ret. */
+static int line_of(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
+                   struct error **err)
+{
+    CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
+    int r = what->journal ? ctl_find_controller(what->journal, &picture->set, findings, err) : 0;
+    if (r == 0)
+        *ret = ctl_status_line(&picture->set, &picture->pods, &findings->journals);
+    findings_done(findings);
+    return r;
+}
+
+/* If the report is taller than the terminal, the log line comes first, so that the cause is always
+ * visible. */
+static int show_frame(struct follower *follower, const struct ctl_frame *frame, struct error **err)
+{
+    const struct ctl_follow *what = follower->what;
+    if (look_redraws(what->look)) {
+        size_t height = look_rows();
+        bool fits = height == 0 || ctl_rows_of(frame->text, MAX(what->look->columns, 1)) < height;
+        CLEANUP_FREE char *with_line = fits ? NULL : xasprintf("%s\n%s", frame->line, frame->text);
+        draw(follower, fits ? frame->text : with_line);
+    } else if (!str_equal(frame->line, follower->line)) {
+        str_replace(&follower->line, frame->line);
+        char at[TIME_TEXT_SIZE];
+        time_format_seconds(env_wall_us(what->server->env), at);
+        buf_addf(&what->out->text, "%s %s\n", at, frame->line);
+    }
+    return out_flush(what->out, err);
+}
+
+/* Moves the cursor below the frame. */
+static void leave_frame(struct follower *follower)
+{
+    if (follower->is_within)
+        out_say(follower->what->out, "");
+    follower->is_within = false;
+    follower->rows = 0;
+}
+
+/* Prints a message below the frame. The next frame is drawn below the message. */
+static void say_below(struct follower *follower, const char *sentence)
+{
+    leave_frame(follower);
+    follower->what->say(follower->what->context, sentence);
+}
+
+/* Reports a failed read, such as from an unreachable API server, once while it is being retried. */
+static void show_problem(struct follower *follower, const struct error *problem)
+{
+    CLEANUP_FREE char *sentence = xasprintf("%s; trying again", error_text(problem));
+    if (str_equal(sentence, follower->line))
+        return;
+    str_replace(&follower->line, sentence);
+    say_below(follower, sentence);
+}
+
+/* Sets *ret to a warning with a command to run if no controller seems active. The caller frees it. */
+static int unattended_text(const struct ctl_follow *what, const struct ctl_picture *picture, char **ret,
+                           struct error **err)
+{
+    const struct set_view *set = &picture->set;
+    CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
+    int r = what->journal ? ctl_find_controller(what->journal, set, findings, err) : 0;
+    CLEANUP_FREE char *away = set_view_away(set, &findings->journals);
+    if (r == 0 && (away || !set_view_is_observed(set))) {
+        CLEANUP_FREE char *next = set_view_next(set, &picture->pods, &findings->journals);
+        CLEANUP_FREE char *unseen =
+            xasprintf("no neoset-controller has seen the newest spec of NeoSet %s for %d s", set->name,
+                      (int)(UNATTENDED_US / US_PER_S));
+        *ret = xasprintf("%s; still watching. Check: %s", away ? away : unseen, next);
+    }
+    findings_done(findings);
+    return r;
+}
+
+/* Without an active controller the rollout cannot progress. Warns once after UNATTENDED_US, and keeps
+ * watching. */
+static void tell_unattended(struct follower *follower, const char *text)
+{
+    int64_t now_us = env_boot_us(follower->what->server->env);
+    if (!text) {
+        follower->attended_us = now_us;
+        follower->is_told = false;
+    } else if (!follower->is_told && now_us - follower->attended_us >= UNATTENDED_US) {
+        follower->is_told = true;
+        say_below(follower, text);
+    }
+}
+
+/* A failed rollout may still recover, but the watch does not wait for that. */
+static enum ctl_end end_of(const struct ctl_picture *picture)
+{
+    if (set_view_has_failed(&picture->set))
+        return CTL_FAILED;
+    return ctl_is_settled(picture) ? CTL_SETTLED : CTL_NOT_OVER;
+}
+
+/* The cause is in another NeoSet. A fix for that one changes no generation here, so the status may be stale.
+ */
+static void check_order(const struct set_view *set, struct ctl_frame *frame)
+{
+    enum turn_rule rule = set_view_turn(set);
+    if (frame->end != CTL_NOT_OVER || !set_view_is_observed(set) || !turn_rule_rejects_release(rule))
+        return;
+    frame->end = CTL_FAILED;
+    frame->may_be_stale = true;
+    frame->warning = xasprintf("the order keeps this release from NeoSet %s. See: neosetctl why %s -n %s",
+                               set->name, set->name, set->namespace);
+}
+
+/* A pipeline that waits for its release must not take the rollback of that release for success. */
+static void check_rollback(const struct ctl_follow *what, const cJSON *set, struct ctl_frame *frame)
+{
+    if (!*frame->first)
+        *frame->first = json_copy(set);
+    if (json_equal(json_path(*frame->first, "spec", "template", NULL),
+                   json_path(set, "spec", "template", NULL)))
+        return;
+    CLEANUP_JSON cJSON *revisions = NULL; /* stays NULL if the user may not list them */
+    (void)ctl_list(what->server, KUBE_REVISION, what->server->namespace, NULL, "ControllerRevisions",
+                   &revisions, NULL);
+    if (!ctl_is_rolled_back(*frame->first, set, revisions))
+        return;
+    frame->end = CTL_FAILED;
+    frame->warning = xasprintf("the template that NeoSet %s had when this watch began was rolled back. To "
+                               "follow the rollback: neosetctl status %s -n %s -w",
+                               what->name, what->name, what->server->namespace);
+}
+
+int ctl_set_frame(const struct ctl_follow *what, struct ctl_frame *frame, struct error **err)
+{
+    struct ctl_picture picture;
+    int r = ctl_picture_read(what->server, what->name, &picture, err);
+    frame->was_read = r == 0;
+    if (r == 0 && look_redraws(what->look))
+        r = report(what, &picture, &frame->text, err);
+    if (frame->text)
+        drop_own_command(&picture.set, frame->text);
+    if (r == 0)
+        r = line_of(what, &picture, &frame->line, err);
+    if (r == 0)
+        r = unattended_text(what, &picture, &frame->unattended, err);
+    if (r == 0)
+        frame->end = end_of(&picture);
+    if (r == 0) {
+        check_rollback(what, picture.object, frame);
+        check_order(&picture.set, frame);
+    }
+    ctl_picture_done(&picture);
+    return r;
+}
+
+static int look(struct follower *follower, bool is_first, enum ctl_end *ret_end, struct error **err)
+{
+    const struct ctl_follow *what = follower->what;
+    int r = refresh(what, env_wall_us(what->server->env), err);
+    if (r < 0)
+        return r;
+    if (look_redraws(what->look))
+        look_refresh(what->look);
+    struct ctl_frame frame = {.first = &follower->first};
+    CLEANUP_ERROR struct error *problem = NULL;
+    r = follower->read_frame(what, &frame, &problem);
+    if (r < 0 && !is_first && !frame.was_read && r != -ERROR_NOT_FOUND && r != -ERROR_FORBIDDEN &&
+        r != -ERROR_UNSUPPORTED) {
+        show_problem(follower, problem);
+        r = 0;
+    } else if (r < 0 && err) {
+        *err = STEAL(problem);
+    } else if (r == 0) {
+        r = show_frame(follower, &frame, err);
+        follower->doubted = frame.may_be_stale ? follower->doubted + 1 : 0;
+        *ret_end = frame.may_be_stale && follower->doubted <= STALE_FRAMES_MAX ? CTL_NOT_OVER : frame.end;
+        if (r == 0 && *ret_end == CTL_NOT_OVER)
+            tell_unattended(follower, frame.unattended);
+        else if (r == 0 && frame.warning)
+            say_below(follower, frame.warning);
+    }
+    free(frame.text);
+    free(frame.line);
+    free(frame.unattended);
+    free(frame.warning);
+    return r;
+}
+
+int ctl_follow(const struct ctl_follow *follow, ctl_frame_reader *read_frame, enum ctl_end *ret,
+               struct error **err)
+{
+    struct follower follower = {
+        .what = follow, .read_frame = read_frame, .attended_us = env_boot_us(follow->server->env)};
+    int64_t begun_us = follower.attended_us;
+    env_on_stop_signal(follow->server->env, stop, &follower);
+    *ret = CTL_NOT_OVER;
+    int r = look(&follower, true, ret, err);
+    while (r == 0 && *ret == CTL_NOT_OVER && !follower.is_stopped && out_is_read(follow->out)) {
+        if (follow->limit_us > 0 && env_boot_us(follow->server->env) - begun_us >= follow->limit_us) {
+            r = error_set(err, ERROR_TIMED_OUT,
+                          "%s %s is not done within --timeout; for the cause: neosetctl why %s%s -n %s",
+                          kube_resource_info(follow->resource)->kind, follow->name,
+                          follow->resource == KUBE_GITLABCORE    ? "gitlabcore/"
+                          : follow->resource == KUBE_STATEFULSET ? "statefulset/"
+                                                                 : "",
+                          follow->name, follow->server->namespace);
+            break;
+        }
+        pause_between(&follower);
+        if (!follower.is_stopped)
+            r = look(&follower, false, ret, err);
+    }
+    leave_frame(&follower);
+    free(follower.line);
+    json_delete(follower.first);
+    /* Also if the reader closed stdout: a script must not mistake that for the end of the rollout. */
+    if (r == 0 && *ret == CTL_NOT_OVER)
+        return error_set(err, ERROR_CANCELLED, "stopped watching; the rollout is not affected");
+    return r;
+}

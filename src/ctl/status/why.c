@@ -1,0 +1,645 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * `why`: explains what a NeoSet is waiting for. Prints the main cause, then the other findings from the
+ * cluster and the controller's journal. */
+#include "audit/model/wording.h"
+#include "base/time_text.h"
+#include "cli/escape.h"
+#include "ctl/status/report.h"
+#include "kube/object.h"
+#include "neoset/client/view_database.h"
+#include "neoset/model/observed/waits.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A leader renews its Lease every 5 s, and stops writing if it could not for this long. */
+#define RENEWAL_OVERDUE_US (15 * US_PER_S)
+
+enum { REFUSALS_SHOWN_MAX = 3 };
+
+/* --- findings --- */
+
+void findings_add(struct findings *findings, const char *source, const char *format, ...)
+{
+    if (findings->count == FINDINGS_MAX) {
+        findings->left_out++;
+        return;
+    }
+    va_list args;
+    va_start(args, format);
+    findings->sources[findings->count] = source;
+    findings->texts[findings->count++] = xvasprintf(format, args);
+    va_end(args);
+}
+
+void findings_done(struct findings *findings)
+{
+    for (size_t i = 0; i < findings->count; i++)
+        free(findings->texts[i]);
+    free(findings->doubt);
+    *findings = (struct findings){0};
+}
+
+void ctl_add_findings(struct buf *text, const struct sheet_look *look, const struct findings *findings)
+{
+    for (size_t i = 0; i < findings->count; i++)
+        ctl_add_field(text, look, findings->sources[i], findings->texts[i]);
+    if (findings->left_out > 0)
+        buf_addf(text, "  ... and %" PRId64 " more\n", findings->left_out);
+}
+
+/* --- from the cluster --- */
+
+static void find_in_set(const struct set_view *set, struct findings *findings)
+{
+    if (set->leader_conflict)
+        findings_add(findings, "controller", "%s", set->leader_conflict);
+    if (set->away && !findings->journals.live)
+        findings_add(findings, "controller", "%s", set->away);
+    if (set->is_deleting)
+        findings_add(findings, "set", "the NeoSet is being deleted");
+    const char *question = findings->journals.live ? "" : ": is neoset-controller running?";
+    if (!set->has_status)
+        findings_add(findings, "set", "no controller has reconciled the NeoSet yet%s", question);
+    else if (set->observed_generation < set->generation)
+        findings_add(findings, "set",
+                     "the controller has not seen generation %" PRId64
+                     " of the NeoSet yet (observedGeneration is %" PRId64 ")%s",
+                     set->generation, set->observed_generation, question);
+    CLEANUP_FREE char *outdated = ctl_outdated_text(set);
+    if (outdated)
+        findings_add(findings, "before", "%s", outdated);
+    else if (*set->message)
+        findings_add(findings, "status", "%s", set->message);
+    const cJSON *denial = NULL;
+    cJSON_ArrayForEach (denial, set->denials)
+        findings_add(findings, "policy", "%s", denial->valuestring);
+    if (set->is_adopting)
+        findings_add(
+            findings, "set",
+            "its adoption is not finished: `neosetctl continue -n %s` shows how to resume or undo it",
+            set->namespace);
+    if (set->recreates && set->is_rolling && !set->is_way_back)
+        findings_add(findings, "revision", "pods are recreated: %s", set->recreates);
+    CLEANUP_FREE char *primaries = set_view_primaries(set);
+    if (primaries)
+        findings_add(findings, "primary", "%s", primaries);
+    if (set->is_paused && !*set->message)
+        findings_add(findings, "set", "the NeoSet is paused: no update is started");
+    const cJSON *condition = NULL;
+    cJSON_ArrayForEach (condition, set->conditions) {
+        const char *type = json_str(condition, "type");
+        const char *status = json_str(condition, "status");
+        const char *reason = json_str(condition, "reason");
+        const char *message = json_str(condition, "message");
+        /* These repeat status.message, or report no problem. */
+        if (str_equal(type, "Ready") || str_equal(type, "Reconciling") || str_equal(reason, "ScaledToZero") ||
+            str_equal(reason, "NothingInTheWay"))
+            continue;
+        bool is_bad = str_equal(
+            status,
+            str_equal(type, "Stalled") || str_equal(type, NEOSET_RETRIES_SUSPENDED) ? "True" : "False");
+        bool is_said = message && str_equal(message, set->message);
+        if (type && is_bad && !is_said)
+            findings_add(findings, "condition", "%s is %s: %s%s%s", type, status,
+                         reason ? reason : "no reason given", message && *message ? ": " : "",
+                         message ? message : "");
+    }
+}
+
+/* Pods that are only queued or below the partition are counted together. Other pods are listed one by one. */
+static bool stands_in_line(const struct pod_view *pod)
+{
+    return (pod->state == POD_WAITING || pod->state == POD_HELD) && !pod->is_postponed;
+}
+
+static void find_line(const struct set_view *set, const struct pod_views *pods, enum pod_state state,
+                      const char *what, struct findings *findings)
+{
+    int64_t count = 0;
+    const struct pod_view *first = NULL;
+    for (size_t i = 0; i < pods->count; i++) {
+        if (pods->items[i].state != state || !stands_in_line(&pods->items[i]))
+            continue;
+        first = first ? first : &pods->items[i];
+        count++;
+    }
+    if (count == 1)
+        findings_add(findings, "pod", "%s: %s", first->name,
+                     *first->waits_for ? first->waits_for : "not updated yet");
+    else if (count > 1)
+        findings_add(findings, "pods", "%" PRId64 " of %" PRId64 " %s", count, set->desired, what);
+}
+
+static void find_in_hook_pod(const struct set_view *set, const cJSON *pod, const char *attempt,
+                             struct findings *findings)
+{
+    if (!pod)
+        return;
+    const char *name = kube_object_name(pod), *obstacle = hook_object_obstacle(pod);
+    const cJSON *lines = json_get(set->hook_output, name), *line = NULL;
+    if (obstacle)
+        findings_add(findings, "hook pod", "%s cannot start: %s", name, obstacle);
+    else if (cJSON_IsString(lines))
+        findings_add(findings, "hook pod", "%s: %s", name, lines->valuestring);
+    else if (lines)
+        findings_add(findings, "hook pod", "%s, the %s attempt, %s", name, attempt,
+                     lines->child ? "ends with:" : "has no output");
+    cJSON_ArrayForEach (line, lines)
+        findings_add(findings, "output", "%s", line->valuestring);
+}
+
+static void find_in_pods(const struct set_view *set, const struct pod_views *pods, int64_t now_us,
+                         struct findings *findings)
+{
+    for (int trouble = 1; trouble >= 0; trouble--) {
+        for (size_t i = 0; i < pods->count; i++) {
+            const struct pod_view *pod = &pods->items[i];
+            if (pod->is_trouble != (trouble == 1) || !*pod->waits_for || stands_in_line(pod))
+                continue;
+            CLEANUP_FREE char *times = ctl_times_text(set, pod, now_us);
+            findings_add(findings, "pod", "%s: %s%s%s", pod->name, pod->waits_for, *times ? "; " : "", times);
+            if (pod->member && pod->health)
+                findings_add(findings, "its state", "%s, health %s%s%s", pod->member, pod->health,
+                             pod->hold ? "; it is updated " : "", pod->hold ? pod->hold : "");
+            CLEANUP_FREE char *logs = pod_view_logs(set, pod);
+            if (logs)
+                findings_add(findings, "its log", "%s", logs);
+            if (pod->hook_logs)
+                findings_add(findings, "hook log", "%s", pod->hook_logs);
+            find_in_hook_pod(set, pod->failed_hook_pod, "failed", findings);
+            find_in_hook_pod(set, pod->hook_pod, "running", findings);
+            CLEANUP_FREE char *open = findings->journals.live ? NULL : pod_view_open_gate(set, pod);
+            if (open)
+                findings_add(findings, "remedy",
+                             "%s is not patched yet. If no controller is running, return it to service: %s",
+                             pod->name, open);
+        }
+    }
+    find_line(set, pods, POD_WAITING, "are queued for update", findings);
+    CLEANUP_FREE char *held = xasprintf("are held back by partition %" PRId64, set->partition);
+    find_line(set, pods, POD_HELD, set->is_on_delete ? "are updated when you delete them" : held, findings);
+}
+
+/* --- from the journal --- */
+
+struct note {
+    int64_t step;
+    int64_t at_us;
+    char *reason;
+};
+
+/* The state of a search through one journal. */
+struct journal_search {
+    struct audit *audit;
+    const struct audit_journal *journal;
+    const struct kube_ref *object; /* when searching for operations */
+    const struct set_view *set;    /* when searching for the controller */
+    struct findings *findings;
+    int64_t operations[FINDINGS_MAX];
+    size_t count;
+    struct note refusals[REFUSALS_SHOWN_MAX];
+    size_t refusal_count;
+    const struct note *refusal; /* the rejection whose intent is being read */
+    int64_t doubt_step;         /* the step whose last unknown outcome is wanted */
+    char *doubt_reason;
+};
+
+static bool note_open_operation(void *context, const struct journal_operation_record *operation)
+{
+    struct journal_search *search = context;
+    if (search->count == FINDINGS_MAX)
+        return false;
+    search->operations[search->count++] = operation->id;
+    if (search->findings->only_problems)
+        return true;
+    char age[TIME_TEXT_SIZE];
+    duration_format(MAX(search->audit->now_us - operation->begun_us, 0), age);
+    CLEANUP_FREE char *change = audit_change_text(operation);
+    findings_add(search->findings, "journal", "operation %" PRId64 ", %s%s%s, has been open for %s",
+                 operation->id, operation->kind, *change ? " " : "", change, age);
+    return true;
+}
+
+static bool note_wait(void *context, const struct journal_wait_record *wait)
+{
+    struct journal_search *search = context;
+    if (str_equal(wait->begin.action, WAIT_RETRIES_USED))
+        return true; /* taken from the status, which is shown already */
+    int retries = wait_retry_count(wait->begin.action);
+    if (retries > 0) {
+        findings_add(search->findings, "journal",
+                     "%s/%s was recreated %d time(s), because it did not become ready", wait->begin.object,
+                     wait->begin.name, retries);
+        return true;
+    }
+    if (str_equal(wait->begin.action, JOURNAL_WAIT_FAILED)) {
+        findings_add(search->findings, "journal", "%s/%s has failed: %s", wait->begin.object,
+                     wait->begin.name, wait->begin.reason ? wait->begin.reason : "it did not become ready");
+        return true;
+    }
+    if (search->findings->only_problems)
+        return true;
+    char spent[TIME_TEXT_SIZE];
+    char budget[TIME_TEXT_SIZE];
+    duration_format(audit_wait_spent_us(search->audit, search->journal, wait), spent);
+    duration_format(MAX(wait->budget_us, 0), budget);
+    bool has_limit = wait->budget_us > 0;
+    /* If no controller is writing this journal, the time spent is known only up to its newest entry. */
+    const char *as_of = search->journal->meta->lives ? "" : " as of the newest entry";
+    findings_add(search->findings, "journal", "waits for %s of %s/%s: %s%s%s spent%s%s%s%s",
+                 wait->begin.action, wait->begin.object, wait->begin.name, spent, has_limit ? " of " : "",
+                 has_limit ? budget : "", as_of, wait->held ? ", on hold" : "",
+                 wait->begin.reason ? ": " : "", wait->begin.reason ? wait->begin.reason : "");
+    return true;
+}
+
+static bool note_unknown(void *context, const struct journal_entry *entry)
+{
+    struct journal_search *search = context;
+    if (entry->step != search->doubt_step)
+        return true;
+    search->doubt_reason = xstrdup_or_null(entry->reason);
+    return false;
+}
+
+/* Reports a step in doubt, with the last response that it got. */
+static void tell_doubt(struct journal_search *search, const struct journal_step_record *step, const char *age)
+{
+    struct journal_entry_filter filter = {.operation = step->intent.operation,
+                                          .kinds = JOURNAL_KIND_BIT(JOURNAL_UNKNOWN),
+                                          .newest_first = true};
+    search->doubt_step = step->intent.seq;
+    search->doubt_reason = NULL;
+    /* Ignore errors: the finding is useful without the reason. */
+    (void)journal_read_entries(search->journal->reader, &filter, note_unknown, search, NULL);
+    const char *reason = search->doubt_reason ? search->doubt_reason : "no response was received";
+    findings_add(search->findings, "journal",
+                 "step %s (%s, %s/%s) has been in doubt for %s, sent %d time%s: %s", step->key,
+                 phrase_step(step->intent.action), step->intent.object, step->intent.name, age,
+                 step->attempts, step->attempts == 1 ? "" : "s", reason);
+    if (!search->findings->doubt)
+        search->findings->doubt =
+            xasprintf("the outcome of a write (%s, %s/%s) has been unknown for %s; other "
+                      "writes to that object wait until it is resolved",
+                      phrase_step(step->intent.action), step->intent.object, step->intent.name, age);
+    free(search->doubt_reason);
+}
+
+static bool note_step(void *context, const struct journal_step_record *step)
+{
+    struct journal_search *search = context;
+    bool is_ours = false;
+    for (size_t i = 0; i < search->count && !is_ours; i++)
+        is_ours = step->intent.operation == search->operations[i];
+    if (!is_ours)
+        return true;
+    char age[TIME_TEXT_SIZE];
+    duration_format(MAX(search->audit->now_us - step->intent.at_us, 0), age);
+    if (step->in_flight)
+        findings_add(search->findings, "journal", "step %s (%s, %s/%s) has been in flight for %s", step->key,
+                     phrase_step(step->intent.action), step->intent.object, step->intent.name, age);
+    else
+        tell_doubt(search, step, age);
+    return true;
+}
+
+static bool note_refusal(void *context, const struct journal_entry *entry)
+{
+    struct journal_search *search = context;
+    if (search->refusal_count == REFUSALS_SHOWN_MAX)
+        return false;
+    search->refusals[search->refusal_count++] = (struct note){
+        .step = entry->step,
+        .at_us = entry->at_us,
+        .reason = entry->reason && *entry->reason ? xstrdup(entry->reason) : xasprintf("%d", entry->http)};
+    return true;
+}
+
+static bool tell_refusal(void *context, const struct journal_entry *intent)
+{
+    struct journal_search *search = context;
+    char age[TIME_TEXT_SIZE];
+    duration_format(MAX(search->audit->now_us - search->refusal->at_us, 0), age);
+    findings_add(search->findings, "journal", "the API server rejected a write (%s, %s/%s) %s ago: %s",
+                 phrase_step(intent->action), intent->object, intent->name, age, search->refusal->reason);
+    return true;
+}
+
+/* Reports the latest rejected writes of one operation, newest first. */
+static int find_refusals(struct journal_search *search, int64_t operation, struct error **err)
+{
+    struct journal_reader *reader = search->journal->reader;
+    struct journal_entry_filter filter = {.operation = operation,
+                                          .kinds = JOURNAL_KIND_BIT(JOURNAL_REJECTED),
+                                          .newest_first = true,
+                                          .limit = REFUSALS_SHOWN_MAX};
+    search->refusal_count = 0;
+    int r = journal_read_entries(reader, &filter, note_refusal, search, err);
+    for (size_t i = 0; i < search->refusal_count; i++) {
+        search->refusal = &search->refusals[i];
+        if (r == 0)
+            r = journal_read_entry(reader, search->refusal->step, tell_refusal, search, err);
+        free(search->refusals[i].reason);
+    }
+    return r;
+}
+
+static int search_journal(struct journal_search *search, struct error **err)
+{
+    struct journal_reader *reader = search->journal->reader;
+    struct journal_operation_filter open = {.object = kube_resource_id(search->object->resource),
+                                            .namespace = search->object->namespace,
+                                            .name = search->object->name,
+                                            .outcome = "open",
+                                            .oldest_first = true};
+    int r = journal_read_operations(reader, &open, note_open_operation, search, err);
+    for (size_t i = 0; r == 0 && i < search->count; i++) {
+        struct journal_wait_filter waits = {.operation = search->operations[i], .open_only = true};
+        r = journal_read_waits(reader, &waits, note_wait, search, err);
+        if (r == 0)
+            r = find_refusals(search, search->operations[i], err);
+    }
+    return r < 0 ? r : journal_read_open_steps(reader, note_step, search, err);
+}
+
+/* The state of a controller that holds a journal's lock while the Lease says that none is active. */
+enum holder {
+    HOLDER_LOST,  /* this run held the Lease, has stopped renewing it, and is idle */
+    HOLDER_WAITS, /* an earlier run on this journal held the Lease, and this run has not led yet */
+    HOLDER_LEADS, /* it leads without this Lease: with --no-lease, or with another Lease */
+};
+
+static bool note_one(void *context, const struct journal_entry *entry)
+{
+    (void)entry;
+    *(bool *)context = true;
+    return false;
+}
+
+/* A run writes an epoch entry when it becomes leader, with or without a Lease. If the entry is unreadable or
+ * may have been pruned, assume that the run has led. */
+static bool has_led(const struct journal_search *search, const struct journal_run_record *run)
+{
+    struct journal_entry_filter filter = {
+        .after_seq = run->run, .kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH), .newest_first = true, .limit = 1};
+    bool found = false;
+    int r = journal_read_entries(search->journal->reader, &filter, note_one, &found, NULL);
+    return r < 0 || found || search->journal->meta->pruned_seq > run->run;
+}
+
+static bool lease_is_of_journal(const struct journal_search *search)
+{
+    return str_equal(search->set->away_journal, search->journal->meta->journal_id);
+}
+
+static enum holder judge_holder(const struct journal_search *search, const struct journal_run_record *run)
+{
+    if (!search->set->away || !lease_is_of_journal(search))
+        return HOLDER_LEADS;
+    if (run->begun_us <= search->set->seen_us)
+        return HOLDER_LOST;
+    return has_led(search, run) ? HOLDER_LEADS : HOLDER_WAITS;
+}
+
+static void tell_holder(struct journal_search *search, const struct journal_run_record *run,
+                        enum holder holder)
+{
+    const struct set_view *set = search->set;
+    const char *path = search->journal->meta->path;
+    const char *host = run->identity && *run->identity ? run->identity : "-";
+    char since[TIME_TEXT_SIZE];
+    time_format_seconds(run->begun_us, since);
+    if (holder == HOLDER_LEADS)
+        search->findings->journals.live = path;
+    if (!set->away)
+        return;
+    if (holder == HOLDER_LOST)
+        findings_add(search->findings, "controller",
+                     "%s runs on %s (pid %" PRId64
+                     ", since %s) and does not renew its Lease: it cannot reach the API "
+                     "server, or cannot write its journal",
+                     host, path, run->pid, since);
+    else if (holder == HOLDER_WAITS)
+        findings_add(search->findings, "controller",
+                     "%s runs on %s (pid %" PRId64
+                     ", since %s) and is idle until it acquires its Lease: it cannot "
+                     "reach the API server, or lacks permission to write the Lease",
+                     host, path, run->pid, since);
+    else
+        findings_add(search->findings, "controller",
+                     "%s is active (pid %" PRId64
+                     ", since %s): it holds the lock of %s. The Lease belongs to %s: %s",
+                     host, run->pid, since, path,
+                     lease_is_of_journal(search) ? "an earlier run" : "another controller", set->away);
+}
+
+static bool judge_run(void *context, const struct journal_run_record *run)
+{
+    struct journal_search *search = context;
+    tell_holder(search, run, judge_holder(search, run));
+    return false;
+}
+
+int ctl_find_controller(struct audit *audit, const struct set_view *set, struct findings *findings,
+                        struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++) {
+        struct journal_search search = {
+            .audit = audit, .journal = &audit->journals[i], .set = set, .findings = findings};
+        const struct journal_meta *meta = search.journal->meta;
+        if (meta->lives) {
+            r = journal_read_runs(search.journal->reader, 1, judge_run, &search, err);
+        } else if (!findings->journals.leader_has_left) {
+            findings->journals.dead = meta->path;
+            findings->journals.leader_has_left = meta->is_in_place && lease_is_of_journal(&search);
+        }
+    }
+    return r;
+}
+
+/* Warns that the journal's waits are only as current as its newest entry. */
+static void tell_dead(const struct audit *audit, const struct journal_meta *meta, struct findings *findings)
+{
+    char at[TIME_TEXT_SIZE];
+    char age[TIME_TEXT_SIZE];
+    time_format_seconds(meta->head_at_us, at);
+    duration_format(MAX(audit->now_us - meta->head_at_us, 0), age);
+    findings_add(
+        findings, "journal",
+        "no controller is running on %s (unless that is a copy); its newest entry is from %s (%s ago)",
+        meta->path, at, age);
+}
+
+int ctl_find_in_journal(struct audit *audit, const struct kube_ref *object, struct findings *findings,
+                        struct error **err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++) {
+        const struct journal_meta *meta = audit->journals[i].meta;
+        if (!meta->lives)
+            tell_dead(audit, meta, findings);
+        struct journal_search search = {
+            .audit = audit, .journal = &audit->journals[i], .object = object, .findings = findings};
+        r = search_journal(&search, err);
+    }
+    return r;
+}
+
+/* --- the cause --- */
+
+static int64_t held_back(const struct set_view *set, const struct pod_views *pods)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < pods->count; i++)
+        count += pods->items[i].state == POD_HELD;
+    return set->is_rolling ? count : 0;
+}
+
+static char *cause_in_set(const struct set_view *set, const struct journals_view *journals)
+{
+    if (set->is_deleting)
+        return xstrdup(set->is_adopting ? "its adoption is being undone" : "it is being deleted");
+    if ((set->away || journals->leader_has_left) && !journals->live)
+        return set_view_away(set, journals);
+    if (!set->has_status)
+        return xstrdup("no controller has reconciled it yet");
+    if (set->observed_generation < set->generation)
+        return xasprintf("no controller has seen its newest spec (generation %" PRId64 ") yet",
+                         set->generation);
+    if (set->is_adopting)
+        return xstrdup("its adoption is not finished: the pods are orphaned or still owned by a StatefulSet");
+    return NULL;
+}
+
+/* A cause that persists until the user acts, or NULL. */
+static char *cause_that_stays(const struct set_view *set, const struct pod_views *pods)
+{
+    const struct pod_view *pod = pod_views_waited_for(set, pods);
+    if (set->is_paused && set->is_rolling)
+        return xstrdup("it is paused: no update is started");
+    if (str_equal(set->phase, "Failed") && *set->message)
+        return xstrdup(set->message);
+    if (pod && pod->is_trouble)
+        return xasprintf("%s is failing: %s", pod->name, pod->waits_for);
+    return NULL;
+}
+
+static char *cause_that_passes(const struct set_view *set, const struct pod_views *pods)
+{
+    const struct pod_view *pod = pod_views_waited_for(set, pods);
+    int64_t held = held_back(set, pods);
+    if ((pod || set->database_wait) && *set->message && !set->is_paused)
+        return xstrdup(set->message);
+    if (pod)
+        return xasprintf("%s is not available yet: %s", pod->name,
+                         *pod->waits_for ? pod->waits_for : "it is being updated");
+    /* Pods above the partition are still to be updated, for example while their image is being pulled. */
+    if (held > 0 && set->updated + held < set->desired && *set->message && !set->is_paused)
+        return xstrdup(set->message);
+    if (held > 0 && !set->is_on_delete)
+        return xasprintf("partition %" PRId64 " holds back %" PRId64 " pod%s, and all others are updated",
+                         set->partition, held, held == 1 ? "" : "s");
+    bool is_under_way = set->is_rolling || set->template_waits || set->is_stalled || set->volumes_grow;
+    return is_under_way && *set->message ? xstrdup(set->message) : NULL;
+}
+
+/* The main cause, as one sentence. The caller frees it. */
+static char *cause_of(const struct set_view *set, const struct pod_views *pods,
+                      const struct findings *findings)
+{
+    CLEANUP_FREE char *cause = cause_in_set(set, &findings->journals);
+    if (!cause && findings->doubt)
+        cause = xstrdup(findings->doubt);
+    if (!cause)
+        cause = cause_that_stays(set, pods);
+    /* Checked late, because a copy of a journal also looks like one whose controller has stopped. */
+    bool waits = set->is_rolling || pod_views_waited_for(set, pods);
+    if (!cause && findings->journals.dead && waits && held_back(set, pods) == 0)
+        cause = set_view_away(set, &findings->journals);
+    if (!cause)
+        cause = cause_that_passes(set, pods);
+    if (cause && str_ends_with(cause, "."))
+        cause[strlen(cause) - 1] = '\0';
+    if (set->overlap)
+        return cause && !str_equal(set->database_wait, NEOSET_TOO_MANY_PRIMARIES)
+                   ? xasprintf("%s It is waiting: %s.", set->overlap, cause)
+                   : xstrdup(set->overlap);
+    if (pods->lacks_primary && !str_equal(set->database_wait, NEOSET_NO_PRIMARY))
+        return xasprintf(
+            "%s in %s has no primary: no Ready pod matches spec.updateStrategy.primary.selector.%s%s%s",
+            set->name, set->namespace, cause ? " It is waiting: " : "", cause ? cause : "", cause ? "." : "");
+    if (cause)
+        return xasprintf("%s in %s is waiting: %s.", set->name, set->namespace, cause);
+    return xasprintf("%s in %s is not waiting for anything%s.", set->name, set->namespace,
+                     set->is_paused ? " (but it is paused: no update would be started)" : "");
+}
+
+/* The Lease of a killed controller stays valid for a while. A slow clock looks the same, so the cause stays.
+ */
+static void suspect_controller(const struct set_view *set, const struct journals_view *journals,
+                               int64_t now_us, char **cause, char **next)
+{
+    if (!set->is_led || journals->live || journals->leader_has_left ||
+        now_us - set->seen_us <= RENEWAL_OVERDUE_US)
+        return;
+    char age[TIME_TEXT_SIZE];
+    duration_format(now_us - set->seen_us, age);
+    CLEANUP_FREE char *rest = *cause;
+    *cause = xasprintf("neoset-controller may have stopped: it last renewed its Lease %s ago. %s", age, rest);
+    str_replace(next,
+                "kubectl get lease -A   (is the neoset-controller that holds its Lease still running?)");
+}
+
+/* --- the report --- */
+
+enum { WHY_SOURCE, WHY_TEXT, WHY_COLUMNS };
+static const struct sheet_column why_columns[WHY_COLUMNS] = {
+    [WHY_SOURCE] = {"source", "SOURCE", SHEET_TEXT, IN_ALL, 1, 0},
+    [WHY_TEXT] = {"text", "TEXT", SHEET_TEXT, IN_ALL, 2, 0},
+};
+
+void ctl_add_why_rows(struct out *out, const struct sheet_look *look, const struct findings *findings,
+                      const char *cause, const char *next)
+{
+    struct sheet *sheet = sheet_begin(out, look, why_columns, WHY_COLUMNS);
+    struct sheet_cell first[WHY_COLUMNS] = {cell_text("cause"), cell_text(cause)};
+    bool goes_on = sheet_row(sheet, first);
+    for (size_t i = 0; goes_on && i < findings->count; i++) {
+        struct sheet_cell cells[WHY_COLUMNS] = {cell_text(findings->sources[i]),
+                                                cell_text(findings->texts[i])};
+        goes_on = sheet_row(sheet, cells);
+    }
+    struct sheet_cell last[WHY_COLUMNS] = {cell_text("next"), cell_text(next)};
+    if (goes_on)
+        sheet_row(sheet, last);
+    sheet_end(sheet);
+}
+
+int ctl_report_why(struct out *out, const struct sheet_look *look, const struct set_view *set,
+                   const struct pod_views *pods, int64_t now_us, struct audit *journal, struct error **err)
+{
+    CLEANUP_FREE struct findings *findings = xcalloc(1, sizeof *findings);
+    int r = journal ? ctl_find_controller(journal, set, findings, err) : 0;
+    find_in_set(set, findings);
+    find_in_pods(set, pods, now_us, findings);
+    if (r == 0 && journal)
+        r = ctl_find_in_journal(journal, &(struct kube_ref){KUBE_NEOSET, set->namespace, set->name}, findings,
+                                err);
+    CLEANUP_FREE char *next = set_view_next(set, pods, &findings->journals);
+    CLEANUP_FREE char *cause = cause_of(set, pods, findings);
+    suspect_controller(set, &findings->journals, now_us, &cause, &next);
+    if (r == 0 && sheet_is_table(look)) {
+        ctl_add_wrapped(&out->text, look, 0, cause);
+        buf_add_char(&out->text, '\n');
+        ctl_add_head(&out->text, look, set);
+        ctl_add_findings(&out->text, look, findings);
+        ctl_add_next(&out->text, look, next);
+    } else if (r == 0) {
+        ctl_add_why_rows(out, look, findings, cause, next);
+    }
+    findings_done(findings);
+    return r;
+}

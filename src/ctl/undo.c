@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ctl/undo.h"
+
+#include "cli/escape.h"
+#include "ctl/other_tools/other_tools.h"
+#include "ctl/status/leader.h"
+#include "ctl/undo_rules.h"
+#include "ctl/write.h"
+#include "kube/object.h"
+#include "neoset/client/forecast.h"
+#include "neoset/client/standing.h"
+#include "neoset/client/view.h"
+#include "neoset/model/bodies/body.h"
+#include "neoset/model/observed/admission.h"
+#include "neoset/model/rules/template.h"
+#include "neoset/model/rules/turn.h"
+
+#include <inttypes.h>
+
+/* --- what will hold the rollback ------------------------------------------------------------------------ */
+
+/* NULL if the NeoSet names none, or the user may not read it. */
+static struct budget *read_budget(struct ctl_server *server, const char *name)
+{
+    if (!name || !*name)
+        return NULL;
+    CLEANUP_FREE char *path = kube_path(KUBE_BUDGET, server->namespace, name, NULL);
+    CLEANUP_JSON cJSON *object = NULL;
+    if (ctl_get(server, path, "the PodDisruptionBudget", &object, NULL) == -ERROR_NOT_FOUND)
+        return budget_make(name, NULL, 404, "not found", 0);
+    return object ? budget_make(name, object, 0, NULL, 0) : NULL;
+}
+
+static bool changes_pod(const struct forecast *forecast, const char *pod)
+{
+    for (size_t i = 0; i < forecast->count; i++)
+        if (str_equal(forecast->rows[i].target, pod))
+            return true;
+    return false;
+}
+
+/* The forecast assumes that every pod becomes available, but the rollback repairs only those that it changes.
+ */
+static char *find_unavailable_pod(const struct set_view *set, const struct standings *standings,
+                                  const struct forecast *forecast)
+{
+    CLEANUP_FREE char *example = NULL;
+    int unavailable = 0;
+    bool needs_room = false;
+    for (size_t i = 0; i < standings->count; i++) {
+        const struct standing *standing = &standings->items[i];
+        CLEANUP_FREE char *pod = xasprintf("%s-%d", set->name, standing->ordinal);
+        if (changes_pod(forecast, pod))
+            needs_room |= standing->is_healthy;
+        else if (standing->unavailable && unavailable++ == 0)
+            example = xasprintf("%s %s, and counts against maxUnavailable", pod, standing->unavailable);
+    }
+    return needs_room && unavailable >= set->max_unavailable ? STEAL(example) : NULL;
+}
+
+static void warn_of_starting_pod(struct ctl_server *server, const struct set_view *set,
+                                 const struct standings *standings, const struct forecast *forecast)
+{
+    for (size_t i = 0; i < standings->count; i++) {
+        const struct standing *standing = &standings->items[i];
+        if (!standing->is_starting || !changes_pod(forecast, standing->pod->name))
+            continue;
+        CLEANUP_FREE char *line =
+            xasprintf("%s is still starting, and may be upgrading its data; " NEOSET_UNDO_WARNING
+                      ". Read its log: kubectl logs --all-containers %s -n %s",
+                      standing->pod->name, standing->pod->name, set->namespace);
+        warnings_print(&server->warnings, line);
+        return;
+    }
+}
+
+static void warn_of_outage(struct ctl_server *server, const struct set_view *set)
+{
+    CLEANUP_FREE char *line =
+        xasprintf("no pod is Ready, so the rollback restarts running pods 20 s apart, without beforeUpdate. "
+                  "It spares the last one, and halts if a restarted pod fails. If the release is not the "
+                  "cause, stop it: neosetctl pause %s -n %s",
+                  set->name, set->namespace);
+    warnings_print(&server->warnings, line);
+}
+
+/* The first obstacle that the planner expects. NULL if there is none, or the pods cannot be listed. */
+static char *find_obstacle(struct ctl_server *server, const struct set_view *set, const cJSON *revisions,
+                           const struct ctl_undo *undo)
+{
+    CLEANUP_FREE char *selector = set_view_selector(set->object);
+    CLEANUP_JSON cJSON *pods = NULL, *undone = json_copy(set->object);
+    if (!selector || ctl_list(server, KUBE_POD, server->namespace, selector, "pods", &pods, NULL) < 0)
+        return NULL;
+    json_set_item(json_get(undone, "spec"), "template", body_parse(undo->template_text));
+    if (!undo->is_there)
+        ctl_undo_mark(undo, undone);
+    int64_t now_us = kube_client_server_us(server->client);
+    CLEANUP_STANDINGS struct standings standings;
+    standings_make(set->object, pods, revisions, now_us, &standings);
+    /* A rollback that is under way uses up maxUnavailable and the PodDisruptionBudget itself. */
+    bool is_under_way = undo->is_there && standings.is_updating && !set->is_stalled;
+    struct budget *budget = is_under_way ? NULL : read_budget(server, set->budget);
+    const struct forecast_input input = {.object = undone,
+                                         .live = set->object,
+                                         .pods = pods,
+                                         .revisions = revisions,
+                                         .budget = budget,
+                                         .has_defaults = true,
+                                         .wall_us = now_us};
+    CLEANUP_FORECAST struct forecast forecast = {0};
+    forecast_neoset_pods(&input, &forecast);
+    budget_free(budget);
+    if (forecast.stops_running_pods)
+        warn_of_outage(server, set);
+    warn_of_starting_pod(server, set, &standings, &forecast);
+    for (size_t i = 0; i < forecast.count; i++) {
+        const struct forecast_row *row = &forecast.rows[i];
+        if (row->action == FORECAST_HELD || row->action == FORECAST_REFUSED || row->waits)
+            return xasprintf("%s: %s", row->target ? row->target : set->name, row->why);
+    }
+    return is_under_way ? NULL : find_unavailable_pod(set, &standings, &forecast);
+}
+
+static void warn_of_obstacle(struct ctl_server *server, const cJSON *object, const cJSON *revisions,
+                             const struct ctl_undo *undo)
+{
+    struct set_view set;
+    set_view_make(object, &set);
+    struct ctl_leader leader;
+    ctl_leader_read(server, &leader);
+    CLEANUP_FREE char *obstacle = leader.away ? xasprintf("no neoset-controller is active: %s", leader.away)
+                                              : find_obstacle(server, &set, revisions, undo);
+    ctl_leader_done(&leader);
+    if (!obstacle)
+        return;
+    CLEANUP_FREE char *line = xasprintf("the rollback will wait: %s. See `neosetctl why %s -n %s`", obstacle,
+                                        set.name, set.namespace);
+    warnings_print(&server->warnings, line);
+}
+
+/* Helm and Kustomize prune a ConfigMap or Secret once a release has replaced it with one of another name. */
+static void warn_of_pruned_config(struct ctl_server *server, const cJSON *set, const struct ctl_undo *undo)
+{
+    CLEANUP_FREE char *present = json_print(json_path(set, "spec", "template", NULL));
+    CLEANUP_JSON cJSON *known = template_required_config(present);
+    CLEANUP_JSON cJSON *needed = template_required_config(undo->template_text);
+    const char *release = kube_object_annotation(set, "meta.helm.sh/release-name");
+    const char *namespace = kube_object_annotation(set, "meta.helm.sh/release-namespace");
+    const cJSON *item = NULL;
+    cJSON_ArrayForEach (item, needed) {
+        const char *text = item->valuestring, *name = strchr(text, '/') + 1;
+        if (json_has_str(known, text))
+            continue;
+        json_append_str(known, text);
+        bool is_secret = str_starts_with(text, "secret/");
+        CLEANUP_FREE char *path =
+            kube_path(is_secret ? KUBE_SECRET : KUBE_CONFIGMAP, server->namespace, name, NULL);
+        CLEANUP_JSON cJSON *object = NULL;
+        if (ctl_get(server, path, text, &object, NULL) != -ERROR_NOT_FOUND)
+            continue;
+        CLEANUP_FREE char *remedy = release ? xasprintf("To restore both, run: helm rollback %s -n %s",
+                                                        release, namespace ?: server->namespace)
+                                            : xstrdup("Create it again, or deploy the earlier manifests");
+        CLEANUP_FREE char *line =
+            xasprintf("revision %" PRId64 " needs %s, which does not exist, so its pods cannot start. %s",
+                      undo->number, text, remedy);
+        warnings_print(&server->warnings, line);
+    }
+}
+
+/* --- the other NeoSets of its order --------------------------------------------------------------------- */
+
+/* Whether the NeoSet's template has one of these images, in the container of that name. */
+static bool has_any_image(const cJSON *set, const cJSON *images)
+{
+    const cJSON *template = json_path(set, "spec", "template", NULL), *image = NULL;
+    CLEANUP_JSON cJSON *own = admission_images(template, template);
+    cJSON_ArrayForEach (image, images)
+        if (str_equal(image->valuestring, json_str(own, image->string)))
+            return true;
+    return false;
+}
+
+static cJSON *images_left(const cJSON *set, const struct ctl_undo *undo)
+{
+    const cJSON *from = json_path(set, "spec", "template", NULL), *image = NULL;
+    CLEANUP_JSON cJSON *to = body_parse(undo->template_text), *kept = admission_images(to, to);
+    cJSON *left = admission_images(from, from);
+    cJSON_ArrayForEach (image, kept)
+        if (str_equal(image->valuestring, json_str(left, image->string)))
+            json_remove(left, image->string);
+    return left;
+}
+
+/* Its template is newer than every revision that it has completed, or the newest of several. */
+static bool has_gone_forward(const cJSON *set)
+{
+    const cJSON *completed = json_path(set, "status", "completedRevisionNames", NULL);
+    const char *revision = json_path_str(set, "status", "updateRevisionName", NULL);
+    int count = cJSON_GetArraySize(completed);
+    return !revision || !json_has_str(completed, revision) ||
+           (count > 1 && str_equal(revision, cJSON_GetStringValue(cJSON_GetArrayItem(completed, count - 1))));
+}
+
+/* This goes by its template, because its status may be older than its undo. */
+static bool is_rolling_back(const cJSON *set, const cJSON *revisions)
+{
+    struct ctl_undo undo;
+    bool is_there = ctl_undo_choose(set, revisions, 0, &undo, NULL) == 0 && undo.is_there;
+    ctl_undo_done(&undo);
+    return is_there;
+}
+
+static bool runs_its_template(const cJSON *set)
+{
+    const cJSON *status = json_get(set, "status");
+    return json_int64_or(status, "updatedReplicas", 0) > 0 &&
+           json_int64_or(status, "observedGeneration", 0) ==
+               json_int64_or(json_get(set, "metadata"), "generation", 0);
+}
+
+/* Without a changed image, only a wait proves that two templates belong to one release. */
+static int check_group(struct ctl_server *server, const cJSON *set, const cJSON *revisions,
+                       const struct ctl_undo *undo, bool is_named, struct error **err)
+{
+    const char *own = kube_object_name(set);
+    CLEANUP_JSON cJSON *group = order_group(json_path(set, "spec", "updateStrategy", "order", NULL), own);
+    CLEANUP_JSON cJSON *left = images_left(set, undo);
+    const cJSON *entry = NULL;
+    bool is_later = false;
+    cJSON_ArrayForEach (entry, group) {
+        const char *name = entry->valuestring;
+        is_later |= str_equal(name, own);
+        CLEANUP_JSON cJSON *other = NULL;
+        if (str_equal(name, own) || ctl_get_set(server, name, &other, NULL) < 0)
+            continue;
+        bool has_image = has_any_image(other, left);
+        if (has_image && is_later && !is_named && runs_its_template(other))
+            return error_set(
+                err, ERROR_REFUSED,
+                "NeoSet %s runs this release too, and a rollback goes from last to first. Begin with: "
+                "neosetctl undo %s -n %s. To roll back only %s, add --to-revision %" PRId64,
+                name, name, server->namespace, own, undo->number);
+        if (!has_image && is_rolling_back(other, revisions))
+            continue;
+        bool is_certain = has_image || json_path(other, "status", "turn", "awaited", own, NULL);
+        if (!is_certain && (left->child || !has_gone_forward(other)))
+            continue;
+        CLEANUP_FREE char *line =
+            xasprintf("NeoSet %s %s this release. To roll it back too: neosetctl undo %s -n %s%s", name,
+                      is_certain ? "still has" : "may still have", name, server->namespace,
+                      is_certain ? "" : " (try --dry-run first)");
+        warnings_print(&server->warnings, line);
+    }
+    return 0;
+}
+
+/* --- the command ---------------------------------------------------------------------------------------- */
+
+static int choose_revision(struct ctl_server *server, const char *name, const struct options *options,
+                           struct ctl_undo *ret, struct error **err)
+{
+    CLEANUP_JSON cJSON *set = NULL, *revisions = NULL;
+    CLEANUP_FREE char *what = xasprintf("ControllerRevisions in namespace %s", server->namespace);
+    int64_t number = 0;
+    int r = option_number(options, "to-revision", INT64_MAX, &number, err);
+    if (r == 0)
+        r = ctl_get_set(server, name, &set, err);
+    if (r == 0)
+        r = ctl_list(server, KUBE_REVISION, server->namespace, NULL, what, &revisions, err);
+    if (r == 0)
+        r = ctl_undo_choose(set, revisions, number, ret, err);
+    if (r == 0 && !ret->is_there) {
+        other_tools_warn_of_gitops(server, set);
+        warn_of_pruned_config(server, set, ret);
+        r = check_group(server, set, revisions, ret, number > 0, err);
+    }
+    if (r == 0)
+        warn_of_obstacle(server, set, revisions, ret);
+    return r;
+}
+
+static void tell_undo(struct buf *text, const char *name, const char *namespace, const struct ctl_undo *undo,
+                      bool is_dry)
+{
+    CLEANUP_FREE char *from = undo->from_number > 0 ? xasprintf(" from revision %" PRId64, undo->from_number)
+                                                    : xstrdup(" from a template that has no revision");
+    CLEANUP_FREE char *done =
+        xasprintf("neoset/%s %s revision %" PRId64 " (%s, %s)%s: %s%s", name,
+                  is_dry ? "would roll back to" : "is rolling back to", undo->number, undo->name,
+                  undo->choice, from, undo->change, undo->recreates ? "; its pods will be recreated" : "");
+    escape_plain(text, done);
+    buf_add_char(text, '\n');
+    if (undo->is_unproven)
+        buf_addf(text,
+                 "revision %" PRId64
+                 " is not recorded as fully rolled out, with all pods updated and available\n",
+                 undo->number);
+    if (is_dry) {
+        buf_add_text(text, "nothing was written (--dry-run)\n");
+        return;
+    }
+    CLEANUP_FREE char *next =
+        undo->is_paused
+            ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
+            : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
+    escape_plain(text, next);
+    buf_add_char(text, '\n');
+    if (undo->from_number > 0)
+        buf_addf(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name,
+                 namespace, undo->from_number);
+}
+
+int ctl_roll_back(struct ctl_server *server, const char *name, const struct options *options, struct out *out,
+                  struct error **err)
+{
+    struct ctl_undo undo = {0};
+    enum ctl_written written = CTL_ALREADY;
+    bool is_dry = option_flag(options, "dry-run");
+    int r = choose_revision(server, name, options, &undo, err);
+    if (r == 0 && !is_dry)
+        r = ctl_write_undo(server, name, &undo, &written, err);
+    if (r == 0 && ((is_dry && !undo.is_there) || written == CTL_WRITTEN)) {
+        tell_undo(&out->text, name, server->namespace, &undo, is_dry);
+    } else if (r == 0) {
+        CLEANUP_FREE char *there = xasprintf("neoset/%s already has the template of revision %" PRId64
+                                             " (%s): nothing was written\n",
+                                             name, undo.number, undo.name);
+        buf_add_text(&out->text, there);
+        if (!option_text(options, "to-revision"))
+            buf_addf(&out->text, "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER\n",
+                     name, server->namespace);
+    }
+    ctl_undo_done(&undo);
+    return r;
+}
