@@ -68,9 +68,18 @@ VARIANT_MACROS := $(if $(filter nojournal,$(VARIANT)),NEOSET_NO_JOURNAL,PLANTED|
 BUGGY_SOURCES := $(if $(filter planted crash,$(VARIANT)),$(sort $(shell sed -n 's/^file //p' tests/sim/bugs/*)))
 VARIANT_SOURCES := $(if $(VARIANT),$(shell grep -rlE --include='*.c' '$(VARIANT_MACROS)' src tests tools)) $(BUGGY_SOURCES) \
                    $(if $(filter crash,$(VARIANT)),src/control/%)
+COUNTERS := -O0 -g1 -U_FORTIFY_SOURCE --coverage -fprofile-update=atomic
 ifeq ($(VARIANT),coverage)
 VARIANT_SOURCES := $(or $(patsubst %,src/%/%,$(FOLDERS)),src/%)
-$(BUILD)/obj/src/%.o: VARIANT_FLAGS := -O0 -g1 -U_FORTIFY_SOURCE --coverage -fprofile-update=atomic
+$(BUILD)/obj/src/%.o: VARIANT_FLAGS := $(COUNTERS)
+LDFLAGS += --coverage
+endif
+GUARD_LISTS := $(wildcard tests/guards/lists/*)
+listed = $(shell sed -n 's/^$(1) //p' /dev/null $(2))
+ifeq ($(VARIANT),guards)
+VARIANT_SOURCES := $(call listed,file,$(GUARD_LISTS))
+$(VARIANT_SOURCES:%.c=$(BUILD)/obj/%.o): VARIANT_FLAGS := $(COUNTERS) -include tests/guards/macros.h
+$(BUILD)/libneoset.a: $(GUARD_LISTS)
 LDFLAGS += --coverage
 endif
 object = $(foreach source,$(1),$(if $(filter $(VARIANT_SOURCES),$(source)),$(BUILD),$(BASE))/obj/$(source:.c=.o))
@@ -170,7 +179,7 @@ $(BUILD)/chart-server: $(call object,tests/release/chart_server.c $(addprefix te
 TEST_LINKER := $(shell $(CC) -fuse-ld=mold -Wl,--version >/dev/null 2>&1 && echo -fuse-ld=mold -Wl,--no-fork,--no-threads)
 # For tests/lib/one_case.c.
 $(TESTS): EXTRA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka -lssl $(TEST_LINKER)
-$(TESTS): $(BUILD)/%: $(BUILD)/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
+$(TESTS): $(BUILD)/%: $(if $(filter guards,$(VARIANT)),$(BASE),$(BUILD))/obj/%.o $(TEST_LIBRARY) $(KUBESIM_LIBRARY) $(LIBRARY)
 	$(link)
 
 $(BUILD)/tests/sim/test_plants: $(call object,tests/sim/plants.c)
@@ -272,6 +281,13 @@ coverage-now: all $(BUILD)/fake/kubectl $(patsubst %.c,$(BUILD)/%,$(COVERED_TEST
 	        END { if (all) printf "%s: %.1f%% (%d out of %d)\n", folder, 100 * run / all, run, all }' build/coverage/files.csv; \
 	done
 	@echo "wrote build/coverage/index.html, files.txt and files.csv"
+
+.PHONY: check-guards check-guards-now
+check-guards: ## (develop) check that the tests take every branch of the files that guard data (or of FILE=act/retention)
+	$(call with_deps,build,check-guards-now VARIANT=guards CC=gcc)
+CHECKED_LISTS := $(if $(filter guards,$(VARIANT)),$(shell grep -l '^file .*$(FILE)' $(GUARD_LISTS)))
+check-guards-now: $(addprefix $(BUILD)/,$(basename $(call listed,\(test\|needs\),$(CHECKED_LISTS))))
+	@tests/guards/run --build $(BUILD) --file '$(FILE)' $(or $(CHECKED_LISTS),$(error no file in tests/guards/lists matches $(FILE)))
 
 # Bear sees only the compilers that run, so this compiles everything again.
 COMPILED ?= all tests benches
