@@ -66,6 +66,27 @@ enum { HISTORY_CHANGES_MAX = 32 };
 /* Action of a `note`: the Lease named another journal, which has the history until our next `epoch`. */
 #define HISTORY_NOTE_STANDBY "standby"
 
+/* Of a StatefulSet. In a `begin`, true: the rollout is known only from its ControllerRevision. In an `end`,
+ * true: the entry was written later. As an outcome: nobody saw how the operation ended. */
+#define HISTORY_FOUND "found"
+#define HISTORY_AFTER_US "after_us" /* in a `begin` without changed_us: the change was no earlier */
+#define HISTORY_ENDED_US "ended_us" /* in such an `end`: when the operation ended */
+/* Actions of the waits of a StatefulSet's rollout. */
+#define HISTORY_WAIT_PARTITION "partition"
+#define HISTORY_WAIT_ON_DELETE "on-delete"
+/* Action of a `note`: this term records StatefulSets, in one namespace or in all. */
+#define HISTORY_NOTE_RECORDING "recording"
+#define HISTORY_NAMESPACE "namespace"
+#define HISTORY_ONLY "history_only" /* true: the process reconciles nothing */
+/* Action of a `note`: StatefulSets were not watched. It is repeated with until_us when the gap ends. */
+#define HISTORY_NOTE_GAP "gap"
+#define HISTORY_SINCE_US "since_us"
+#define HISTORY_UNTIL_US "until_us"
+#define HISTORY_REASON_SUSPENDED "Suspended"
+#define HISTORY_REASON_DISCONNECTED "Disconnected"
+/* Action of a `note`: what the next run compares a StatefulSet with. Reports ignore it. */
+#define HISTORY_NOTE_BASELINE "baseline"
+
 /* The reason of an `overtaken` delete that got no response, and whose object was gone afterwards. */
 #define HISTORY_GONE_AS_INTENDED "gone as intended, and the delete is not sent again"
 #define HISTORY_DELETE_UNCONFIRMED "unconfirmed, but the object is " HISTORY_GONE_AS_INTENDED
