@@ -3,8 +3,8 @@
 # tests/guards/run fails when it should. It checks a program of 20 branches here, with the real compiler and gcov.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
-# shellcheck source=../lib/checks.sh
-. "$here/../lib/checks.sh"
+# shellcheck source=../../lib/checks.sh
+. "$here/../../lib/checks.sh"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work" && mkdir -p tests build/obj || exit 1
@@ -29,7 +29,7 @@ chmod +x tests/run
 
 expect() { # exit-code text first-input last-input list-line...
     { seq -f 'test %g' "$3" "$4" && printf '%s\n' 'file guard.c' "${@:5}"; } >list
-    "$here/run" --build build list >out 2>&1
+    "$here/../../guards/run" --build build list >out 2>&1
     is "the exit code with '$2'" "$1" $?
     is "the output" "$2" "$(grep -oF -m 1 "$2" out || cat out)"
 }
