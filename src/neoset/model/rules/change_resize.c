@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Which CPU and memory values of a pod must change, and whether that is safe while it runs.
- * ../README.md gives the reason for each rule. */
+ * Which CPU and memory values of a pod must change, and whether that is safe while it runs. The result
+ * must equal a new pod, so a value that an autoscaler or admission has set needs a recreation. So does a
+ * restart for a resize beside a new image, because the container would restart twice. */
 #include "neoset/model/rules/change_internal.h"
 
 #include "neoset/model/cache/object_read.h"
