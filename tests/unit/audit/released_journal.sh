@@ -75,14 +75,14 @@ keeps_columns() { # RELEASED_CSV JOURNAL_OPTION...
         [ -n "$released" ] && diff <(echo "$released") <(table_of "$scratch/now.csv" "$columns")
 }
 
-for version in 0.{2..7}; do
+for version in 0.{2..8}; do
     cp -r "tests/golden/journal-$version" "$scratch/$version"
     both=()
     for file in "$scratch/$version"/*.db; do
         check "$version: ${file##*/} verifies" "$audit" verify --journal "$file"
-        [[ $file = */neosetctl.db ]] || both+=(--journal "$file")
+        [[ $file = */neosetctl*.db ]] || both+=(--journal "$file")
     done
-    for table in operations outages failovers overlaps hooks; do
+    for table in operations outages failovers overlaps hooks incidents; do
         [ -e "$scratch/$version/$table.csv" ] || continue
         check "$version: $table keeps its columns" keeps_columns "$scratch/$version/$table.csv" "${both[@]}"
     done
