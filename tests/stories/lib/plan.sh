@@ -6,14 +6,13 @@
 journal_head() { "$build/neoset-audit" export -o jsonl --journal "$journal" 2>/dev/null | tail -n 1 | gojq -s '.[0].seq // 0'; }
 
 begin_plan() { # name json-patch
-    [ -n "${STORY_PLAN:-}" ] || return 0
+    # The requests of a plan would use up faults that are meant for the controller.
+    [[ -n ${STORY_PLAN:-} && -z $FAULTS ]] || return 0
     local manifest rows code=0
     manifest=$(api PATCH "$(path_of neoset "$1")?dryRun=All" "$2" application/json-patch+json) || return 0
     # The manifest says nothing of who set a field, so plan would keep a pause that the edit removes.
     rows=$(gojq '{apiVersion, kind, metadata: {name: .metadata.name}, spec} | .spec.updateStrategy.pause //= false' <<<"$manifest" |
         neosetctl plan -f - -o json 2>"$folder/plan.errors") || code=$?
-    # A story with faults may break any request.
-    [ "$code" != 1 ] || [ -z "$FAULTS" ] || return 0
     [ "$code" = 0 ] || [ "$code" = 2 ] || fail "neosetctl plan ends with $code: $(cat "$folder/plan.errors")"
     gojq -c --arg set "$1" --arg step "$step" --argjson after "$(journal_head)" '{$set, $step, $after, rows: .}' <<<"$rows" >"$folder/plan.begun"
 }
