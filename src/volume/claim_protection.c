@@ -39,11 +39,10 @@ static cJSON *find_missing(const cJSON *object, bool is_orphan)
     cJSON *missing = NULL;
     for (size_t i = 0; i < ARRAY_SIZE(protections); i++) {
         const char *key = protections[i].annotation, *options = json_str(missing, key);
-        options = options ? options : kube_object_annotation(object, key);
+        options = options ?: kube_object_annotation(object, key) ?: "";
         if ((is_orphan && !protections[i].is_for_orphans) || has_option(options, protections[i].option))
             continue;
-        CLEANUP_FREE char *merged = xasprintf("%s%s%s", protections[i].option, options && *options ? "," : "",
-                                              options ? options : "");
+        CLEANUP_FREE char *merged = xasprintf("%s%s%s", protections[i].option, *options ? "," : "", options);
         missing = missing ? missing : json_new_object();
         json_set_str(missing, key, merged);
     }

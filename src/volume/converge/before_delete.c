@@ -41,7 +41,7 @@ bool converge_is_marked(const struct converge *converge)
     cJSON_ArrayForEach (revision, snapshot->revisions)
         if (str_equal(kube_object_name(backup_manifest(revision)), converge->name))
             return false;
-    return snapshot->set && converge->options.mode != CONVERGE_MODE_PLAN &&
+    return converge->options.mode != CONVERGE_MODE_PLAN &&
            kube_object_annotation(snapshot->set, STEP_ANNOTATION);
 }
 
@@ -75,7 +75,7 @@ void choose_done(struct converge *converge)
     if (converge->file_system_boot_us == 0)
         converge->file_system_boot_us = now_us;
     const cJSON *claim = NULL;
-    if (converge->options.goal.waits_for_file_system && converge->snapshot->set)
+    if (converge->options.goal.waits_for_file_system)
         claim = find_expanding(converge, now_us - converge->file_system_boot_us, &count, &growth);
     CLEANUP_FREE char *skipped = claim ? NULL : volume_decision_skipped_text(&converge->decision);
     if (skipped)
@@ -117,6 +117,7 @@ static void refuse_shortage(struct converge *converge, const char *shortage)
 void choose_expansion(struct converge *converge)
 {
     const struct volume_items *claims = &converge->decision.claims;
+    PRE(claims->count > 0 || converge->decision.recreate);
     if (!is_fully_proven(converge)) {
         begin_checks(converge, false);
         return;
@@ -136,12 +137,10 @@ void choose_expansion(struct converge *converge)
     } else if (claims->count > 0) {
         converge->claim = 0;
         converge_go(converge, CONVERGE_EXPAND);
-    } else if (converge->decision.recreate && converge->decision.unprotected.count > 0) {
+    } else if (converge->decision.unprotected.count > 0) {
         choose_protection(converge);
-    } else if (converge->decision.recreate) {
-        choose_pod_wait(converge);
     } else {
-        choose_done(converge);
+        choose_pod_wait(converge);
     }
 }
 

@@ -200,7 +200,7 @@ cJSON *recreate_body(const cJSON *backup, const cJSON *revisions, const char **r
 {
     cJSON *body = backup_recreation(backup);
     *ret_missing = NULL;
-    if (!body || !is_canary(backup))
+    if (!is_canary(backup))
         return body;
     cJSON *template = first_template(backup, revisions);
     if (!template) {
@@ -311,7 +311,7 @@ char *recreate_changed_fields(const cJSON *desired, const cJSON *live)
         const cJSON *node = json_path(desired, "spec", fields[i][0], NULL);
         const cJSON *was = json_path(live, "spec", fields[i][0], NULL);
         bool was_default = !was || (cJSON_IsString(was) && str_equal(was->valuestring, fields[i][1]));
-        if (node && !cJSON_IsNull(node) ? !was || !json_equal(node, was) : !was_default)
+        if (node && !cJSON_IsNull(node) ? !json_equal(node, was) : !was_default)
             buf_addf(&text, "%sspec.%s", text.length > 0 ? ", " : "", fields[i][0]);
     }
     return xstrdup(buf_text(&text));

@@ -86,7 +86,7 @@ static bool choose_from(struct converge *converge, enum converge_stage stage, co
 
 static bool choose_in(struct converge *converge, enum converge_stage stage, const cJSON *list)
 {
-    return list && choose_from(converge, stage, list->child);
+    return choose_from(converge, stage, cJSON_GetArrayItem(list, 0));
 }
 
 bool choose_safeguard(struct converge *converge)
@@ -131,7 +131,7 @@ bool choose_end_of_retention(struct converge *converge)
 
 void end_after_retention(struct converge *converge, enum error_code code, char *why)
 {
-    if (converge->is_last_check && !converge->backup && !converge->why &&
+    if (converge->is_last_check && !converge->backup &&
         retention_holds_any(converge->snapshot->claims, converge->name))
         converge_end_after_drop(converge, code, why);
     else

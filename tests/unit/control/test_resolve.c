@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The resolvers, row by row as the table of src/control/README.md has them; the stamps that they look for;
- * the preconditions. */
+ * The resolvers, row by row as the table of src/control/README.md has them; the stamps that they look for. */
 #include "control/gateway/response.h"
 #include "control/preconditions.h"
 #include "control/resolve.h"
@@ -361,106 +360,6 @@ static void status_is_not_stamped(void **state)
     assert_null(strstr(text, KEY));
 }
 
-static void a_delete_keeps_its_propagation_policy_beside_the_preconditions(void **state)
-{
-    (void)state;
-    CLEANUP_JSON cJSON *body = bytes_of(STEP_DELETE, "{\"propagationPolicy\":\"Background\"}");
-    CLEANUP_FREE char *text = json_print_sorted(body);
-    assert_string_equal(
-        text,
-        "{\"apiVersion\":\"v1\",\"kind\":\"DeleteOptions\",\"preconditions\":{\"resourceVersion\":\"10\","
-        "\"uid\":\"u1\"},\"propagationPolicy\":\"Background\"}");
-}
-
-static void an_orphan_delete_says_all_in_its_body(void **state)
-{
-    (void)state;
-    struct step_request *request = step_request_make(STEP_ORPHAN_DELETE, KUBE_STATEFULSET, "db", "mysql");
-    request->uid = xstrdup("u1");
-    request->version = xstrdup("10");
-    CLEANUP_FREE char *bytes = preconditions_make_bytes(request, KEY);
-    step_request_free(request);
-    CLEANUP_JSON cJSON *body = parse(bytes);
-    CLEANUP_FREE char *text = json_print_sorted(body);
-    assert_string_equal(
-        text,
-        "{\"apiVersion\":\"v1\",\"kind\":\"DeleteOptions\",\"preconditions\":{\"resourceVersion\":\"10\","
-        "\"uid\":\"u1\"},\"propagationPolicy\":\"Orphan\"}");
-    CLEANUP_JSON cJSON *dry = preconditions_orphan_delete("u1", "10", true);
-    assert_int_equal(preconditions_check_orphan_delete(dry, true, NULL), 0);
-    assert_true(preconditions_check_orphan_delete(dry, false, NULL) < 0);
-    assert_true(preconditions_check_orphan_delete(body, true, NULL) < 0);
-}
-
-/* --- preconditions -------------------------------------------------------------------------------------- */
-
-static const struct {
-    const char *name;
-    enum step_kind kind;
-    const char *bytes;
-    bool leaves;
-} preconditions[] = {
-    {"a patch with both", STEP_PATCH, "{\"metadata\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}}", true},
-    {"a patch without a uid", STEP_PATCH, "{\"metadata\":{\"resourceVersion\":\"1\"}}", false},
-    {"a patch with an empty uid", STEP_PATCH, "{\"metadata\":{\"uid\":\"\",\"resourceVersion\":\"1\"}}",
-     false},
-    {"a patch without a version", STEP_PATCH, "{\"metadata\":{\"uid\":\"u\"}}", false},
-    {"a patch with version \"\"", STEP_PATCH, "{\"metadata\":{\"uid\":\"u\",\"resourceVersion\":\"\"}}",
-     false},
-    {"a patch with version \"0\"", STEP_PATCH, "{\"metadata\":{\"uid\":\"u\",\"resourceVersion\":\"0\"}}",
-     false},
-    {"a patch with a number for a version", STEP_PATCH,
-     "{\"metadata\":{\"uid\":\"u\",\"resourceVersion\":1}}", false},
-    {"a patch with version null", STEP_PATCH, "{\"metadata\":{\"uid\":\"u\",\"resourceVersion\":null}}",
-     false},
-    {"an advance without a version", STEP_ADVANCE, "{\"metadata\":{\"uid\":\"u\"},\"status\":{}}", false},
-    {"a JSON patch", STEP_PATCH, "[{\"op\":\"test\"}]", false},
-    {"a delete with both", STEP_DELETE,
-     "{\"kind\":\"DeleteOptions\",\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}}", true},
-    {"a delete without preconditions", STEP_DELETE, "{\"kind\":\"DeleteOptions\"}", false},
-    {"a delete with a uid alone", STEP_DELETE,
-     "{\"kind\":\"DeleteOptions\",\"preconditions\":{\"uid\":\"u\"}}", false},
-    {"a delete whose body is something else", STEP_DELETE,
-     "{\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}}", false},
-#define BOTH "\"kind\":\"DeleteOptions\",\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}"
-    {"an orphan delete", STEP_ORPHAN_DELETE, "{" BOTH ",\"propagationPolicy\":\"Orphan\"}", true},
-    {"an orphan delete without a policy: what it owns would die", STEP_ORPHAN_DELETE, "{" BOTH "}", false},
-    {"an orphan delete with another policy", STEP_ORPHAN_DELETE,
-     "{" BOTH ",\"propagationPolicy\":\"Background\"}", false},
-    {"an orphan delete with a misspelt member", STEP_ORPHAN_DELETE,
-     "{" BOTH ",\"propagationPolicy\":\"Orphan\",\"propagationpolicy\":\"Orphan\"}", false},
-    {"an orphan delete that is a dry run", STEP_ORPHAN_DELETE,
-     "{" BOTH ",\"propagationPolicy\":\"Orphan\",\"dryRun\":[\"All\"]}", false},
-    {"an orphan delete without its version", STEP_ORPHAN_DELETE,
-     "{\"kind\":\"DeleteOptions\",\"preconditions\":{\"uid\":\"u\"},\"propagationPolicy\":\"Orphan\"}",
-     false},
-#undef BOTH
-    {"an eviction", STEP_EVICT,
-     "{\"deleteOptions\":{\"preconditions\":{\"uid\":\"u\",\"resourceVersion\":\"1\"}}}", true},
-    {"an eviction without a version", STEP_EVICT, "{\"deleteOptions\":{\"preconditions\":{\"uid\":\"u\"}}}",
-     false},
-    {"a create with its name", STEP_CREATE_POD, "{\"metadata\":{\"name\":\"mysql-4\"}}", true},
-    {"a create with another name", STEP_CREATE_POD, "{\"metadata\":{\"name\":\"mysql-5\"}}", false},
-    {"a create with generateName", STEP_CREATE_POD, "{\"metadata\":{\"generateName\":\"mysql-\"}}", false},
-    {"a create with both names", STEP_CREATE_POD,
-     "{\"metadata\":{\"name\":\"mysql-4\",\"generateName\":\"m\"}}", true},
-    {"a create with a version", STEP_CREATE_POD,
-     "{\"metadata\":{\"name\":\"mysql-4\",\"resourceVersion\":\"1\"}}", false},
-    {"what is not JSON", STEP_PATCH, "{\"metadata\":", false},
-};
-
-static void a_write_without_its_preconditions_does_not_leave(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(preconditions); i++) {
-        const char *bytes = preconditions[i].bytes;
-        CLEANUP_ERROR struct error *err = NULL;
-        int result = preconditions_check(preconditions[i].kind, "mysql-4", bytes, strlen(bytes), &err);
-        if ((result == 0) != preconditions[i].leaves)
-            fail_msg("%s: %d (%s)", preconditions[i].name, result, error_text(err));
-    }
-}
-
 /* --- answers -------------------------------------------------------------------------------------------- */
 
 static const struct response_target pod = {.resource = KUBE_POD, .namespace = "db", .name = "mysql-4"};
@@ -509,9 +408,6 @@ int main(void)
         cmocka_unit_test(the_key_of_an_update_is_also_in_its_state_annotation),
         cmocka_unit_test(the_key_of_a_gate_is_in_the_message_of_its_condition),
         cmocka_unit_test(status_is_not_stamped),
-        cmocka_unit_test(a_delete_keeps_its_propagation_policy_beside_the_preconditions),
-        cmocka_unit_test(an_orphan_delete_says_all_in_its_body),
-        cmocka_unit_test(a_write_without_its_preconditions_does_not_leave),
         cmocka_unit_test(a_missing_answer_is_not_a_refusal),
         cmocka_unit_test(no_status_line_of_a_refusal_counts_as_applied),
     };

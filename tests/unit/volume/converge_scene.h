@@ -56,6 +56,8 @@ struct scene {
     struct converge *converge;
     struct converge_snapshot look;
     struct converge_action turn;
+    enum converge_service service;
+    const char *namespace_uid;
     int64_t boot_us;
     int64_t wall_off_us; /* of our wall clock, to the server's */
     int kept_count;      /* so far */
@@ -212,6 +214,8 @@ static inline void look(struct scene *scene)
                                              .gone_owners = scene->gone_owners,
                                              .quotas = scene->quotas,
                                              .events = scene->events,
+                                             .service = scene->service,
+                                             .namespace_uid = scene->namespace_uid,
                                              .wall_us = NOW_US + scene->wall_off_us,
                                              .boot_us = scene->boot_us,
                                              .pods_boot_us = scene->boot_us};

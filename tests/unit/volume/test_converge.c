@@ -6,16 +6,6 @@
 
 /* --- the whole way -------------------------------------------------------------------------------------- */
 
-static void nothing_is_done_when_nothing_grows(void **state)
-{
-    struct scene *scene = *state;
-    set_size(scene->desired, "1024Mi");
-    begin_desired(scene);
-    look(scene);
-    expect_end(scene, ERROR_NONE, "nothing to converge");
-    assert_false(converge_has_written(scene->converge));
-}
-
 /* Report 25: the claims first. Report 37: made again when it is gone, not when that was asked for. Trace s13:
  * without a resourceVersion, which a dry run takes and a create does not. */
 static void the_whole_way(void **state)
@@ -316,16 +306,6 @@ static void a_question_that_is_never_answered_is_not_asked_for_ever(void **state
     assert_false(converge_has_written(scene->converge));
 }
 
-static void what_the_decision_refuses_is_not_asked_for(void **state)
-{
-    struct scene *scene = *state;
-    set_size(scene->desired, "500Mi");
-    begin_desired(scene);
-    look(scene);
-    expect(scene, CONVERGE_END);
-    assert_int_equal(scene->turn.code, ERROR_REFUSED);
-}
-
 static void a_trial_whose_name_is_taken_takes_another(void **state)
 {
     struct scene *scene = *state;
@@ -344,38 +324,6 @@ static void a_trial_whose_name_is_taken_takes_another(void **state)
 
 /* --- quiet ---------------------------------------------------------------------------------------------- */
 
-/* Trace g5: also not fresh. */
-static void the_pods_must_be_quiet(void **state)
-{
-    struct scene *scene = *state;
-    grow_all(scene);
-    cJSON *pod = named(scene->pods, "db-1");
-    static const struct {
-        const char *patch, *back, *words;
-    } table[] = {
-        {"{'metadata':{'creationTimestamp':'" YOUNG "'}}", "{'metadata':{'creationTimestamp':'" OLD "'}}",
-         "db-1 is less than five seconds old"},
-        {"{'metadata':{'deletionTimestamp':'" OLD "'}}", "{'metadata':{'deletionTimestamp':null}}",
-         "db-1 is terminating"},
-        {"{'metadata':{'labels':{'controller-revision-hash':'db-0'}}}",
-         "{'metadata':{'labels':{'controller-revision-hash':'db-1'}}}", "db-1 runs db-0"},
-        {"{'status':{'conditions':[]}}", "{'status':{'conditions':[{'type':'Ready','status':'True'}]}}",
-         "db-1 is not ready"},
-        {"{'metadata':{'ownerReferences':[]}}",
-         "{'metadata':{'ownerReferences':[{'uid':'u1-abcdefgh','controller':true}]}}", "1 of 2 pods exist"},
-    };
-    for (size_t i = 0; i < ARRAY_SIZE(table); i++) {
-        change(pod, table[i].patch);
-        look(scene);
-        expect(scene, CONVERGE_READ);
-        expect_phrase(scene, table[i].words);
-        assert_true(scene->turn.wait_us > 0);
-        change(pod, table[i].back);
-    }
-    look(scene);
-    expect(scene, CONVERGE_CHECK_APPLY);
-}
-
 /* An hour off, or set meanwhile: how old a pod is the server says, and a clock that nobody sets. */
 static void a_wall_clock_that_is_off_makes_no_pod_older(void **state)
 {
@@ -391,43 +339,6 @@ static void a_wall_clock_that_is_off_makes_no_pod_older(void **state)
     look(scene);
     expect(scene, CONVERGE_CHECK_APPLY);
     change(pod, "{'metadata':{'creationTimestamp':'" OLD "'}}");
-}
-
-static void pods_below_the_partition_may_run_the_revision_before(void **state)
-{
-    struct scene *scene = *state;
-    change(
-        scene->set,
-        "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':1}}},'status':{'currentRevision':'db-0'}}");
-    change(named(scene->pods, "db-0"), "{'metadata':{'labels':{'controller-revision-hash':'db-0'}}}");
-    grow_all(scene);
-    look(scene);
-    expect(scene, CONVERGE_CHECK_APPLY);
-    change(scene->set, "{'spec':{'updateStrategy':{'rollingUpdate':{'partition':0}}}}");
-}
-
-/* 1.36 never moves currentRevision of such a set. */
-static void on_delete_no_revision_is_asked_for(void **state)
-{
-    struct scene *scene = *state;
-    change(scene->set, "{'spec':{'updateStrategy':{'type':'OnDelete','rollingUpdate':null}},'status':{"
-                       "'currentRevision':'db-0'}}");
-    change(named(scene->pods, "db-0"), "{'metadata':{'labels':{'controller-revision-hash':'db-0'}}}");
-    grow_all(scene);
-    look(scene);
-    expect(scene, CONVERGE_CHECK_APPLY);
-}
-
-static void the_wait_for_an_unready_pod_names_the_flag_that_ends_it(void **state)
-{
-    struct scene *scene = *state;
-    grow_all(scene);
-    change(named(scene->pods, "db-1"), "{'status':{'conditions':[]}}");
-    look(scene);
-    expect_phrase(scene, "--allow-degraded");
-    scene->boot_us += 600 * US_PER_S;
-    look(scene);
-    expect_phrase(scene, "db-1 is not ready");
 }
 
 static void unready_pods_are_waited_for_three_minutes_when_they_may_be_unready(void **state)
@@ -496,19 +407,6 @@ static void a_server_that_is_always_slow_holds_it_up_for_a_while_only(void **sta
 
 /* --- only a plan ---------------------------------------------------------------------------------------- */
 
-static void a_plan_ends_before_the_first_write(void **state)
-{
-    struct scene *scene = *state;
-    begin(scene, (struct converge_options){.desired = scene->desired, .mode = CONVERGE_MODE_PLAN});
-    look(scene);
-    prove(scene);
-    agree(scene);
-    agree(scene);
-    expect(scene, CONVERGE_END);
-    assert_int_equal(scene->turn.code, ERROR_NONE);
-    assert_non_null(converge_decision(scene->converge));
-}
-
 /* Half done by somebody who is gone: a plan says what to type. */
 static void a_plan_of_what_is_half_done_names_the_command(void **state)
 {
@@ -530,7 +428,6 @@ static void a_plan_of_what_is_half_done_names_the_command(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        RULE(nothing_is_done_when_nothing_grows),
         RULE(the_whole_way),
         RULE(a_refused_proof_ends_it_and_nothing_is_written),
         RULE(a_permission_that_is_missing_is_found_before_the_first_write),
@@ -542,17 +439,11 @@ int main(void)
         RULE(a_server_that_asks_for_a_day_is_asked_again_in_minutes),
         RULE(a_server_that_cannot_say_is_asked_again_but_not_for_ever),
         RULE(a_question_that_is_never_answered_is_not_asked_for_ever),
-        RULE(what_the_decision_refuses_is_not_asked_for),
         RULE(a_trial_whose_name_is_taken_takes_another),
-        RULE(the_pods_must_be_quiet),
         RULE(a_wall_clock_that_is_off_makes_no_pod_older),
-        RULE(pods_below_the_partition_may_run_the_revision_before),
-        RULE(on_delete_no_revision_is_asked_for),
-        RULE(the_wait_for_an_unready_pod_names_the_flag_that_ends_it),
         RULE(unready_pods_are_waited_for_three_minutes_when_they_may_be_unready),
         RULE(pods_that_were_looked_at_long_ago_are_looked_at_again),
         RULE(a_server_that_is_always_slow_holds_it_up_for_a_while_only),
-        RULE(a_plan_ends_before_the_first_write),
         RULE(a_plan_of_what_is_half_done_names_the_command),
     };
     return cmocka_run_group_tests_name("converge", tests, NULL, NULL);

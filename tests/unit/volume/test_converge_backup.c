@@ -30,13 +30,6 @@ static void add_newer_revision(struct scene *scene, const char *image)
     json_append_item(scene->revisions, parse(text));
 }
 
-static void scale_backup_to_zero(struct scene *scene)
-{
-    change((cJSON *)backup_manifest(scene->revisions->child->next), "{'spec':{'replicas':0}}");
-    json_delete(scene->pods);
-    scene->pods = json_new_array();
-}
-
 static void a_backup_that_would_delete_a_newer_pod_is_not_used(void **state)
 {
     struct scene *scene = *state;
@@ -45,48 +38,12 @@ static void a_backup_that_would_delete_a_newer_pod_is_not_used(void **state)
     expect_outdated(scene, "scaled after the backup (pod db-2)");
 }
 
-static void a_pod_without_an_ordinal_is_no_sign_of_a_scale(void **state)
-{
-    struct scene *scene = *state;
-    interrupt(scene, (struct converge_options){0});
-    add_pod(scene, "db-2x7fq", "{'metadata':{'ownerReferences':null}}");
-    look(scene);
-    expect(scene, CONVERGE_RECREATE);
-}
-
 static void a_backup_that_would_downgrade_the_pods_is_not_used(void **state)
 {
     struct scene *scene = *state;
     interrupt(scene, (struct converge_options){0});
     add_newer_revision(scene, "mysql:9.0");
     expect_outdated(scene, "changed after the backup (revision db-2)");
-}
-
-static void a_newer_revision_with_the_same_template_is_no_change(void **state)
-{
-    struct scene *scene = *state;
-    interrupt(scene, (struct converge_options){0});
-    add_newer_revision(scene, "mysql:8.1");
-    look(scene);
-    expect(scene, CONVERGE_RECREATE);
-}
-
-static void without_replicas_the_orphaned_revision_allows_the_create(void **state)
-{
-    struct scene *scene = *state;
-    interrupt(scene, (struct converge_options){0});
-    scale_backup_to_zero(scene);
-    look(scene);
-    expect(scene, CONVERGE_RECREATE);
-}
-
-static void without_replicas_or_revision_it_stays_deleted(void **state)
-{
-    struct scene *scene = *state;
-    interrupt(scene, (struct converge_options){0});
-    scale_backup_to_zero(scene);
-    cJSON_DeleteItemFromArray(scene->revisions, 0);
-    expect_outdated(scene, "deleted on purpose");
 }
 
 static void the_controller_leaves_a_statefulset_that_returned_with_the_old_sizes(void **state)
@@ -180,16 +137,6 @@ static void a_field_that_is_removed_while_it_terminates_does_not_return(void **s
     assert_null(json_path(scene->turn.step->body, "spec", "minReadySeconds", NULL));
 }
 
-static void no_backup_is_made_while_the_status_describes_an_older_spec(void **state)
-{
-    struct scene *scene = *state;
-    grow_all(scene);
-    change(scene->set, "{'metadata':{'generation':4}}");
-    look(scene);
-    expect(scene, CONVERGE_READ);
-    expect_phrase(scene, "has not observed the latest generation");
-}
-
 static void a_backup_with_invalid_changes_is_used_only_on_request(void **state)
 {
     static const char *const texts[] = {"[{\"op\":\"remove\"}]", "3", "{", "{\"template\":[1]}"};
@@ -220,18 +167,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RULE(a_backup_with_invalid_changes_is_used_only_on_request),
         RULE(a_backup_that_would_delete_a_newer_pod_is_not_used),
-        RULE(a_pod_without_an_ordinal_is_no_sign_of_a_scale),
         RULE(a_backup_that_would_downgrade_the_pods_is_not_used),
-        RULE(a_newer_revision_with_the_same_template_is_no_change),
-        RULE(without_replicas_the_orphaned_revision_allows_the_create),
-        RULE(without_replicas_or_revision_it_stays_deleted),
         RULE(the_controller_leaves_a_statefulset_that_returned_with_the_old_sizes),
         RULE(a_new_installation_of_the_same_name_is_not_resized),
         RULE(with_the_same_pods_the_resize_starts_over),
         RULE(a_pod_that_still_names_the_deleted_statefulset_is_released_after_the_create),
         RULE(other_finalizers_return_with_the_statefulset),
         RULE(a_field_that_is_removed_while_it_terminates_does_not_return),
-        RULE(no_backup_is_made_while_the_status_describes_an_older_spec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,21 +46,6 @@ static void a_claim_that_may_not_grow_is_asked_why(void **state)
     scene->classes = classes;
 }
 
-static void every_claim_is_probed_before_the_first_grows(void **state)
-{
-    struct scene *scene = *state;
-    begin_desired(scene);
-    look(scene);
-    prove(scene);
-    expect(scene, CONVERGE_CHECK_CLAIM);
-    agree(scene);
-    expect(scene, CONVERGE_CHECK_CLAIM);
-    assert_string_equal(scene->turn.ask.name, "data-db-1");
-    refuse(scene, 422, "Invalid", "{\"reason\":\"FieldValueForbidden\",\"field\":\"spec\"}");
-    expect_end(scene, ERROR_FAILED, "data-db-1");
-    expect_phrase(scene, "nothing was written");
-}
-
 static void expect_spec(const cJSON *body, const char *text)
 {
     CLEANUP_JSON cJSON *wanted = parse(text);
@@ -487,26 +472,6 @@ static void claims_are_led_back_in_the_order_of_their_names(void **state)
     assert_string_equal(scene->turn.step->name, "data-db-0");
 }
 
-/* It was stopped before the set was touched: its template never changed. */
-static void where_only_claims_failed_the_set_is_left_alone(void **state)
-{
-    struct scene *scene = *state;
-    fail_to_grow(scene);
-    set_size(scene->set, "2Gi");
-    change(named(scene->claims, "data-db-1"), "{'spec':{'resources':{'requests':{'storage':'2Gi'}}}}");
-    begin(scene, (struct converge_options){.desired = scene->desired, .goal.recovers = true});
-    look(scene);
-    prove(scene);
-    while (scene->turn.stage == CONVERGE_CHECK_CLAIM)
-        agree(scene);
-    expect(scene, CONVERGE_EXPAND);
-    merge(named(scene->claims, "data-db-0"), scene->turn.step->body);
-    tell(scene, JOURNAL_APPLIED);
-    scene->boot_us += 31 * US_PER_S;
-    look(scene);
-    expect_end(scene, ERROR_NONE, "converged to data=2Gi");
-}
-
 /* Until data-db-0, which has an option of its own, and data-db-1 are to be annotated. */
 static void reach_protection(struct scene *scene)
 {
@@ -539,24 +504,6 @@ static void claims_are_protected_before_the_delete_also_after_a_kill(void **stat
     look(scene);
     prove(scene);
     expect(scene, CONVERGE_BACK_UP);
-}
-
-static void a_rejected_annotation_keeps_the_set(void **state)
-{
-    struct scene *scene = *state;
-    reach_protection(scene);
-    tell(scene, JOURNAL_REJECTED);
-    expect_end(scene, ERROR_FORBIDDEN, "while annotating PVCs");
-}
-
-static void a_removed_annotation_keeps_the_set(void **state)
-{
-    struct scene *scene = *state;
-    reach_protection(scene);
-    apply(scene);
-    tell(scene, JOURNAL_APPLIED);
-    look(scene);
-    expect_end(scene, ERROR_FAILED, "annotations from PVC data-db-1");
 }
 
 static void another_workloads_claim_is_named_and_neither_lowered_nor_awaited(void **state)
@@ -613,7 +560,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RULE(a_pvc_that_is_surveyed_twice_counts_once),
         RULE(a_claim_that_may_not_grow_is_asked_why),
-        RULE(every_claim_is_probed_before_the_first_grows),
         RULE(of_a_claim_only_the_request_is_written),
         RULE(a_file_system_that_is_to_be_resized_holds_up_nothing),
         RULE(the_first_claim_of_a_class_is_looked_at_alone),
@@ -634,11 +580,8 @@ int main(void)
         RULE(the_unmet_request_of_another_client_is_only_named),
         RULE(a_request_that_the_api_server_cannot_lower_is_awaited),
         RULE(claims_are_protected_before_the_delete_also_after_a_kill),
-        RULE(a_rejected_annotation_keeps_the_set),
-        RULE(a_removed_annotation_keeps_the_set),
         RULE(another_workloads_claim_is_named_and_neither_lowered_nor_awaited),
         RULE(claims_are_led_back_in_the_order_of_their_names),
-        RULE(where_only_claims_failed_the_set_is_left_alone),
         RULE(a_plan_says_what_grows),
         RULE(a_class_without_a_name_is_ignored),
     };

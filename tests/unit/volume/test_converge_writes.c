@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The exact writes of a resize in the situations of deploy/docs/reference/volumes.md. */
+#include "resize_table.h"
+
+#include "volume/retention.h"
+
+/* --- the cluster --- */
+
+#define SET(patch) "set: {" patch "},"
+#define PVC(ordinal, patch) "data-db-" #ordinal ": {" patch "},"
+#define POD(ordinal, patch) "db-" #ordinal ": {" patch "},"
+#define BOTH_PVCS(patch) PVC(0, patch) PVC(1, patch)
+#define ANNOTATED(annotations) "metadata: {annotations: {" annotations "}},"
+#define UNANNOTATED "metadata: {annotations: null},"
+
+#define TEMPLATE(size)                                                                                       \
+    "spec: {volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], "           \
+    "storageClassName: std, resources: {requests: {storage: " size "}}}}]},"
+#define MANIFEST(size) "manifest: {" TEMPLATE(size) "},"
+#define NO_MANIFEST "manifest: null,"
+#define DECLARES(size) ANNOTATED(SIZES_ANNOTATION ": data=" size ", " SIZES_BY_ANNOTATION ": me")
+#define QUOTA(size)                                                                                          \
+    "quota: {metadata: {name: q}, status: {hard: {requests.storage: " size                                   \
+    "}, used: {requests.storage: 2Gi}}},"
+
+#define REQUESTS(size) "spec: {resources: {requests: {storage: " size "}}},"
+#define HAS(size) REQUESTS(size) "status: {capacity: {storage: " size "}},"
+#define IN_STATE(size, state)                                                                                \
+    REQUESTS(size)                                                                                           \
+    "status: {allocatedResources: {storage: " size "}, allocatedResourceStatuses: {storage: " state "}},"
+#define INFEASIBLE(size) IN_STATE(size, "ControllerResizeInfeasible")
+#define ON_NODE(size) IN_STATE(size, "NodeResizePending")
+#define WITH_CONDITION(size, type) REQUESTS(size) "status: {conditions: [{type: " type ", status: 'True'}]},"
+#define BY_US                                                                                                \
+    "metadata: {managedFields: [{manager: neosetctl, operation: Update, "                                    \
+    "fieldsV1: {'f:spec': {'f:resources': {'f:requests': {'f:storage': {}}}}}}]},"
+
+/* --- the options --- */
+
+#define MODE(name) .options.mode = CONVERGE_MODE_##name
+#define GOAL(text) .options.goal.sizes = (char *)(text)
+#define CONTROLLER .options.caller = CALLER_CONTROLLER
+#define RECOVER .options.goal.recovers = true
+#define FILE_SYSTEM .options.goal.waits_for_file_system = true
+#define DEGRADED .options.goal.allows_unready = true
+
+/* --- the actions --- */
+
+#define TRY "check; try data-db-0; try data-db-1; "
+#define EXPAND TRY "data-db-0 to 2Gi; data-db-1 to 2Gi; "
+#define EXPAND_ONE(ordinal) "check; try data-db-" #ordinal "; data-db-" #ordinal " to 2Gi; "
+#define BACK_UP "create-revision db-kept-u1-abcde"
+#define DROP_BACKUP "delete db-kept-u1-abcde; "
+#define REPLACE "check; " BACK_UP "; orphan-delete db; create with data=2Gi; restore-managers db; "
+#define RECREATE REPLACE DROP_BACKUP
+
+#define FAILS(pattern) .code = ERROR_FAILED, .says = (pattern)
+#define REFUSES(pattern) .code = ERROR_REFUSED, .says = (pattern)
+#define SAME_PODS ": the same 2 pods, none restarted"
+
+TABLE(only_a_larger_size_is_written)
+{
+    static const struct resize_row rows[] = {
+        {"larger", .actions = EXPAND RECREATE,
+         .says = "*to data=2Gi, PVC expansion requested, recreated" SAME_PODS},
+        {"the same", MANIFEST("1024Mi"), .says = "StatefulSet db: nothing to converge"},
+        {"smaller", MANIFEST("500Mi"), REFUSES("*")},
+        {"invalid", MANIFEST("big"), .code = ERROR_INVALID},
+        {"a PVC is Pending", PVC(1, "status: {phase: Pending}"), FAILS("*data-db-1*")},
+        {"one PVC has it", PVC(0, HAS("3Gi")), .actions = EXPAND_ONE(1) RECREATE,
+         .says = "*expansion requested*"},
+        {"both have it", BOTH_PVCS(HAS("2Gi")), .actions = "check; " RECREATE,
+         .says = "*2Gi, recreated" SAME_PODS},
+        {"another workload's PVC", PVC(7, "metadata: {labels: null}"), .actions = EXPAND RECREATE,
+         .says = "*1 PVC is skipped: data-db-7*"},
+        {"a plan", MODE(PLAN), .actions = TRY,
+         .says = "*2 PVCs to expand, then the StatefulSet is recreated*"},
+        {"a resumed goal", NO_MANIFEST, GOAL("data=2Gi"), .actions = EXPAND RECREATE},
+        {"a goal for other templates", NO_MANIFEST, GOAL("data=2Gi,wal=1Gi"), .says = "*nothing to converge"},
+        {"no goal", NO_MANIFEST, .says = "*nothing to converge"},
+        {"created over smaller PVCs", SET(TEMPLATE("2Gi")),
+         .says = "*nothing to converge: 2 PVCs*kubectl patch*"},
+        {"the same, without a goal", NO_MANIFEST SET(TEMPLATE("2Gi")), .says = "*2 PVCs are smaller*"},
+        {"the same, by a GitLabCore", NO_MANIFEST SET(TEMPLATE("2Gi")) PVC(0, UNANNOTATED), MODE(CLAIMS),
+         CONTROLLER, .actions = EXPAND, .says = "*to data=2Gi, PVC expansion requested"},
+        {"declared", NO_MANIFEST SET(DECLARES("2Gi")), MODE(DECLARED), CONTROLLER,
+         .actions = "try data-db-0; try data-db-1; data-db-0 to 2Gi; data-db-1 to 2Gi; check; " RECREATE},
+        {"as much is declared", SET(DECLARES("2Gi")), .actions = EXPAND RECREATE},
+        {"more is declared", SET(DECLARES("20Gi")), REFUSES("*declares data=20Gi, more than*")},
+        {"the same, for a GitLabCore", SET(DECLARES("20Gi")), CONTROLLER, .actions = EXPAND RECREATE},
+        {"the same, for a goal", NO_MANIFEST SET(DECLARES("20Gi")), GOAL("data=2Gi"),
+         .actions = EXPAND RECREATE},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+TABLE(an_obstacle_stops_the_expansion_at_the_first_pvc)
+{
+    static const struct resize_row rows[] = {
+        {"a quota with room", QUOTA("4Gi"), .actions = EXPAND RECREATE},
+        {"room for one", QUOTA("3Gi"), .actions = TRY, FAILS("*raise the quota*(nothing was written)")},
+        {"the same, in a plan", QUOTA("3Gi"), MODE(PLAN), .actions = TRY, FAILS("*raise the quota*")},
+        {"a quota comes", .after = "data-db-0 to 2Gi", .then = QUOTA("2Gi"),
+         .actions = TRY "data-db-0 to 2Gi; ", FAILS("*keep their new request)")},
+        {"the last dry run fails", .rejected = "try data-db-1", .actions = TRY, .code = ERROR_INVALID},
+        {"a competing writer", .undone = "data-db-0 to 2Gi", .actions = TRY "data-db-0 to 2Gi; ",
+         FAILS("*competing writer*")},
+        {"infeasible", PVC(0, INFEASIBLE("2Gi")), FAILS("infeasible: PVC data-db-0*")},
+        {"the same, for a GitLabCore", PVC(0, INFEASIBLE("2Gi")), CONTROLLER, FAILS("*data-db-0*")},
+        {"a silent driver", PVC(0, REQUESTS("2Gi")), .actions = "wait 30s; " EXPAND_ONE(1) RECREATE},
+        {"the driver retries", PVC(0, WITH_CONDITION("2Gi", "ControllerResizeError")), .actions = "wait; ",
+         .reads_events_of = ""},
+        {"it may be retrying", PVC(0, WITH_CONDITION("2Gi", "Resizing")), .actions = "wait; ",
+         .reads_events_of = "data-db-0"},
+        {"a plan does not wait", PVC(0, WITH_CONDITION("2Gi", "Resizing")), MODE(PLAN),
+         .actions = "check; try data-db-1; "},
+        {"another StatefulSet is checked again", .after = "data-db-0 to 2Gi",
+         .then = SET("metadata: {uid: u7}"),
+         .actions = TRY "data-db-0 to 2Gi; check; data-db-1 to 2Gi; wait; "},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define TYPO PVC(1, BY_US INFEASIBLE("20Gi"))
+#define LOWER_FIRST "check; try data-db-1; try data-db-0; data-db-1 to 2Gi; data-db-0 to 2Gi; "
+#define PARTLY_GROWN                                                                                         \
+    REQUESTS("20Gi")                                                                                         \
+    "status: {capacity: {storage: 2Gi}, allocatedResources: {storage: 20Gi}, "                               \
+    "allocatedResourceStatuses: {storage: ControllerResizeInfeasible}}"
+
+TABLE(a_request_is_lowered_only_when_a_user_asks_for_it)
+{
+    static const struct resize_row rows[] = {
+        {"a corrected typo", TYPO, .actions = LOWER_FIRST RECREATE},
+        {"another client's request", PVC(1, INFEASIBLE("20Gi")), FAILS("*resize recover*")},
+        {"an older goal", NO_MANIFEST TYPO, GOAL("data=2Gi"), FAILS("infeasible*")},
+        {"a GitLabCore", TYPO, CONTROLLER, FAILS("*requests 20Gi*")},
+        {"before Kubernetes 1.32", TYPO, .rejected = "try data-db-1", .actions = "check; try data-db-1; ",
+         FAILS("infeasible*")},
+        {"the template has the size", SET(TEMPLATE("2Gi")) PVC(0, HAS("2Gi")) TYPO,
+         .says = "*still requests 20Gi*"},
+        {"recover", TYPO, RECOVER, .actions = EXPAND RECREATE},
+        {"recover the template too", SET(TEMPLATE("20Gi")) TYPO, RECOVER, .actions = EXPAND RECREATE},
+        {"its plan", SET(TEMPLATE("20Gi")) TYPO, RECOVER, MODE(PLAN), .actions = TRY,
+         .says = "*recovering to data=2Gi; 2 PVCs change, then *"},
+        {"recover one PVC", SET(TEMPLATE("2Gi")) PVC(0, HAS("2Gi")) TYPO, RECOVER, .actions = EXPAND_ONE(1)},
+        {"its plan", SET(TEMPLATE("2Gi")) PVC(0, HAS("2Gi")) TYPO, RECOVER, MODE(PLAN),
+         .actions = "check; try data-db-1; ", .says = "*1 PVCs change"},
+        {"recover to an infeasible size", BOTH_PVCS(INFEASIBLE("2Gi")), RECOVER, FAILS("infeasible*")},
+        {"recover to the capacity", SET(TEMPLATE("20Gi")) BOTH_PVCS(PARTLY_GROWN), RECOVER,
+         REFUSES("*above the capacity*")},
+        {"a GitLabCore skips those PVCs", SET(TEMPLATE("20Gi")) BOTH_PVCS(PARTLY_GROWN), RECOVER, CONTROLLER,
+         .actions = "check; " RECREATE},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define RESIZED(first, second) SET(TEMPLATE("2Gi")) PVC(0, first) PVC(1, second)
+
+TABLE(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size)
+{
+    static const struct resize_row rows[] = {
+        {"they grow", FILE_SYSTEM, .after = "wait 9s", .then = BOTH_PVCS(HAS("2Gi")),
+         .actions = EXPAND RECREATE "wait 9s; ", .says = "*PVCs resized, recreated" SAME_PODS},
+        {"one waits", RESIZED(HAS("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
+         .says = "PVC data-db-1 has not*", .reads_events_of = "data-db-1"},
+        {"two wait", RESIZED(ON_NODE("2Gi"), ON_NODE("2Gi")), FILE_SYSTEM, .actions = "wait; ",
+         .says = "2 PVCs have not*"},
+        {"infeasible", RESIZED(ON_NODE("2Gi"), INFEASIBLE("2Gi")), FILE_SYSTEM, FAILS("infeasible*")},
+        {"never requested", RESIZED(HAS("2Gi"), ""), FILE_SYSTEM, FAILS("*1 PVC is smaller*")},
+        {"notes describe the end", RESIZED(HAS("2Gi"), REQUESTS("3Gi")) PVC(7, "metadata: {labels: null}"),
+         FILE_SYSTEM, .after = "wait 1s", .then = PVC(1, HAS("3Gi")) "data-db-7: null",
+         .actions = "wait 1s; ", .says = "*nothing to converge"},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define UNREADY "status: {conditions: []},"
+#define RUNS_OLD "metadata: {labels: {controller-revision-hash: db-0}},"
+#define JUST_CREATED "metadata: {creationTimestamp: '" YOUNG "'},"
+#define STRATEGY(fields) SET("spec: {updateStrategy: {" fields "}}")
+
+TABLE(the_delete_waits_for_settled_pods)
+{
+    static const struct resize_row rows[] = {
+        {"two seconds old", POD(1, JUST_CREATED), .actions = EXPAND "wait 3s; " RECREATE},
+        {"missing", "db-1: null", .actions = EXPAND "wait; ", .says = "1 of 2 pods exist"},
+        {"unready", POD(1, UNREADY), .actions = EXPAND "wait; ",
+         .says = "db-1 is not ready*--allow-degraded)"},
+        {"degraded", POD(1, UNREADY), DEGRADED, .actions = EXPAND "wait 180s; " RECREATE},
+        {"degraded and outdated", POD(1, UNREADY RUNS_OLD), DEGRADED, .actions = EXPAND "wait; "},
+        {"a new pod gets three minutes too", POD(1, UNREADY), DEGRADED, .after = "wait 1s",
+         .then = POD(1, JUST_CREATED), .actions = EXPAND "wait 183s; " RECREATE},
+        {"a rollout", STRATEGY("rollingUpdate: null") POD(0, RUNS_OLD), .actions = EXPAND "wait; "},
+        {"below the partition", STRATEGY("rollingUpdate: {partition: 1}") POD(0, RUNS_OLD),
+         .actions = EXPAND RECREATE},
+        {"OnDelete", STRATEGY("type: OnDelete") POD(0, RUNS_OLD), .actions = EXPAND RECREATE},
+        {"declared, and two seconds old",
+         NO_MANIFEST SET(DECLARES("2Gi")) BOTH_PVCS(HAS("2Gi")) POD(1, JUST_CREATED), MODE(DECLARED),
+         CONTROLLER, .says = "*five seconds old"},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define OWNED "metadata: {ownerReferences: [{kind: Shop, name: shop, uid: s1}]}"
+#define SCALED                                                                                               \
+    "metadata: {managedFields: [{manager: kubectl, subresource: scale, fieldsV1: {'f:spec': {'f:replicas': " \
+    "{}}}}]},"
+
+TABLE(a_user_is_warned_of_clients_that_may_create_the_statefulset)
+{
+    static const struct resize_row rows[] = {
+        {"an owner", SET(OWNED), .actions = EXPAND RECREATE, .warns = "Shop shop owns*"},
+        {"scaled like the manifest", SET(SCALED), .actions = EXPAND RECREATE},
+        {"scaled beyond it", SET(SCALED) "manifest: {spec: {replicas: 1}}", .actions = EXPAND RECREATE,
+         .warns = "*suspend Argo CD*"},
+        {"no manifest", NO_MANIFEST SET(SCALED), GOAL("data=2Gi"), .actions = EXPAND RECREATE,
+         .warns = "*suspend Argo CD*"},
+        {"a GitLabCore", SET(SCALED) "manifest: {spec: {replicas: 1}}", CONTROLLER,
+         .actions = EXPAND RECREATE},
+        {"no recreation", NO_MANIFEST SET(TEMPLATE("2Gi") OWNED), MODE(CLAIMS), .actions = EXPAND},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define ANNOTATE "annotate data-db-0; annotate data-db-1; "
+
+TABLE(the_delete_waits_for_the_annotations_against_argo_cd)
+{
+    static const struct resize_row rows[] = {
+        {"everything",
+         BOTH_PVCS(UNANNOTATED) POD(0, UNANNOTATED) POD(1, UNANNOTATED) "revision: {" UNANNOTATED "}",
+         .actions = EXPAND ANNOTATE "annotate db-0; annotate db-1; annotate revision db-1; " RECREATE},
+        {"one PVC", PVC(1, UNANNOTATED), .actions = EXPAND "annotate data-db-1; " RECREATE},
+        {"a plan", BOTH_PVCS(UNANNOTATED HAS("2Gi")), MODE(PLAN), .actions = "check; "},
+        {"rejected on a PVC", BOTH_PVCS(UNANNOTATED), .rejected = "annotate data-db-1",
+         .actions = EXPAND ANNOTATE, .code = ERROR_FORBIDDEN, .says = "*while annotating PVCs*"},
+        {"removed from a PVC", BOTH_PVCS(UNANNOTATED), .undone = "annotate data-db-0",
+         .actions = EXPAND ANNOTATE, FAILS("*annotations from PVC data-db-0*")},
+        {"removed from both", PVC(1, UNANNOTATED), .after = "annotate data-db-1",
+         .then = BOTH_PVCS(UNANNOTATED), .actions = EXPAND "annotate data-db-1; ",
+         FAILS("*from PVC data-db-1*")},
+        {"a new PVC of that name", BOTH_PVCS(UNANNOTATED), .after = "annotate data-db-1",
+         .then = PVC(0, "metadata: {uid: new, annotations: null}"),
+         .actions = EXPAND ANNOTATE "annotate data-db-0; " RECREATE},
+        {"rejected on a pod", POD(0, UNANNOTATED) POD(1, UNANNOTATED), .rejected = "annotate db-0",
+         .actions = EXPAND "annotate db-0; annotate db-1; " RECREATE,
+         .warns = "pod db-0 *the server's words"},
+        {"removed from a pod", POD(0, UNANNOTATED), .undone = "annotate db-0",
+         .actions = EXPAND "annotate db-0; annotate db-0; annotate db-0; " RECREATE,
+         .warns = "pod db-0 *undoes the change"},
+        {"no uid for a precondition", POD(0, "metadata: {uid: null, annotations: null}"),
+         .actions = EXPAND RECREATE},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define WHEN_SCALED "spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}},"
+#define RETAINED_FOR(set, owners)                                                                            \
+    "metadata: {annotations: {" RETENTION_ANNOTATION ": " set                                                \
+    "}, ownerReferences: [{kind: Namespace, uid: n1}, " owners "]},"
+#define RETAINED RETAINED_FOR("db", "")
+#define RETAIN "retain data-db-0; retain data-db-1; "
+#define RELEASE "release data-db-0; release data-db-1; "
+
+TABLE(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them)
+{
+    static const struct resize_row rows[] = {
+        {"whenScaled: Delete", SET(WHEN_SCALED), .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP},
+        {"another workload's PVC", SET(WHEN_SCALED) PVC(1, "metadata: {labels: null}"),
+         .actions = EXPAND_ONE(0) "retain data-db-0; " REPLACE "release data-db-0; " DROP_BACKUP},
+        {"a terminating PVC", SET(WHEN_SCALED) PVC(0, "metadata: {deletionTimestamp: '" OLD "'}"),
+         .actions = EXPAND_ONE(1) "retain data-db-1; " REPLACE "release data-db-1; " DROP_BACKUP},
+        {"no permission", SET(WHEN_SCALED), .cannot_get_namespace = true, .actions = EXPAND RECREATE,
+         .warns = "*`get namespaces`"},
+        {"no need for it", .cannot_get_namespace = true, .actions = EXPAND RECREATE},
+        {"rejected", SET(WHEN_SCALED), .rejected = "retain data-db-0",
+         .actions = EXPAND RETAIN REPLACE "release data-db-1; " DROP_BACKUP, .warns = "*could delete PVCs*"},
+        {"its end is rejected", SET(WHEN_SCALED), .rejected = "release data-db-0",
+         .actions = EXPAND RETAIN REPLACE RELEASE DROP_BACKUP, .warns = "*keeps the Namespace*"},
+        {"a scale-down stalls", SET(WHEN_SCALED), .after = "create with data=2Gi",
+         .then = SET("spec: {replicas: 1}"),
+         .actions = EXPAND RETAIN REPLACE "release data-db-0; wait 180s; " DROP_BACKUP,
+         .warns = "*unfinished scale-down*"},
+        {"the backup is rejected", SET(WHEN_SCALED), .rejected = BACK_UP,
+         .actions = EXPAND RETAIN "check; " BACK_UP "; " RELEASE, .code = ERROR_FORBIDDEN},
+        {"the same, with Retain", .rejected = BACK_UP, .actions = EXPAND "check; " BACK_UP "; ",
+         .code = ERROR_FORBIDDEN},
+        {"the delete is rejected", SET(WHEN_SCALED), .rejected = "orphan-delete db",
+         .actions = EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; patch db; " DROP_BACKUP RELEASE,
+         FAILS("cannot delete*")},
+        {"the create is rejected", SET(WHEN_SCALED), .rejected = "create with data=2Gi",
+         .actions = EXPAND RETAIN "check; " BACK_UP "; orphan-delete db; create with data=2Gi; ",
+         .code = ERROR_FORBIDDEN},
+        {"another run may need it", BOTH_PVCS(RETAINED), .rejected = "check", .actions = "check; ",
+         .code = ERROR_INVALID},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define MARKED SET(ANNOTATED(STEP_ANNOTATION ": k"))
+#define ADOPTION_OF(name)                                                                                    \
+    "backup: {metadata: {labels: {" BACKUP_LABEL ": u0}, annotations: {" BACKUP_ADOPTED_BY ": x}}, "         \
+    "data: {kind: StatefulSet, metadata: {name: " name "}, spec: {}}},"
+
+TABLE(the_next_run_cleans_up_after_an_interrupted_one)
+{
+    static const struct resize_row rows[] = {
+        {"with the old size", MANIFEST("1Gi") MARKED BOTH_PVCS(RETAINED), .actions = RELEASE "unmark db; "},
+        {"cancelled", NO_MANIFEST MARKED BOTH_PVCS(RETAINED), MODE(CANCEL), .actions = RELEASE "unmark db; ",
+         .says = "*keeps its sizes*cleaned up"},
+        {"a plan", MANIFEST("1Gi") MARKED BOTH_PVCS(RETAINED), MODE(PLAN)},
+        {"another set's retention", .cluster = NO_MANIFEST BOTH_PVCS(RETAINED_FOR("mq", ""))},
+        {"a PVC that has lost its labels",
+         NO_MANIFEST PVC(7, "metadata: {labels: null, annotations: {" RETENTION_ANNOTATION ": db}}"),
+         .actions = "release data-db-7; "},
+        {"a pod owns the PVC", NO_MANIFEST PVC(1, RETAINED_FOR("db", "{kind: Pod}")),
+         .warns = "*unfinished scale-down*"},
+        {"an adoption has marked it", .cluster = NO_MANIFEST MARKED ADOPTION_OF("db")},
+        {"another set's adoption", NO_MANIFEST MARKED ADOPTION_OF("mq"), .actions = "unmark db; "},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+#define BACKUP_HAS(more)                                                                                     \
+    .backup_annotations =                                                                                    \
+        "{" BACKUP_PODS ": "                                                                                 \
+        "'{\"db-0\":{\"restarts\":0,\"uid\":\"p-db-0\"},\"db-1\":{\"restarts\":0,\"uid\":"                   \
+        "\"p-db-1\"}}', " BACKUP_CLAIMS                                                                      \
+        ": '{\"data-db-0\":{\"uid\":\"c-data-db-0\"},\"data-db-1\":{\"uid\":\"c-data-db-1\"}}', " more "}"
+
+TABLE(the_backup_records_what_a_later_run_needs_as_proof)
+{
+    static const struct resize_row rows[] = {
+        {"only its own pods and PVCs", POD(x, "metadata: {ownerReferences: [{uid: u1-abcdefgh}]}") PVC(x, ""),
+         .actions = EXPAND RECREATE, BACKUP_HAS("")},
+        {"its Service", .service = SERVICE_EXISTS, .actions = EXPAND RECREATE,
+         BACKUP_HAS(BACKUP_SERVICE ": db")},
+        {"a missing Service", .service = SERVICE_ABSENT, .actions = EXPAND RECREATE, BACKUP_HAS("")},
+        {"no serviceName", SET("spec: {serviceName: null}"), .service = SERVICE_EXISTS,
+         .actions = EXPAND RECREATE, BACKUP_HAS("")},
+        {"declared sizes", NO_MANIFEST SET(DECLARES("2Gi")) BOTH_PVCS(HAS("2Gi")), MODE(DECLARED), CONTROLLER,
+         .actions = "check; " RECREATE, BACKUP_HAS(BACKUP_FOR_SIZES ": data=2Gi")},
+    };
+    run_resizes(rows, ARRAY_SIZE(rows));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_larger_size_is_written),
+        cmocka_unit_test(an_obstacle_stops_the_expansion_at_the_first_pvc),
+        cmocka_unit_test(a_request_is_lowered_only_when_a_user_asks_for_it),
+        cmocka_unit_test(the_wait_for_file_systems_succeeds_only_when_every_pvc_has_the_size),
+        cmocka_unit_test(the_delete_waits_for_settled_pods),
+        cmocka_unit_test(a_user_is_warned_of_clients_that_may_create_the_statefulset),
+        cmocka_unit_test(the_delete_waits_for_the_annotations_against_argo_cd),
+        cmocka_unit_test(the_namespace_owns_the_pvcs_while_a_scale_down_could_delete_them),
+        cmocka_unit_test(the_next_run_cleans_up_after_an_interrupted_one),
+        cmocka_unit_test(the_backup_records_what_a_later_run_needs_as_proof),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
