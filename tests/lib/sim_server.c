@@ -33,6 +33,7 @@ struct sim_server {
     struct sim_write *writes;
     size_t write_count;
     struct sim_server_hooks hooks;
+    sim_server_editor *edit;
     bool own_clock; /* the world's wall clock may jump, the server's goes on */
     int64_t wall_minus_boot_us;
 };
@@ -164,6 +165,23 @@ static void exchange_free(struct exchange *exchange)
     free(exchange);
 }
 
+void sim_server_edit_responses(struct sim_server *server, sim_server_editor *edit)
+{
+    server->edit = edit;
+}
+
+static void edit_response(struct exchange *exchange)
+{
+    struct kubesim_response *response = &exchange->response;
+    CLEANUP_JSON cJSON *body = NULL;
+    if (!response->body || json_parse(response->body, response->body_length, &body, NULL) < 0)
+        return;
+    exchange->server->edit(exchange->call, body);
+    free(response->body);
+    response->body = json_print(body);
+    response->body_length = strlen(response->body);
+}
+
 static void send_answer(struct exchange *exchange)
 {
     const struct kubesim_response *response = &exchange->response;
@@ -171,6 +189,8 @@ static void send_answer(struct exchange *exchange)
         env_sim_http_cut(exchange->call);
         return;
     }
+    if (exchange->server->edit)
+        edit_response(exchange);
     char seconds[16];
     snprintf(seconds, sizeof(seconds), "%d", response->retry_after_s);
     struct http_header headers[3] = {{"Audit-Id", response->audit_id ? response->audit_id : ""}};

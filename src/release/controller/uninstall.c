@@ -67,15 +67,20 @@ static enum progress remove_object(struct pass *pass, const struct response *obj
 }
 
 /* kubectl delete --cascade=orphan: the garbage collector removes our owner references, then its finalizer.
- * One missing reference is enough, because it deletes what is still owned either way. */
-static bool is_orphaned(const struct pass *pass)
+ * One missing reference is enough, because it deletes what is still owned either way. A failed list may hide
+ * such objects, so a delete then needs one that is still owned. */
+static bool may_be_orphaned(const struct pass *pass)
 {
-    for (const struct response *object = pass->objects; object; object = object->hh.next)
-        if (str_equal(object->namespace, pass->release->namespace) &&
-            policy_may_prune(pass->core, object->ref.resource, object->body) &&
-            !kube_object_is_owned_by(object->body, kube_object_uid(pass->core)))
+    bool lacks_proof = pass->waits->child != NULL;
+    for (const struct response *object = pass->objects; object; object = object->hh.next) {
+        if (!str_equal(object->namespace, pass->release->namespace) ||
+            !policy_may_prune(pass->core, object->ref.resource, object->body))
+            continue;
+        if (!kube_object_is_owned_by(object->body, kube_object_uid(pass->core)))
             return true;
-    return kube_object_has_finalizer(pass->core, "orphan");
+        lacks_proof = false;
+    }
+    return lacks_proof || kube_object_has_finalizer(pass->core, "orphan");
 }
 
 static enum progress uninstall(struct pass *pass)
@@ -90,7 +95,7 @@ static enum progress uninstall(struct pass *pass)
         AWAIT(resizes);
     if (!pass->visited) {
         list_everything(pass);
-        pass->is_orphaned = is_orphaned(pass);
+        pass->is_orphaned = may_be_orphaned(pass);
     }
     AWAIT(pass_visit_objects(pass, remove_object));
     const struct write write = {OPERATION_UNINSTALL, &pass->release->ref, pass->core, "Remove the finalizer"};

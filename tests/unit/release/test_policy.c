@@ -5,7 +5,7 @@
 
 #include "release/names.h"
 #include "release/plan/volumes.h"
-#include "row_object.h"
+#include "row_expect.h"
 
 #define CONTROLLED_BY(uid) "metadata: {ownerReferences: [{uid: " uid ", controller: true}]}"
 #define POLICY(word) "metadata: {annotations: {helm.sh/resource-policy: '" word "'}}"
@@ -24,6 +24,11 @@ static void only_an_object_that_the_release_applied_is_pruned(void **state)
         {CONTROLLED_BY("other"), KUBE_STATEFULSET, false},
         {"metadata: {labels: {" RELEASE_UID_LABEL ": other}}", KUBE_STATEFULSET, false},
         {"metadata: {managedFields: null}", KUBE_STATEFULSET, false},
+        {"metadata: {labels: null}", KUBE_STATEFULSET, false},
+        {"metadata: {managedFields: [{manager: helm, operation: Apply}]}", KUBE_STATEFULSET, false},
+        {"metadata: {ownerReferences: [{uid: other}]}", KUBE_STATEFULSET, true},
+        {"metadata: {ownerReferences: [{uid: core}, {uid: other, controller: true}]}", KUBE_STATEFULSET,
+         false},
         {POLICY(" Keep"), KUBE_STATEFULSET, false},
         {POLICY("delete"), KUBE_STATEFULSET, true},
     };
@@ -35,6 +40,59 @@ static void only_an_object_that_the_release_applied_is_pruned(void **state)
                        rows[i].live);
         if (policy_may_prune(core, rows[i].resource, live) != rows[i].is_pruned)
             fail_msg("row %zu: %s", i, rows[i].live);
+    }
+}
+
+TABLE(data_is_never_deleted_and_permissions_are_never_applied)
+{
+    static const struct {
+        const char *group, *kind;
+        bool is_kept, is_never_applied;
+    } rows[] = {
+        {"", "PersistentVolumeClaim", true, false},
+        {"", "PersistentVolume", true, false},
+        {"snapshot.storage.k8s.io", "VolumeSnapshot", true, false},
+        {"snapshot.storage.k8s.io", "VolumeSnapshotContent", true, false},
+        {"", "Secret", true, false},
+        {"", "Namespace", true, false},
+        {"snapshot.storage.k8s.io", "VolumeSnapshotClass", false, false},
+        {"", "ConfigMap", false, false},
+        {"apiextensions.k8s.io", "CustomResourceDefinition", false, true},
+        {"rbac.authorization.k8s.io", "RoleBinding", false, true},
+        {"authorization.openshift.io", "Role", false, true},
+        {"iam.example.com", "Role", false, false},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const char *kind = rows[i].kind;
+        const struct kube_resource_info info = {
+            .kind = kind, .group = rows[i].group, .version = "v1", .plural = kind};
+        enum kube_resource resource;
+        assert_int_equal(kube_resource_intern(&info, &resource), 0);
+        CLEANUP_FREE char *api_version = kube_resource_api_version(resource);
+        row_expect_bool(kind, policy_keeps(resource, NULL), rows[i].is_kept);
+        row_expect_bool(kind, policy_never_applies(api_version, kind), rows[i].is_never_applied);
+    }
+}
+
+TABLE(outside_its_namespace_a_release_needs_the_administrators_consent)
+{
+    static const struct {
+        const char *group, *kind, *namespace;
+        bool is_namespaced, is_allowed;
+    } rows[] = {
+        {"", "ConfigMap", "own", true, true},    {"", "ConfigMap", "listed", true, true},
+        {"", "ConfigMap", "other", true, false}, {"a.io", "Class", "other", true, false},
+        {"a.io", "Class", "other", false, true}, {"b.io", "Class", "own", false, false},
+        {"", "Node", "other", false, true},      {"a.io", "Node", "listed", false, false},
+    };
+    CLEANUP_JSON cJSON *core = row_parse("{metadata: {namespace: own}}");
+    CLEANUP_JSON cJSON *namespaces = row_parse("[listed]"), *kinds = row_parse("[Class.a.io, Node]");
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const struct kube_resource_info info = {
+            .kind = rows[i].kind, .group = rows[i].group, .namespaced = rows[i].is_namespaced};
+        if (policy_allows(&(struct release_policy){namespaces, kinds}, core, &info, rows[i].namespace) !=
+            rows[i].is_allowed)
+            fail_msg("row %zu", i);
     }
 }
 
@@ -97,6 +155,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_object_that_the_release_applied_is_pruned),
+        cmocka_unit_test(data_is_never_deleted_and_permissions_are_never_applied),
+        cmocka_unit_test(outside_its_namespace_a_release_needs_the_administrators_consent),
         cmocka_unit_test(only_lowering_a_request_below_the_capacity_is_a_shrink),
         cmocka_unit_test(only_an_unmet_request_of_the_release_needs_lowering),
     };

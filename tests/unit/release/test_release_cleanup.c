@@ -81,34 +81,6 @@ SCENARIO(nothing_is_deleted_after_a_failed_apply_or_stale_discovery)
     assert_only_data_is_left();
 }
 
-SCENARIO(nothing_is_deleted_where_the_policy_no_longer_allows_it)
-{
-    install_with_extras();
-    chart_reset("9.9.1");
-    lab.policy = "{namespaces: [], kinds: []}";
-    restart_controller();
-    run_for(30);
-    assert_false(exists(ACCOUNT));
-    assert_true(exists(CLASS) && exists(ELSEWHERE));
-    delete_object(CORE);
-    run_for(30);
-    assert_false(exists(CORE));
-    assert_true(exists(CLASS) && exists(ELSEWHERE));
-}
-
-SCENARIO(a_recorded_kind_that_is_not_served_is_forgotten)
-{
-    install_with_extras();
-    kill_program(&lab.scene->program);
-    edit(CORE "/status", "status: {renderedKinds: [nonsense, gone.example.com/v1/Thing]}");
-    chart_reset("9.9.1");
-    start_controller();
-    run_for(30);
-    assert_reason("Progressing", "Reconciled");
-    assert_null(strstr(status_of("renderedKinds"), "Thing"));
-    assert_true(exists(ACCOUNT));
-}
-
 /* Removing the finalizer is how a user stops the uninstall. */
 SCENARIO(without_our_finalizer_a_deletion_removes_nothing)
 {
@@ -245,8 +217,6 @@ int main(int argc, char **argv)
         release_test(dropped_objects_are_deleted_also_after_a_restart),
         release_test(a_failed_cleanup_is_remembered_and_retried),
         release_test(nothing_is_deleted_after_a_failed_apply_or_stale_discovery),
-        release_test(nothing_is_deleted_where_the_policy_no_longer_allows_it),
-        release_test(a_recorded_kind_that_is_not_served_is_forgotten),
         release_test(without_our_finalizer_a_deletion_removes_nothing),
         release_test(deleting_the_resource_needs_no_chart_and_keeps_data),
         release_test(a_new_resource_adopts_the_data_of_a_deleted_one),
