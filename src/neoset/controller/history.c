@@ -564,7 +564,8 @@ void history_follow(struct controller *controller, struct set_group *group, stru
         if (!json_get(recording.history->running, "scale") && !recording.history->may_be_scaling)
             operation_rename_repair(controller, group, decision->steps[i]);
         cJSON *detail = json_get(recording.history->running, decision->steps[i]->operation_kind);
-        operation_describe_step(controller, group->set, decision->steps[i], detail, may_end_first);
+        if (!operation_rename_adoption(controller, group, decision->steps[i], detail))
+            operation_describe_step(controller, group->set, decision->steps[i], detail, may_end_first);
         const char *fingerprint = decision->steps[i]->fingerprint;
         if (decision->steps[i]->resource == KUBE_REVISION && fingerprint &&
             (str_starts_with(fingerprint, "revision/") || str_starts_with(fingerprint, "renumber/")))

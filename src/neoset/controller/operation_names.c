@@ -99,6 +99,23 @@ void operation_describe_step(struct controller *controller, const struct cached_
         step->come_from = xstrdup_or_null(json_str(detail, HISTORY_FROM));
 }
 
+bool operation_rename_adoption(struct controller *controller, const struct set_group *group,
+                               struct step_request *step, const cJSON *scale)
+{
+    const struct cached_set *set = group->set;
+    bool is_creation =
+        scale && !json_get(scale, HISTORY_CHANGES) && !json_get(scale, BEGUN) && !json_get(scale, INHERITED);
+    if (!str_equal(step->operation_kind, "scale") || !(is_creation || set->waits_for_pods) ||
+        (step->resource != KUBE_REVISION && step->resource != KUBE_NEOSET) || set->spec.replicas == 0 ||
+        !str_equal(step->come_from, step->go_to) || operation_find_open(controller, set, "scale"))
+        return false;
+    str_replace(&step->operation_kind, "adopt");
+    free(STEAL(step->come_from));
+    free(STEAL(step->go_to));
+    step->operation_detail = operation_journal_detail(set, scale);
+    return true;
+}
+
 static bool has_surplus_pod(const struct set_group *group)
 {
     for (size_t i = 0; i < group->pod_count; i++)

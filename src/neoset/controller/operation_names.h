@@ -28,3 +28,8 @@ void operation_describe_step(struct controller *controller, const struct cached_
  * replicas is unfinished, because every desired pod has existed then. */
 void operation_rename_repair(struct controller *controller, const struct set_group *group,
                              struct step_request *step);
+/* The planner calls a NeoSet's first revision and status a scale. If all its pods exist already, this
+ * describes the step as a part of their adoption, and returns true. scale: the edit behind the scale, or
+ * NULL. */
+bool operation_rename_adoption(struct controller *controller, const struct set_group *group,
+                               struct step_request *step, const cJSON *scale);

@@ -43,7 +43,8 @@ void follow_ends(struct controller *controller, struct set_group *group,
         (void)cancel_if_of_predecessor(controller, group, kinds[i]);
     for (size_t i = 0; i < decision->end_count; i++) {
         const struct neoset_operation_end *operation_end = &decision->ends[i];
-        if (operation_end->before_steps != before_steps ||
+        bool awaits_pods = group->set->waits_for_pods && str_equal(operation_end->kind, "adopt");
+        if (operation_end->before_steps != before_steps || awaits_pods ||
             cancel_if_of_predecessor(controller, group, operation_end->kind))
             continue;
         bool is_reverted = was_reverted(controller, group, operation_end);

@@ -4,6 +4,8 @@
  * left alone, then its pods come over as they are. kubesim runs the StatefulSet. */
 #include "controller_scene.h"
 
+#include "../audit/postmortem_of.h"
+
 #define STATEFULSETS_PATH "/apis/apps/v1/namespaces/default/statefulsets"
 #define MERGE "application/merge-patch+json"
 
@@ -81,11 +83,28 @@ static void once_it_is_gone_its_pods_come_over_as_they_are(void **state)
     assert_true(is_of(scene, 1, "NeoSet"));
 }
 
+static void an_adoption_is_one_operation_and_no_scale(void **state)
+{
+    struct scene *scene = *state;
+    make_both(scene);
+    person(scene, "DELETE", STATEFULSETS_PATH "/mysql", "application/json",
+           "{\"kind\":\"DeleteOptions\",\"propagationPolicy\":\"Orphan\"}");
+    pass(scene, 10 * US_PER_S);
+    person(scene, "PATCH", SET_PATH, MERGE,
+           "{\"metadata\":{\"annotations\":{\"apps.neo.io/adopts\":\"x,gone\"}}}");
+    pass(scene, 60 * US_PER_S);
+    CLEANUP_FREE char *report = postmortem_of(scene->files.path, env_wall_us(scene->world),
+                                              (struct audit_filter){.namespace = "default"});
+    if (!strstr(report, " 1 operation,") || !strstr(report, "The adoption was completed"))
+        fail_msg("%s", report);
+}
+
 int main(void)
 {
     use_memory_for_journals();
     const struct CMUnitTest tests[] = {
         scene_test(while_the_statefulset_has_its_pods_it_is_left_alone),
+        scene_test(an_adoption_is_one_operation_and_no_scale),
         scene_test(once_it_is_gone_its_pods_come_over_as_they_are),
     };
     return cmocka_run_group_tests_name("migration of a controller", tests, NULL, NULL);
