@@ -18,7 +18,9 @@ struct audit_journal {
     const struct journal_meta *meta;
     char prefix[33];   /* of its ids: the first four digits of journal_id, more where those are not unique */
     bool is_neosetctl; /* a user wrote it, and not a controller */
-    bool is_implicit;  /* see audit_add_own_journal() */
+    bool is_recorder;  /* its last term ran with --history-only */
+    bool records_statefulsets; /* in any term */
+    bool is_implicit;          /* see audit_add_own_journal() */
 };
 
 /* A remark for people (a plain copy, nothing found): a sentence. */
@@ -46,6 +48,7 @@ int audit_open(struct audit *audit, const char *const *paths, size_t count, stru
 int audit_add_own_journal(struct audit *audit, const char *path, struct error **err);
 /* The backup at path was just copied from a running controller, so its newest run lives. */
 void audit_assume_live(struct audit *audit, const char *path);
+bool audit_records_statefulsets(const struct audit *audit);
 void audit_close(struct audit *audit);
 void audit_say(const struct audit *audit, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -89,6 +92,10 @@ int audit_parse_for(const char *text, struct audit_filter *filter, char **ret_me
 
 /* -ERROR_USAGE if a kind in the filter is neither a known one nor in any journal with that name. */
 int audit_check_objects(const struct audit *audit, const struct audit_filter *filter, struct error **err);
+/* If the filter's one workload was recorded both as a StatefulSet and as a NeoSet, makes it name both. It
+ * then points to `both`. */
+int audit_follow_adoption(const struct audit *audit, struct audit_filter *filter,
+                          struct audit_object both[static 2], struct error **err);
 bool audit_filter_has_objects(const struct audit_filter *filter);
 bool audit_filter_names(const struct audit_filter *filter, const char *kind, const char *name);
 /* The filter for its object at index, which is below MAX(object_count, 1). */

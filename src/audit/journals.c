@@ -3,6 +3,7 @@
  * Several files as one history: opening, the same journal twice, forks, ids that tell the journals apart. */
 #include "audit/model/joins.h"
 #include "audit/model/note_cache.h"
+#include "audit/query/records.h"
 #include "audit/report/rows.h"
 #include "journal/history.h"
 
@@ -170,6 +171,49 @@ static bool take_writer(void *context, const struct journal_run_record *run)
     return false;
 }
 
+static bool take_recording(void *context, const struct journal_entry *note)
+{
+    struct audit_journal *journal = context;
+    CLEANUP_JSON cJSON *detail = record_detail(note);
+    journal->records_statefulsets = true;
+    journal->is_recorder = json_bool_or(detail, HISTORY_ONLY, false);
+    return false;
+}
+
+/* Notes have no index, but this one is among the first entries of its term. */
+static bool take_term(void *context, const struct journal_entry *epoch)
+{
+    enum { FIRST_ENTRIES = 100 };
+    struct audit_journal *journal = context;
+    const struct journal_entry_filter note = {
+        .after_seq = epoch->seq, .through_seq = epoch->seq + FIRST_ENTRIES, .action = HISTORY_NOTE_RECORDING};
+    journal->is_recorder = false;
+    return journal_read_entries(journal->reader, &note, take_recording, journal, NULL) == 0;
+}
+
+static bool take_rollout(void *context, const struct journal_operation_record *rollout)
+{
+    ((struct audit_journal *)context)->records_statefulsets = rollout != NULL;
+    return false;
+}
+
+static void find_recording(struct audit_journal *journal)
+{
+    const struct journal_entry_filter epochs = {.kinds = JOURNAL_KIND_BIT(JOURNAL_EPOCH)};
+    const struct journal_operation_filter rollout = {.kind = "rollout", .object = "StatefulSet", .limit = 1};
+    (void)journal_read_entries(journal->reader, &epochs, take_term, journal, NULL);
+    if (!journal->records_statefulsets && journal->meta->pruned_seq > 0)
+        (void)journal_read_operations(journal->reader, &rollout, take_rollout, journal, NULL);
+}
+
+bool audit_records_statefulsets(const struct audit *audit)
+{
+    for (size_t i = 0; i < audit->count; i++)
+        if (audit->journals[i].records_statefulsets)
+            return true;
+    return false;
+}
+
 static int open_journal(const char *path, struct audit_journal *ret, struct error **err)
 {
     *ret = (struct audit_journal){0};
@@ -179,6 +223,7 @@ static int open_journal(const char *path, struct audit_journal *ret, struct erro
     ret->meta = journal_reader_meta(ret->reader);
     /* `verify` must be able to open a journal with a damaged entry. */
     (void)journal_read_runs(ret->reader, 1, take_writer, ret, NULL);
+    find_recording(ret);
     return 0;
 }
 

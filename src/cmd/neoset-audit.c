@@ -468,6 +468,8 @@ static int run(const struct options *options)
         if (r == 0)
             r = audit_check_objects(&audit, &filter, &err);
         if (r == 0)
+            r = audit_follow_adoption(&audit, &filter, objects.items, &err);
+        if (r == 0)
             r = run_command(&audit, options, &filter, &exit_code, &err);
     }
     if (r == 0 && audit.joins->error)

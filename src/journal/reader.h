@@ -68,6 +68,7 @@ struct journal_entry_filter {
     const char *name;
     const char *about; /* rows of any kind with this name, or whose detail has about_kind/about as owner */
     const char *about_kind;
+    const char *action;
     int64_t limit;
     bool newest_first;
 };

@@ -22,6 +22,22 @@ static struct event event_of(const struct stretch *stretch, enum event_type type
                           .stretch = stretch};
 }
 
+/* The StatefulSet controller and a user delete a pod in the same way. Only its successor can rule out the
+ * first. */
+static const char *deleter_text(const struct workload *workload, const struct stretch *stretch)
+{
+    if (stretch->is_found)
+        return " at about this time, unobserved";
+    if (!model_is_statefulset(stretch->owner))
+        return " by another client";
+    const struct stretch *own = stretches_at(&workload->own, stretch->since_us), *next = stretch;
+    while (next && (!next->uid || str_equal(next->uid, stretch->previous->uid)))
+        next = stretch_next(next);
+    if ((own && own->is_on_delete) || (next && str_equal(next->revision, stretch->previous->revision)))
+        return " outside a rolling update";
+    return next ? ", and recreated with a changed template" : "";
+}
+
 static void add_deletion(struct events *events, const struct workload *workload,
                          const struct stretch *stretch)
 {
@@ -37,9 +53,12 @@ static void add_deletion(struct events *events, const struct workload *workload,
         events_add(events, event, "Pod %s was evicted from %s", old->pod, node);
     } else if (strstr(reason, "By")) {
         events_add(events, event, "Pod %s was deleted from %s (%s)", old->pod, node, reason);
+    } else if (stretch->is_update) {
+        event.type = EVENT_POD_DELETED;
+        event.severity = EVENT_INFO;
+        events_add(events, event, "Pod %s was deleted by Kubernetes for a rolling update", old->pod);
     } else {
-        events_add(events, event, "Pod %s was deleted %s", old->pod,
-                   stretch->is_found ? "at about this time, unobserved" : "by another client");
+        events_add(events, event, "Pod %s was deleted%s", old->pod, deleter_text(workload, stretch));
     }
 }
 

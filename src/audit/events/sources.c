@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/events/sources.h"
 
+#include "audit/model/observed.h"
 #include "audit/model/resize.h"
 #include "audit/model/verdict.h"
 #include "journal/history.h"
@@ -91,7 +92,13 @@ static void add_start(struct events *events, const struct model_operation *opera
     CLEANUP_FREE char *subject = phrase_subject(operation);
     CLEANUP_FREE char *rest =
         model_is_pod_repair(operation) ? describe_repair(operation) : describe_edit(operation);
-    events_add(events, event, "The %s began%s", subject, rest);
+    const struct model_observed *observed = &operation->observed;
+    const char *verb = !observed->lacks_start ? "began"
+                       : observed->is_found   ? "began at this time or later"
+                                              : "had begun by now";
+    events_add(events, event, "The %s %s%s%s", subject, verb, rest,
+               observed->is_found ? ". It was found in a ControllerRevision, and its outcome is not known"
+                                  : "");
 }
 
 static void add_deleted_pvcs(struct events *events, const struct model_operation *operation)
@@ -102,10 +109,10 @@ static void add_deleted_pvcs(struct events *events, const struct model_operation
     const cJSON *pvcs = json_get(operation->detail, HISTORY_PVCS);
     for (const cJSON *pvc = pvcs ? pvcs->child : NULL; pvc; pvc = pvc->next) {
         event.name = text_or(cJSON_GetStringValue(pvc), "unknown");
-        events_add(events, event,
-                   "PVC %s was left to the garbage collector, which deletes it with the NeoSet (whenDeleted: "
-                   "Delete)",
-                   event.name);
+        events_add(
+            events, event,
+            "PVC %s was left to the garbage collector, which deletes it with the %s (whenDeleted: Delete)",
+            event.name, operation->record.object);
     }
 }
 
@@ -118,16 +125,22 @@ void events_add_operation(struct events *events, const struct model_operation *o
         add_start(events, operation);
     add_deleted_pvcs(events, operation);
     /* An end in failure is among the operation's own events. */
-    if (operation->is_edit || record->ended_us == 0 || str_equal(record->outcome, "failed"))
+    if (operation->is_edit || operation->observed.is_found || record->ended_us == 0 ||
+        str_equal(record->outcome, "failed"))
         return;
     struct event event = event_of_operation(operation, EVENT_ENDED, record->ended_us);
+    CLEANUP_FREE char *subject = phrase_subject(operation);
+    if (!model_has_duration(operation)) {
+        events_add(events, event, "The %s was %s by now. Its duration is not known", subject,
+                   str_equal(record->outcome, "completed") ? "completed" : "over");
+        return;
+    }
     event_set_duration(&event, record->ended_us - record->begun_us, BOUND_EXACT);
     /* Anyone can continue a resize. */
     if (str_equal(record->outcome, "completed") &&
         (operation->part_count == 1 || !resize_is_of_statefulset(record)))
         event.actor = operation->actor;
     event.user = event.actor ? operation->user : NULL;
-    CLEANUP_FREE char *subject = phrase_subject(operation);
     const char *pod = repair_left_down(operation);
     if (pod) {
         events_add(events, event, "The repair ended after %s, while %s was still down",
@@ -152,6 +165,11 @@ void events_add_wait(struct events *events, const struct model_operation *operat
         event.type = EVENT_FAILED;
         event_set_problem(&event, EVENT_ERROR, "failed");
         events_add(events, event, "%s", text_or(begin->reason, "No reason recorded"));
+    }
+    if (operation->hold.by && observed_hold_text(begin->action)) {
+        event_set_duration(&event, wait->end_us - begin->at_us, wait->bound);
+        events_add(events, event, "The rollout waited for %s, because %s held it back",
+                   phrase_duration(event.duration_us, event.bound).text, observed_hold_text(begin->action));
     }
     bool holds_rollout = str_equal(begin->action, WAIT_PRIMARY) ||
                          str_equal(begin->action, WAIT_SWITCHOVER) || str_equal(begin->action, WAIT_BUDGET) ||
@@ -336,15 +354,17 @@ void events_add_restart(struct events *events, const struct restart *restart)
     struct event event = {.type = EVENT_LEADER_CHANGED,
                           .severity = str_equal(restart->how, "stopped") ? EVENT_INFO : EVENT_WARNING,
                           .at_us = restart->until_us};
+    const char *role = restart->is_of_recorder ? "Recorder" : "Controller";
     if (restart->skips_leader) {
-        events_add(events, event, "Controller %s took over from a leader whose journal was not read",
+        events_add(events, event, "%s %s took over from a leader whose journal was not read", role,
                    restart->next);
         return;
     }
     event_set_duration(&event, restart->until_us - restart->since_us, restart->bound);
     bool is_same = str_equal(restart->previous, restart->next);
     const char *verb = !is_same ? " took over" : strstr(restart->how, "Lease") ? "led again" : "restarted";
-    events_add(events, event, "Controller %s %s, and %s%s after %s without a leader", restart->previous,
+    events_add(events, event, "%s %s %s, and %s%s after %s without a %s", role, restart->previous,
                restart_how_text(restart), is_same ? "" : restart->next, verb,
-               phrase_duration(event.duration_us, event.bound).text);
+               phrase_duration(event.duration_us, event.bound).text,
+               restart->is_of_recorder ? "record" : "leader");
 }

@@ -247,12 +247,15 @@ static void add_action(struct incidents *incidents, const struct model_operation
                .version = keep(incidents, version),
                .from_release = keep(incidents, operation->from_release),
                .from_image = keep(incidents, record->come_from),
-               .outcome = operation->is_edit || !record->ended_us ? NULL : keep(incidents, record->outcome),
+               .outcome = operation->is_edit || !record->ended_us || operation->observed.lacks_end
+                              ? NULL
+                              : keep(incidents, record->outcome),
                .is_repair = str_equal(record->kind, "repair"),
                .is_release = str_equal(record->kind, "rollout") || operation->is_undo,
                .is_undo = operation->is_undo,
                .is_creation = str_equal(phrase_kind(operation), "create") || str_equal(record->kind, "adopt"),
                .is_deletion = str_equal(record->kind, HISTORY_KIND_DELETE),
+               .hold = operation->hold,
                .changed_us = operation->changed_us,
                .is_partial = !operation->journal->is_neosetctl &&
                              (str_equal(record->object, "GitLabCore") || str_equal(record->kind, "hooks")),

@@ -243,7 +243,7 @@ static bool names_only_owners(const struct audit_filter *filter)
 {
     for (size_t i = 0; i < MAX(filter->object_count, 1); i++) {
         const char *kind = audit_filter_at(filter, i).object;
-        if (!record_is_owner(kind) && !str_equal(kind, "StatefulSet"))
+        if (!record_is_owner(kind) && !record_has_pods(kind))
             return false;
     }
     return true;

@@ -44,6 +44,7 @@ struct action {
     bool is_repair, is_release, is_undo, is_creation;
     bool is_partial; /* one of the operations for a GitLabCore's edit, or one attempt of them */
     bool is_deletion;
+    struct model_hold hold;
     int64_t changed_us;          /* see HISTORY_CHANGED_US */
     struct model_part operation; /* id 0: none */
 };

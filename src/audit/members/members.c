@@ -164,6 +164,17 @@ void members_finish(struct members *members, const struct audit *audit, int64_t 
     mark_missing_objects(members);
 }
 
+void members_mark_update(struct members *members, const struct model_outage *outage)
+{
+    const struct workload *workload = members_find_workload(members, outage->namespace, outage->owner);
+    const struct stretch *state =
+        stretches_at(workload_find_member(workload, outage->pod), outage->down_us + 2 * US_PER_S);
+    while (state && state->previous && !state->previous->is_ready)
+        state = state->previous;
+    if (state)
+        members->all.items[state - members->all.items].is_update = true;
+}
+
 void members_done(struct members *members)
 {
     for (size_t i = 0; i < members->all.count; i++) {

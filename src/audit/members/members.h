@@ -57,8 +57,9 @@ struct stretch {
     int64_t created_us, deleted_us, ready_us; /* by Kubernetes, in whole seconds; or 0 */
     bool is_ready;                            /* and not terminating */
     bool is_released;                         /* another controller has the pod */
-    bool lacks_object;                        /* by a Warning Event, such as a ConfigMap to mount */
-    int64_t folded_us;                        /* from then until since_us, states were left out; else 0 */
+    bool is_update;    /* it begins with a deletion by the StatefulSet controller's rolling update */
+    bool lacks_object; /* by a Warning Event, such as a ConfigMap to mount */
+    int64_t folded_us; /* from then until since_us, states were left out; else 0 */
     int folded_states;
     struct member_container *containers;
     struct member_volume *volumes;
@@ -122,6 +123,8 @@ void members_add(struct members *members, const struct audit_journal *journal,
                  const struct journal_entry *entry);
 /* Joins the notes of all journals, which were read up to until_us (0: to their ends). */
 void members_finish(struct members *members, const struct audit *audit, int64_t until_us);
+/* Sets is_update in the state with which this outage began. */
+void members_mark_update(struct members *members, const struct model_outage *outage);
 void members_done(struct members *members);
 /* The steps of members_finish() that have their own files. */
 void members_find_changes(const struct workload *workload, struct stretches *member);

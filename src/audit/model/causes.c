@@ -95,7 +95,7 @@ int causes_find(struct causes *causes, const char *identity, const char **ret, s
     for (size_t i = 0; !causes->is_read && i < causes->audit->count; i++) {
         struct reading reading = {.causes = causes, .reader = causes->audit->journals[i].reader, .err = err};
         struct journal_operation_filter edits = {
-            .kind = HISTORY_KIND_SETTINGS, .object = "NeoSet", .name = causes->name, .oldest_first = true};
+            .kind = HISTORY_KIND_SETTINGS, .name = causes->name, .oldest_first = true};
         int r = journal_read_operations(reading.reader, &edits, take_annotation, &reading, err);
         if (r < 0 || reading.result < 0)
             return r < 0 ? r : reading.result;

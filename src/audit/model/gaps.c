@@ -25,6 +25,7 @@ struct search {
     const struct audit_journal *journal; /* being read */
     struct term *terms;
     size_t count;
+    int64_t unwatched_us; /* the start of the last such gap that was read */
 };
 
 static bool add_term(void *context, const struct journal_entry *entry)
@@ -56,6 +57,49 @@ static bool report_pruned(void *context, const struct journal_entry *oldest)
     return add_term(search, oldest);
 }
 
+/* The notes come newest first, so a gap's end is read before its start. */
+static bool report_unwatched(void *context, const struct journal_entry *note)
+{
+    struct search *search = context;
+    CLEANUP_JSON cJSON *detail = record_detail(note);
+    struct model_gap gap = {.is_unwatched = true,
+                            .since_us = json_int64_or(detail, HISTORY_SINCE_US, note->at_us),
+                            .until_us = json_int64_or(detail, HISTORY_UNTIL_US, 0)};
+    if (gap.since_us == search->unwatched_us)
+        return true;
+    search->unwatched_us = gap.since_us;
+    for (size_t i = 0; !gap.until_us && i < search->count; i++)
+        if (search->terms[i].begun_us > note->at_us && search->terms[i].journal->records_statefulsets)
+            gap.until_us = search->terms[i].begun_us;
+    char since[40], until[40] = "now";
+    sheet_format_time(&search->audit->look, gap.since_us, since);
+    if (gap.until_us)
+        sheet_format_time(&search->audit->look, gap.until_us, until);
+    CLEANUP_FREE char *text =
+        xasprintf("StatefulSets were not recorded between %s and %s, because the recorder %s", since, until,
+                  str_equal(json_str(detail, HISTORY_REASON), HISTORY_REASON_SUSPENDED)
+                      ? "was suspended"
+                      : "could not watch the API server");
+    gap.text = text;
+    if (record_overlaps(&search->range, gap.since_us, gap.until_us))
+        search->each(search->context, &gap);
+    return true;
+}
+
+static int find_unwatched(struct search *search, struct error **err)
+{
+    const struct journal_entry_filter notes = {.kinds = JOURNAL_KIND_BIT(JOURNAL_NOTE),
+                                               .action = HISTORY_NOTE_GAP,
+                                               .since_us = MAX(search->range.since_us - MODEL_SEARCH_US, 0),
+                                               .newest_first = true};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < search->audit->count; i++)
+        if (search->audit->journals[i].records_statefulsets)
+            r = journal_read_entries(search->audit->journals[i].reader, &notes, report_unwatched, search,
+                                     err);
+    return r;
+}
+
 static bool take_time(void *context, const struct journal_entry *entry)
 {
     *(int64_t *)context = entry->at_us;
@@ -76,6 +120,8 @@ static int report_missing(const struct search *search, const struct term *before
                                                      JOURNAL_KIND_BIT(JOURNAL_INTENT),
                                             .limit = 1,
                                             .newest_first = true};
+        if (before->journal->records_statefulsets)
+            last.kinds |= JOURNAL_KIND_BIT(JOURNAL_BEGIN);
         gap.since_us = before->begun_us;
         int r = journal_read_entries(before->journal->reader, &last, take_time, &gap.since_us, err);
         if (r < 0)
@@ -134,7 +180,8 @@ static const struct term *previous_term(const struct term *terms, size_t index)
 {
     const struct term *best = NULL;
     for (size_t i = index; i-- > 0 && !(best && best->epoch + 1 >= terms[index].epoch);)
-        if (terms[i].epoch <= terms[index].epoch && (!best || terms[i].epoch > best->epoch))
+        if (terms[i].journal->is_recorder == terms[index].journal->is_recorder &&
+            terms[i].epoch <= terms[index].epoch && (!best || terms[i].epoch > best->epoch))
             best = &terms[i];
     return best;
 }
@@ -172,6 +219,8 @@ int model_each_gap(struct audit *audit, int64_t since_us, int64_t until_us, mode
     }
     if (r == 0)
         r = report_current(&search, err);
+    if (r == 0)
+        r = find_unwatched(&search, err);
     free(search.terms);
     return r;
 }

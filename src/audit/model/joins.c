@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "audit/model/joins.h"
 
+#include "audit/model/observed.h"
 #include "audit/model/requests.h"
 #include "audit/model/resize.h"
 #include "audit/query/records.h"
@@ -33,9 +34,11 @@ struct candidate {
     struct join_part part;
     struct join *join;
     bool is_continued;
+    bool is_observed;
+    bool is_repeat; /* it leads to its join, but is no part of it */
     /* Read only when needed. */
     bool is_read;
-    cJSON *detail;
+    cJSON *detail, *end;
     const char *identity;
     int64_t epoch;
     bool is_handed_over;
@@ -77,6 +80,7 @@ static bool take_entry(void *context, const struct journal_entry *entry)
         candidate->detail = STEAL(detail);
     } else {
         candidate->is_handed_over = json_bool_or(detail, HISTORY_HANDED_OVER, false);
+        candidate->end = STEAL(detail);
     }
     return true;
 }
@@ -111,7 +115,7 @@ static int continues(struct candidate *earlier, struct candidate *later, struct 
     /* `neosetctl continue` completes a resize even if another process has finished it meanwhile. */
     bool may_be_unfinished = !before->outcome || str_equal(before->outcome, "superseded") ||
                              (resize_is_of_statefulset(before) && before->ended_us > after->begun_us);
-    if (earlier->is_continued || !str_equal(before->kind, after->kind) ||
+    if (earlier->is_continued || later->is_observed || !str_equal(before->kind, after->kind) ||
         !(may_repeat || may_be_unfinished) || raises_again(before, after))
         return 0;
     int r = read_candidate(earlier, err);
@@ -161,6 +165,53 @@ static int join_candidate(struct joined_object *object, struct candidate *items,
         earlier->is_continued = true;
         link_candidates(object, earlier, &items[index]);
         break;
+    }
+    return 0;
+}
+
+static int compare_identities(const struct candidate *left, const struct candidate *right)
+{
+    return strcmp(left->part.record->kind, right->part.record->kind)
+               ?: strcmp(left->identity ?: "", right->identity ?: "");
+}
+
+static int by_identity_found_last(const void *a, const void *b)
+{
+    const struct candidate *left = a, *right = b;
+    int order = compare_identities(left, right)
+                    ?: json_bool_or(left->detail, HISTORY_FOUND, false) -
+                           json_bool_or(right->detail, HISTORY_FOUND, false);
+    return order ?: compare_candidates(a, b);
+}
+
+/* Any number of journals can have a StatefulSet's operation, written at any time. What follows its end is a
+ * repeat. */
+static int join_observed(struct joined_object *object, struct candidates *list, struct error **err)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        int r = read_candidate(&list->items[i], err);
+        if (r < 0)
+            return r;
+    }
+    SORT(list->items, list->count, by_identity_found_last);
+    struct candidate *last = NULL;
+    for (size_t i = 0; i < list->count; i++) {
+        struct candidate *item = &list->items[i];
+        item->is_observed = operation_is_observed(item->part.record, item->detail);
+        if (!item->is_observed)
+            continue;
+        if (!last || compare_identities(last, item) != 0) {
+            observed_date_start(ensure_join(object, item), item->detail);
+        } else if (!last->part.record->outcome || last->is_handed_over) {
+            last->is_continued = true;
+            link_candidates(object, last, item);
+        } else {
+            item->join = last->join;
+            item->is_repeat = item->is_continued = true;
+            continue;
+        }
+        observed_date_end(item->join, item->part.record, item->end);
+        last = item;
     }
     return 0;
 }
@@ -255,6 +306,8 @@ static int examine(struct joins *joins, struct joined_object *object,
         list.journal = &audit->journals[i];
         r = journal_read_operations(list.journal->reader, &filter, add_candidate, &list, err);
     }
+    if (r == 0 && str_equal(part->object, "StatefulSet"))
+        r = join_observed(object, &list, err);
     if (list.count > 1)
         qsort(list.items, list.count, sizeof *list.items, compare_candidates);
     for (size_t i = 1; r == 0 && i < list.count; i++)
@@ -266,10 +319,11 @@ static int examine(struct joins *joins, struct joined_object *object,
     for (size_t i = 0; i < list.count; i++) {
         struct candidate *item = &list.items[i];
         json_delete(item->detail);
+        json_delete(item->end);
         if (item->join)
             find_part(joins, (struct model_part){item->part.journal, item->part.record->id}, true)->join =
                 item->join;
-        else
+        if (!item->join || item->is_repeat)
             free(item->part.record);
     }
     free(list.items);
@@ -301,7 +355,8 @@ int joins_find(struct joins *joins, const struct audit_journal *journal,
                const struct journal_operation_record *part, struct join **ret, struct error **err)
 {
     int r = 0;
-    bool is_single = joins->audit->count == 1;
+    bool is_single = joins->audit->count == 1,
+         needs_join = !is_single || str_equal(part->object, "StatefulSet");
     /* Within one journal only a handover or a resumed resize splits an operation. Both are stored as
      * superseded. */
     if (is_single && !joins->is_prepared)
@@ -309,7 +364,7 @@ int joins_find(struct joins *joins, const struct audit_journal *journal,
                                     &(struct journal_operation_filter){.outcome = "superseded"}, add_object,
                                     joins, err);
     joins->is_prepared = true;
-    struct joined_object *object = is_single && !joins->objects ? NULL : find_object(joins, part, !is_single);
+    struct joined_object *object = needs_join || joins->objects ? find_object(joins, part, needs_join) : NULL;
     if (r == 0 && object && !object->is_examined)
         r = examine(joins, object, part, err);
     const struct known_part *known = find_part(joins, (struct model_part){journal, part->id}, false);

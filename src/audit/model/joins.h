@@ -17,7 +17,8 @@ struct join {
     size_t count;
     /* The template changed while there was no leader, so no journal has the end of the former rollout. */
     const struct join *replaces, *replaced_by;
-    bool is_visited; /* for the caller's use */
+    struct model_observed observed; /* such an operation has a join even with one part */
+    bool is_visited;                /* for the caller's use */
     struct join *next;
 };
 

@@ -6,6 +6,7 @@
 #include "audit/model/causes.h"
 #include "audit/model/joins.h"
 #include "audit/model/notes.h"
+#include "audit/model/observed.h"
 #include "audit/model/requests.h"
 #include "audit/model/resize.h"
 #include "audit/model/restarts.h"
@@ -100,7 +101,9 @@ static void take_begin(struct summary *summary, const struct journal_entry *entr
     int replicas = (int)json_int64_or(detail, HISTORY_REPLICAS, MODEL_UNKNOWN);
     if (operation->replicas == MODEL_UNKNOWN)
         operation->replicas = replicas;
-    summary->records_outages = replicas != MODEL_UNKNOWN && str_equal(entry->object, "NeoSet");
+    summary->records_outages = operation->observed.is_set
+                                   ? !json_bool_or(detail, HISTORY_FOUND, false)
+                                   : replicas != MODEL_UNKNOWN && str_equal(entry->object, "NeoSet");
     operation->is_recorded |=
         operation->actor || replicas != MODEL_UNKNOWN || json_get(detail, HISTORY_IDENTITY);
     operation->is_undo |= json_bool_or(detail, HISTORY_UNDO, false);
@@ -163,7 +166,7 @@ static bool take_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
-static bool is_edit(const char *kind)
+bool model_is_edit_kind(const char *kind)
 {
     static const char *const kinds[] = {HISTORY_KIND_PAUSE, HISTORY_KIND_RESUME, HISTORY_KIND_PARTITION,
                                         HISTORY_KIND_UNDO,  HISTORY_KIND_DELETE, HISTORY_KIND_SETTINGS};
@@ -177,7 +180,7 @@ static void begin_operation(struct model_operation *operation, const struct join
 {
     const struct journal_operation_record *record = first->record;
     *operation = (struct model_operation){.journal = first->journal,
-                                          .is_edit = is_edit(record->kind),
+                                          .is_edit = model_is_edit_kind(record->kind),
                                           .has_hooks = str_equal(record->kind, "hooks"),
                                           .replicas = MODEL_UNKNOWN,
                                           .outage_us = MODEL_UNKNOWN};
@@ -306,7 +309,7 @@ static void sum_outages(struct model_operation *operation, const struct join *jo
     /* Up to 0.3, only the end of an outage tied it to its repair. */
     bool awaits_outage =
         !operation->record.outcome && str_equal(operation->record.kind, "repair") && kept == 0;
-    if (awaits_outage || str_equal(operation->record.outcome, MODEL_HANDED_OVER))
+    if (awaits_outage || !model_has_duration(operation))
         operation->outage_bound |= BOUND_AT_LEAST;
 }
 
@@ -326,6 +329,7 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
                      struct model_operation *ret, struct error **err)
 {
     begin_operation(ret, &join->parts[0]);
+    ret->observed = join->observed;
     ret->takeovers_us = xcalloc(join->count, sizeof *ret->takeovers_us);
     ret->actors = xcalloc(join->count, sizeof(const char *));
     for (size_t i = 0; i < join->count; i++)
@@ -341,6 +345,8 @@ static int summarize(struct audit *audit, struct causes *causes, const struct jo
         r = notes_finish(audit, &ret->notes, err);
     if (r == 0)
         r = name_user(audit, ret, err);
+    if (r == 0 && ret->observed.is_set && !ret->observed.is_found)
+        r = observed_find_hold(audit, ret, err);
     if (r == 0 && !ret->cause) {
         r = causes_find(causes, json_str(ret->detail, HISTORY_IDENTITY), &ret->cause, err);
         ret->cause = keep(ret, ret->cause);
@@ -407,7 +413,10 @@ struct search {
     bool is_by_outcome; /* only parts with the wanted outcome are read */
     model_operation_each *each;
     void *context;
-    int64_t found;
+    int64_t passed;
+    bool newest_first, is_stopped;
+    struct join **observed; /* the observed operations that were not passed yet, the next one last */
+    size_t observed_count;
     int result;
     struct error **err;
 };
@@ -470,24 +479,15 @@ static bool is_listed_here(const struct search *search, const struct join *join,
     return first->journal == record->journal && first->record->id == record->seq;
 }
 
-static bool visit_part(void *context, const struct record *record)
+static void visit_join(struct search *search, struct join *join)
 {
-    struct search *search = context;
     const struct audit_filter *filter = search->filter;
-    struct journal_operation_record stored = *record->operation;
-    struct join single = {.parts = &(struct join_part){record->journal, &stored}, .count = 1};
-    struct join *join = NULL;
-    search->result = joins_find(&search->joins, record->journal, &stored, &join, search->err);
-    if (search->result < 0)
-        return false;
-    if (!join)
-        join = &single;
     int64_t begun_us = join->parts[0].record->begun_us;
     int64_t until_us = filter->overlaps ? join->parts[join->count - 1].record->ended_us : begun_us;
     if (filter->overlaps && join->replaced_by)
         until_us = join_replaced_us(join);
-    if (!is_listed_here(search, join, record) || !record_overlaps(filter, begun_us, until_us))
-        return true;
+    if (search->is_stopped || !record_overlaps(filter, begun_us, until_us))
+        return;
     join->is_visited = true;
     struct model_operation operation;
     if (filter->ids_only && !filter->outcome && !filter->is_troubled && !filter->reason && !filter->actor)
@@ -495,19 +495,85 @@ static bool visit_part(void *context, const struct record *record)
     else
         search->result = summarize(search->joins.audit, &search->causes, join, &operation, search->err);
     restarts_add_interruptions(&search->restarts, &operation);
-    bool more = search->result == 0;
-    if (more && model_matches(filter, &operation))
-        more = search->each(search->context, &operation) && ++search->found != filter->limit;
+    search->is_stopped = search->result < 0;
+    if (!search->is_stopped && model_matches(filter, &operation))
+        search->is_stopped = !search->each(search->context, &operation) || ++search->passed == filter->limit;
     model_operation_done(&operation);
-    return more;
+}
+
+static int by_start(const void *a, const void *b)
+{
+    const struct journal_operation_record *left = (*(struct join *const *)a)->parts->record;
+    const struct journal_operation_record *right = (*(struct join *const *)b)->parts->record;
+    return COMPARE(left->begun_us, right->begun_us) ?: COMPARE(left->id, right->id);
+}
+
+static int by_start_reversed(const void *first, const void *second)
+{
+    return -by_start(first, second);
+}
+
+/* Passes the observed operations that come before this operation, or all for NULL. */
+static void visit_observed(struct search *search, struct join *next)
+{
+    while (search->observed_count > 0 && (!next || (by_start(&search->observed[search->observed_count - 1],
+                                                             &next) > 0) == search->newest_first))
+        visit_join(search, search->observed[--search->observed_count]);
+}
+
+static bool visit_part(void *context, const struct record *record)
+{
+    struct search *search = context;
+    struct journal_operation_record stored = *record->operation;
+    struct join single = {.parts = &(struct join_part){record->journal, &stored}, .count = 1};
+    struct join *join = NULL;
+    search->result = joins_find(&search->joins, record->journal, &stored, &join, search->err);
+    if (!join)
+        join = &single;
+    if (search->result == 0 && !join->is_visited && is_listed_here(search, join, record)) {
+        visit_observed(search, join);
+        visit_join(search, join);
+    }
+    return search->result == 0 && !search->is_stopped;
+}
+
+static bool keep_observed(void *context, const struct record *record)
+{
+    struct search *search = context;
+    struct join *join = NULL;
+    if (str_equal(record->operation->object, "StatefulSet"))
+        search->result = joins_find(&search->joins, record->journal, record->operation, &join, search->err);
+    if (join && join->observed.is_set && !join->is_visited) {
+        join->is_visited = true;
+        APPEND(search->observed, search->observed_count, join);
+    }
+    return search->result == 0;
+}
+
+/* An observed operation stands where it began, which can be years before its place in the journal. */
+static int read_observed(struct search *search)
+{
+    struct audit_filter wider = *search->filter;
+    wider.outcome = NULL;
+    wider.until_us = wider.limit = 0;
+    int r = records_read(search->joins.audit, RECORD_OPERATION, &wider, false, keep_observed, search,
+                         search->err);
+    if (search->observed_count > 1)
+        qsort(search->observed, search->observed_count, sizeof(struct join *),
+              search->newest_first ? by_start : by_start_reversed);
+    return r < 0 ? r : search->result;
 }
 
 int model_each_operation(struct audit *audit, const struct audit_filter *filter, bool newest_first,
                          model_operation_each *each, void *context, struct error **err)
 {
-    struct search search = {
-        .joins = {.audit = audit}, .filter = filter, .each = each, .context = context, .err = err};
-    bool is_of_one_set = filter->object && journal_object_matches(filter->object, "NeoSet");
+    struct search search = {.joins = {.audit = audit},
+                            .filter = filter,
+                            .newest_first = newest_first,
+                            .each = each,
+                            .context = context,
+                            .err = err};
+    bool is_of_one_set = record_has_pods(filter->object);
     search.causes = (struct causes){.audit = audit, .name = is_of_one_set ? filter->name : NULL};
     struct audit_filter parts = *filter;
     parts.limit = 0;
@@ -521,8 +587,13 @@ int model_each_operation(struct audit *audit, const struct audit_filter *filter,
     int r = audit_check_words(audit, RECORD_OPERATION, filter, err);
     if (r == 0 && filter->reason)
         r = restarts_read(audit, &(struct audit_filter){0}, &search.restarts, err);
+    if (r == 0 && audit_records_statefulsets(audit))
+        r = read_observed(&search);
     if (r == 0)
         r = records_read(audit, RECORD_OPERATION, &parts, newest_first, visit_part, &search, err);
+    if (r == 0 && search.result == 0)
+        visit_observed(&search, NULL);
+    free(search.observed);
     joins_done(&search.joins);
     causes_clear(&search.causes);
     restarts_done(&search.restarts);

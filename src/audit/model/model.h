@@ -58,6 +58,7 @@ struct model_outage {
     int64_t up_us; /* if is_open: the last time at which the pod is known to have been down */
     enum model_bound bound;
     bool is_open;    /* no end was recorded */
+    bool is_update;  /* it began with the pod's update, whatever its reason became */
     bool is_removed; /* it ended because the pod was no longer wanted */
     int ready_down;  /* the owner's Ready pods just after each transition */
     int ready_up;
@@ -105,6 +106,7 @@ struct model_trouble {
     const char *name;
     const char *reason;
     const char *container;
+    const char *refusal; /* why the pod could not be created */
     const char *node;    /* only of a lost node */
     const char *release; /* that the failing container ran; see phrase_release() */
     int exit_code;
@@ -153,6 +155,19 @@ struct events {
     size_t added; /* including those that were removed since */
 };
 
+/* What is known of an operation that Kubernetes carried out; see observed.h. */
+struct model_observed {
+    bool is_set;
+    bool is_found;               /* a rollout that only its ControllerRevision shows */
+    bool lacks_start, lacks_end; /* that time of its record serves only for sorting */
+};
+
+/* From the first wait of a StatefulSet's rollout for its user to the end of the last. */
+struct model_hold {
+    const char *by;             /* NULL: it never waited */
+    int64_t since_us, until_us; /* INT64_MAX: it still waits */
+};
+
 struct model_operation {
     /* The id and start of the first part, the end and outcome of the last, and the steps of all. */
     struct journal_operation_record record;
@@ -164,6 +179,8 @@ struct model_operation {
     int64_t handed_over_us; /* when the last part learned of a leader whose journal was not read */
     const char *owner;      /* the record's object as Kind/name */
     struct events events;   /* what went wrong in it; see trouble.h */
+    struct model_observed observed;
+    struct model_hold hold;
     bool is_troubled;
     bool has_hooks;
     bool is_edit;      /* pause, resume, partition, undo, delete or edit */
@@ -209,6 +226,21 @@ static inline bool model_is_pod_repair(const struct model_operation *operation)
 {
     return str_equal(operation->record.kind, "repair") && str_equal(operation->record.object, "NeoSet");
 }
+static inline bool model_has_duration(const struct model_operation *operation)
+{
+    return !operation->observed.lacks_start && !operation->observed.lacks_end &&
+           !str_equal(operation->record.outcome, MODEL_HANDED_OVER);
+}
+static inline bool model_is_waiting(const struct model_operation *operation)
+{
+    return !operation->record.outcome && operation->hold.until_us == INT64_MAX;
+}
+/* owner is Kind/name. Kubernetes manages the pods of such a workload. */
+static inline bool model_is_statefulset(const char *owner)
+{
+    return owner && str_starts_with(owner, "StatefulSet/");
+}
+bool model_is_edit_kind(const char *kind);
 /* When its edit was made. That is its start, unless the controller noticed the edit later. */
 int64_t model_edit_us(const struct model_operation *operation);
 /* It had a trouble, a failure or a recreation, whatever its outcome. */
@@ -270,10 +302,10 @@ int model_each_event(struct audit *audit, const struct audit_filter *filter, mod
 
 /* A time range whose history is not in the journals that were read. */
 struct model_gap {
-    bool is_pruned;   /* else a leader wrote to another journal */
-    int64_t since_us; /* 0: from the beginning */
-    int64_t until_us; /* 0: until now */
-    const char *text; /* a sentence, without a full stop */
+    bool is_pruned, is_unwatched; /* with neither, a leader wrote to another journal */
+    int64_t since_us;             /* 0: from the beginning */
+    int64_t until_us;             /* 0: until now */
+    const char *text;             /* a sentence, without a full stop */
 };
 typedef void model_gap_each(void *context, const struct model_gap *gap);
 /* The gaps that overlap the range; 0 leaves an end open. */

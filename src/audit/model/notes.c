@@ -107,6 +107,7 @@ static void add_trouble(struct model_notes *notes, const struct audit_journal *j
                .message = arena_copy_text(&notes->arena, message),
                .owner = arena_copy_text(&notes->arena, json_str(detail, HISTORY_OWNER)),
                .seq = entry->seq,
+               .refusal = message ? NULL : arena_copy_text(&notes->arena, text),
                .release = arena_copy_text(&notes->arena, release),
                .container = arena_copy_text(&notes->arena, json_str(detail, HISTORY_CONTAINER)),
                .node = arena_copy_text(&notes->arena, json_str(detail, HISTORY_NODE)),
@@ -145,6 +146,7 @@ static void add_transition(struct model_notes *notes, const struct audit_journal
                .up_us = MAX(up_us, down_us),
                .bound = bound,
                .is_open = is_down,
+               .is_update = str_equal(json_str(detail, HISTORY_REASON), HISTORY_REASON_UPDATING),
                .is_removed = json_bool_or(detail, HISTORY_REMOVED, false),
                .tracks_primary = json_bool_or(detail, HISTORY_TRACKS_PRIMARY, false),
                .ready_down = is_down ? ready : MODEL_UNKNOWN,
@@ -294,6 +296,7 @@ static bool merge_across_journals(struct model_outage *outage, const struct mode
         outage->up_us = next->down_us; /* the pod was Ready again by then */
         return false;
     }
+    outage->is_update |= next->is_update;
     enum model_bound start = outage->is_open ? outage->bound : BOUND_EXACT;
     bool knows_more = !next->is_open || (outage->is_open && next->up_us >= outage->up_us);
     if (!is_exact(outage) && knows_more) {
@@ -625,6 +628,9 @@ int model_read_members(struct audit *audit, const struct audit_filter *filter, s
     int r = read_selected(audit, filter, ALL_NOTES, ret, ret_members, err);
     if (ret_members)
         members_finish(ret_members, audit, filter->until_us ? filter->until_us + MODEL_SEARCH_US : 0);
+    for (size_t i = 0; ret_members && i < ret->outage_count; i++)
+        if (ret->outages[i].is_update && model_is_statefulset(ret->outages[i].owner))
+            members_mark_update(ret_members, &ret->outages[i]);
     link_troubles(ret);
     size_t kept = 0;
     for (size_t i = 0; i < ret->trouble_count; i++) {

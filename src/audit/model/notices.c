@@ -94,7 +94,7 @@ static bool take_epoch(void *context, const struct journal_entry *entry)
 static void take_gap(void *context, const struct model_gap *gap)
 {
     struct terms *terms = context;
-    if (!gap->is_pruned)
+    if (!gap->is_pruned && !gap->is_unwatched)
         APPEND(terms->items, terms->count,
                (struct term){gap->since_us, (gap->until_us ?: INT64_MAX) - 1, NULL});
 }
@@ -112,7 +112,8 @@ static int end_at_takeovers(struct audit *audit, struct model_notes *notes, stru
     int r = model_each_gap(audit, notes->notices[0].at_us, 0, take_gap, &terms, err);
     for (size_t i = 0; r == 0 && i < audit->count; i++) {
         terms.journal = &audit->journals[i];
-        r = journal_read_entries(terms.journal->reader, &epochs, take_epoch, &terms, err);
+        if (!terms.journal->is_recorder)
+            r = journal_read_entries(terms.journal->reader, &epochs, take_epoch, &terms, err);
     }
     SORT(terms.items, terms.count, compare_terms);
     for (size_t i = 0, first = 0; i < notes->notice_count; i++) {

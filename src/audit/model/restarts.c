@@ -128,6 +128,7 @@ static int add_restart(const struct terms *terms, const struct term *previous, c
                               .previous = previous->run.identity,
                               .next = next->run.identity,
                               .how = "died",
+                              .is_of_recorder = next->journal->is_recorder,
                               .bound = BOUND_AT_MOST,
                               .skips_leader = follows_other > 0};
     int r = 0;
@@ -170,8 +171,13 @@ int restarts_read(const struct audit *audit, const struct audit_filter *range, s
             r = journal_read_runs(terms.journal->reader, 0, keep_run, &terms, err);
     }
     SORT(terms.items, terms.count, compare_terms);
-    for (size_t i = 1; r == 0 && i < terms.count; i++)
-        r = add_restart(&terms, &terms.items[i - 1], &terms.items[i], err);
+    const struct term *controller = NULL, *recorder = NULL;
+    for (size_t i = 0; r == 0 && i < terms.count; i++) {
+        const struct term **previous = terms.items[i].journal->is_recorder ? &recorder : &controller;
+        if (*previous)
+            r = add_restart(&terms, *previous, &terms.items[i], err);
+        *previous = &terms.items[i];
+    }
     free(terms.items);
     return r;
 }
@@ -190,6 +196,8 @@ static bool has_interrupted(const struct crash *crash, const struct model_operat
 
 void restarts_add_interruptions(const struct restarts *restarts, struct model_operation *operation)
 {
+    if (operation->observed.is_set)
+        return;
     for (size_t i = 0; i < operation->events.count; i++)
         if (operation->events.items[i].type == EVENT_INTERRUPTED)
             return; /* a resize has said more */

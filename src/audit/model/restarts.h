@@ -14,6 +14,7 @@ struct restart {
     const char *how;        /* the previous term ended, such as "stopped" or "died" */
     enum model_bound bound; /* an idle controller writes nothing, so only a clean stop is exact */
     bool is_uncertain;      /* the journal is a backup, which may be older than the end of the term */
+    bool is_of_recorder;    /* only the record was interrupted */
     bool skips_leader;      /* a controller whose journal was not read led in between */
 };
 

@@ -87,7 +87,7 @@ void trouble_add_note(struct events *events, const struct model_trouble *trouble
         {"EvictionByEvictionAPI", "a client requested its eviction, as kubectl drain does"},
         {"DeletionByPodGC", "Kubernetes removed it, as it does once its Node is deleted"}};
     CLEANUP_BUF struct buf detail = BUF_INIT(SIZE_MAX);
-    buf_add_text(&detail, text_or(trouble->message, ""));
+    buf_add_text(&detail, text_or(trouble->message ?: trouble->refusal, ""));
     for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
         if (str_equal(trouble->reason, meanings[i][0]))
             buf_add_text(&detail, meanings[i][1]);
@@ -206,7 +206,8 @@ static int find_abandoned_hooks(const struct audit *audit, struct model_operatio
 static int find_unfinished(const struct audit *audit, struct model_operation *operation, struct error **err)
 {
     const char *outcome = operation->record.outcome;
-    if (str_equal(outcome, "completed") || str_equal(outcome, MODEL_HANDED_OVER))
+    if (str_equal(outcome, "completed") || str_equal(outcome, MODEL_HANDED_OVER) ||
+        operation->observed.lacks_end)
         return 0;
     const struct model_part *last = &operation->parts[operation->part_count - 1];
     const struct journal_wait_filter waits = {.operation = last->id};
@@ -264,6 +265,10 @@ int trouble_find(const struct audit *audit, struct model_operation *operation, s
     /* A repair begins after its pod's trouble was noted, so it has only the outage. */
     for (size_t i = 0; troubles && counts_outages && i < notes->outage_count; i++)
         operation->is_troubled |= model_outage_has_trouble(&notes->outages[i]);
+    if (!operation->is_troubled && only_awaited_volumes(operation) &&
+        operation->record.ended_us - operation->record.begun_us <=
+            PLANNED_OUTAGE_MAX_US * (int64_t)notes->trouble_count)
+        operation->reason = NULL;
     return r;
 }
 

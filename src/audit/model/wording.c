@@ -2,6 +2,7 @@
 #include "audit/model/wording.h"
 
 #include "audit/model/resize.h"
+#include "audit/query/records.h"
 #include "cli/short.h"
 #include "journal/history.h"
 #include "kube/kubelet_reason.h"
@@ -59,16 +60,19 @@ char *phrase_field(const cJSON *field, const char *known)
 const char *phrase_kind(const struct model_operation *operation)
 {
     const char *identity = json_str(operation->detail, HISTORY_IDENTITY);
-    bool is_creation = str_equal(operation->record.kind, "scale") && identity &&
-                       str_ends_with(identity, "/1") && str_equal(operation->record.come_from, "0");
-    return is_creation ? "create" : operation->record.kind;
+    const struct journal_operation_record *record = &operation->record;
+    /* Up to 0.8, an adoption began with a scale that changed nothing. */
+    bool is_creation = str_equal(record->kind, "scale") && identity && str_ends_with(identity, "/1") &&
+                       (str_equal(record->come_from, "0") || str_equal(record->come_from, record->go_to));
+    is_creation |= operation->observed.is_set && str_equal(record->kind, "scale") && !*record->come_from;
+    return is_creation ? "create" : record->kind;
 }
 
 /* A rollout that keeps its first image is stored with the names of its revisions. */
 static bool names_revisions(const struct journal_operation_record *record)
 {
     CLEANUP_FREE char *prefix = xasprintf("%s-", record->name);
-    return str_equal(record->object, "NeoSet") && str_starts_with(record->go_to, prefix) &&
+    return record_has_pods(record->object) && str_starts_with(record->go_to, prefix) &&
            !strpbrk(record->go_to, ":/") && str_starts_with(record->come_from, prefix);
 }
 
@@ -361,6 +365,9 @@ static char *release_deed(const struct model_operation *operation, bool is_undo)
              text_or(what, operation->record.name));
     if (operation->chart)
         buf_addf(&text, " (chart %s)", operation->chart);
+    if (operation->observed.is_found)
+        buf_add_text(&text, operation->observed.lacks_start ? " (not observed, and possibly later)"
+                                                            : " (not observed)");
     return buf_take(&text);
 }
 
@@ -375,7 +382,9 @@ char *phrase_deed(const struct model_operation *operation)
     const char *kind = phrase_kind(operation);
     for (size_t i = 0; i < ARRAY_SIZE(verbs); i++)
         if (str_equal(kind, verbs[i][0]))
-            return xasprintf("%s %s %s", verbs[i][1], record->object, record->name);
+            return xasprintf("%s %s %s%s", verbs[i][1], record->object, record->name,
+                             json_bool_or(operation->detail, HISTORY_ORPHANS, false) ? " and kept its pods"
+                                                                                     : "");
     bool is_undo = operation->is_undo || str_equal(kind, HISTORY_KIND_UNDO);
     if (is_undo || str_equal(kind, "rollout") || (operation->is_edit && find_image_change(operation)))
         return release_deed(operation, is_undo);

@@ -56,7 +56,9 @@ static const char *departure_text(const struct incident *incident, const struct 
     for (size_t i = 0; i < moments->count; i++)
         if (moments->items[i].event->type == EVENT_POD_TERMINATING &&
             moments->items[i].event->stretch == down)
-            return down->reason || down->is_found ? "it was deleted" : "another client deleted it";
+            return down->reason || down->is_found || model_is_statefulset(down->owner)
+                       ? "it was deleted"
+                       : "another client deleted it";
     bool is_at_once = is_updated(incident) || stretch_is_deleted(down) ||
                       down->since_us < incident->time.since_us - SLACK_US ||
                       (successor && successor->since_us - down->since_us < SLACK_US);
@@ -211,6 +213,9 @@ static void say_change(struct document *document, const struct review *review,
                       earlier.text);
     else
         document_text(document, "The incident began %s after %s", earlier.text, text);
+    if (change != rollout && change->hold.by && change->hold.since_us <= since_us &&
+        since_us < change->hold.until_us)
+        document_text(document, ", which %s was holding back", change->hold.by);
     CLEANUP_FREE char *release = rollout && rollout != change ? action_text(rollout) : NULL;
     if (release)
         document_text(document, ", and %s after %s", between(rollout->time.since_us, since_us).text, release);

@@ -49,14 +49,14 @@ static void say_journals(struct review *review)
             phrase_date(review, review->known_until_us).text);
 }
 
-static void say_downtime(struct review *review)
+static void say_downtime(struct review *review, bool is_of_recorder)
 {
     size_t count = 0;
     int64_t total_us = 0;
     unsigned bound = BOUND_EXACT;
     for (size_t i = 0; i < review->chronology.restarts.count; i++) {
         const struct restart *restart = &review->chronology.restarts.items[i];
-        if (restart->skips_leader)
+        if (restart->skips_leader || restart->is_of_recorder != is_of_recorder)
             continue;
         count++;
         total_us += restart->until_us - restart->since_us;
@@ -64,8 +64,9 @@ static void say_downtime(struct review *review)
     }
     if (count > 0)
         say(review,
-            "No controller was leading for %s (%s). Edits and pod trouble that came and went in that time "
+            "No %s was leading for %s (%s). Edits and pod trouble that came and went in that time "
             "can be missing",
+            is_of_recorder ? "recorder" : "controller",
             phrase_duration(total_us, (enum model_bound)bound).text, phrase_count(count, "restart").text);
 }
 
@@ -80,27 +81,42 @@ static bool is_old(const struct model_operation *operation)
     return has_details && !operation->is_recorded;
 }
 
+static bool has_members(const struct review *review, const char *namespace, const char *owner)
+{
+    return members_find_workload(&review->incidents.members, namespace, owner) != NULL;
+}
+
 static void say_operations(struct review *review)
 {
-    size_t old = 0, handed_over = 0;
-    bool is_watched = review_is_wide(review) || (review->worst && review->worst->workload) ||
-                      journal_object_matches(review->scope.object, "NeoSet") ||
-                      journal_object_matches(review->scope.object, "Pod");
+    size_t old = 0, handed_over = 0, found = 0;
+    bool has_other_kinds = false;
+    bool is_watched =
+        review_is_wide(review) || (review->worst && review->worst->workload) ||
+        (record_has_pods(review->scope.object) && review->incidents.members.workload_count > 0) ||
+        journal_object_matches(review->scope.object, "NeoSet") ||
+        journal_object_matches(review->scope.object, "Pod");
     for (size_t i = 0; i < review->operation_count; i++) {
         const struct model_operation *operation = &review->operations[i];
         old += is_old(operation);
+        found += operation->observed.is_found;
+        is_watched |= operation->observed.is_set;
+        has_other_kinds |= review_is_wide(review) && !str_equal(operation->record.object, "NeoSet") &&
+                           !operation->observed.is_set &&
+                           !has_members(review, operation->record.namespace, operation->owner);
         handed_over += str_equal(operation->record.outcome, MODEL_HANDED_OVER);
     }
-    review->lacks_outages = !is_watched || old + handed_over + review->gap_count > 0;
+    review->lacks_outages = !is_watched || old + handed_over + review->gap_count > 0 ||
+                            (review->focus && review->focus->observed.is_found);
     if (old > 0)
         say(review,
             "An older version wrote %s. It recorded no actors, changed fields, pod trouble or outages",
             phrase_count(old, "operation").text);
-    bool has_other_kinds = false;
-    for (size_t i = 0; review_is_wide(review) && i < review->operation_count; i++)
-        has_other_kinds |= !str_equal(review->operations[i].record.object, "NeoSet");
+    if (found > 0)
+        say(review, "Only a ControllerRevision shows each rollout that is marked as found. Its duration, "
+                    "outcome and outages are not known");
     if (!is_watched || has_other_kinds)
-        say(review, "Pod outages, Ready replicas and waits are recorded only for NeoSets");
+        say(review, "Pod outages, Ready replicas and waits are recorded only for NeoSets, and with "
+                    "--record-statefulsets for StatefulSets");
     if (handed_over > 0)
         say(review, "Another controller took over %s. Add its journal with --journal to see the outcome",
             phrase_count(handed_over, "operation").text);
@@ -117,6 +133,7 @@ static void say_operations(struct review *review)
 void review_find_caveats(struct review *review)
 {
     say_operations(review);
-    say_downtime(review);
+    say_downtime(review, false);
+    say_downtime(review, true);
     say_journals(review);
 }

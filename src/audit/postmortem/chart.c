@@ -50,7 +50,7 @@ void postmortem_charts(struct document *document, const struct review *review)
     if (review->first_us == 0)
         return;
 
-    document_heading(document, review->worst ? "Timeline of the controller's work" : "Timeline");
+    document_heading(document, review->worst ? "Timeline of all operations" : "Timeline");
     draw(document, review, NULL, review->first_us, review->last_us);
     for (size_t i = 0; i < review->operation_count; i++) {
         const struct model_operation *operation = &review->operations[i];

@@ -86,7 +86,9 @@ static bool add_run(struct events *rows, const struct review *review, const stru
     if (counts.length == 0)
         return false;
     struct event row = *run->event;
-    row.actor = MODEL_CONTROLLER;
+    row.actor = NULL;
+    if (!model_is_statefulset(row.owner))
+        row.actor = MODEL_CONTROLLER;
     CLEANUP_FREE char *message = xasprintf(
         "Routine until %s: %s", phrase_time(review, run[length - 1].event->at_us).text, buf_text(&counts));
     add_row(rows, review, run->event, row, message);
@@ -113,6 +115,23 @@ static size_t run_length(const struct item *items, size_t count)
     return first;
 }
 
+/* A preemption is a trouble, a deletion and an outage. The outage's row says all of that. */
+static bool repeats_preemption(const struct review *review, const struct event *event)
+{
+    bool is_trouble = event->type == EVENT_TROUBLE && str_equal(event->label, MEMBERS_PREEMPTED);
+    if (!is_trouble &&
+        !(event->type == EVENT_POD_TERMINATING && str_equal(event->stretch->reason, MEMBERS_PREEMPTED)))
+        return false;
+    for (size_t i = 0; i < review->notes.outage_count; i++) {
+        const struct model_outage *outage = &review->notes.outages[i];
+        if (llabs(outage->down_us - event->at_us) < 2 * US_PER_S &&
+            str_equal(outage->reason, MEMBERS_PREEMPTED) && str_equal(outage->pod, event->name) &&
+            str_equal(outage->namespace, event->namespace))
+            return true;
+    }
+    return false;
+}
+
 static int by_place(const void *a, const void *b)
 {
     return COMPARE(((const struct event *)a)->order, ((const struct event *)b)->order);
@@ -135,7 +154,8 @@ struct events fold_routine(const struct review *review, size_t *ret_folded)
             *ret_folded += length;
             i += length;
         } else {
-            add_row(&rows, review, items[i].event, *items[i].event, items[i].event->message);
+            if (!repeats_preemption(review, items[i].event))
+                add_row(&rows, review, items[i].event, *items[i].event, items[i].event->message);
             i++;
         }
     }

@@ -192,6 +192,16 @@ static void say_gaps(struct answer *answer, const struct review *review, const s
     for (size_t i = 0; i < review->gap_count; i++)
         if (touches(&review->gaps[i], time))
             answer_say(answer, "%s", review->gaps[i].text);
+    const struct restarts *restarts = &review->chronology.restarts;
+    for (size_t i = 0, shown = 0; model_is_statefulset(time->owner) && i < restarts->count; i++) {
+        const struct model_gap gap = {.since_us = restarts->items[i].since_us,
+                                      .until_us = restarts->items[i].until_us};
+        if (touches(&gap, time) && !restarts->items[i].skips_leader && shown++ < OTHERS_NAMED)
+            answer_say(
+                answer,
+                "The recording was interrupted from %s to %s, so brief changes in that time can be missing",
+                phrase_time(review, gap.since_us).text, phrase_time(review, gap.until_us).text);
+    }
     if (time->since_us < review->scope.since_us || time->until_us > (review->scope.until_us ?: INT64_MAX))
         answer_say(
             answer,

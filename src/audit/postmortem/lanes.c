@@ -15,6 +15,7 @@ struct lane_key {
 };
 static const struct lane_key others = {LANE_OTHERS, "", "Other objects", ""};
 static const struct lane_key edits = {LANE_EDITS, "", "Edits", ""};
+static const struct lane_key recorder = {LANE_CONTROLLER, "", "Recorder", ""};
 static const struct lane_key controller = {LANE_CONTROLLER, "", "Controller", ""};
 
 struct placed_mark {
@@ -50,8 +51,8 @@ static struct lane_key object_key(const struct review *review, const char *kind,
         return others;
     const char *label = str_equal(kind, "Pod") ? "" : str_equal(kind, "PersistentVolumeClaim") ? "PVC" : kind;
     /* It shares the lane of its operations. */
-    bool is_owner = review_is_wide(review) && (record_is_owner(kind) || str_equal(kind, "StatefulSet") ||
-                                               str_equal(kind, "GitLabSecrets"));
+    bool is_owner = review_is_wide(review) &&
+                    (record_is_owner(kind) || record_has_pods(kind) || str_equal(kind, "GitLabSecrets"));
     return (struct lane_key){is_owner ? LANE_OPERATIONS : LANE_OBJECT, label, name,
                              review->scope.namespace ? "" : text_or(namespace, "")};
 }
@@ -256,11 +257,12 @@ static void place_operations(struct layout *layout, const struct review *review)
             continue;
         struct mark mark = {MARK_OPERATION, record->begun_us, review_end_us(review, operation),
                             phrase_kind(operation), operation};
-        if (!operation->is_edit)
+        if (!operation->is_edit && !operation->observed.is_found)
             place(layout, operation_key(review, operation), mark, BOUND_EXACT);
         mark.kind = MARK_EDIT;
         mark.since_us = mark.until_us = model_edit_us(operation);
-        if (operation->is_edit || (mark.since_us != record->begun_us && !operation->is_undo))
+        if (operation->is_edit || operation->observed.is_found ||
+            (mark.since_us != record->begun_us && !operation->is_undo))
             place(layout, edits, mark, BOUND_EXACT);
     }
 }
@@ -270,7 +272,7 @@ static void place_gaps(struct layout *layout, const struct review *review)
     for (size_t i = 0; i < review->chronology.restarts.count; i++) {
         const struct restart *restart = &review->chronology.restarts.items[i];
         if (!restart->skips_leader)
-            place(layout, controller,
+            place(layout, restart->is_of_recorder ? recorder : controller,
                   (struct mark){MARK_GAP, restart->since_us, restart->until_us, restart_how_text(restart),
                                 NULL},
                   BOUND_EXACT);
@@ -279,8 +281,11 @@ static void place_gaps(struct layout *layout, const struct review *review)
         const struct model_gap *gap = &review->gaps[i];
         struct mark mark = {MARK_GAP, MAX(gap->since_us, layout->lanes->since_us),
                             gap->until_us ? gap->until_us : layout->lanes->until_us,
-                            gap->is_pruned ? "pruned" : "journal missing", NULL};
-        place(layout, controller, mark, BOUND_EXACT);
+                            gap->is_pruned      ? "pruned"
+                            : gap->is_unwatched ? "not recorded"
+                                                : "journal missing",
+                            NULL};
+        place(layout, gap->is_unwatched ? recorder : controller, mark, BOUND_EXACT);
     }
 }
 
@@ -446,7 +451,7 @@ const char *lanes_legend(const struct lanes *lanes, enum mark_kind kind)
         [MARK_PROBLEM] = "problem",
         [MARK_EXIT] = "a container exited",
         [MARK_WAIT] = "wait",
-        [MARK_BOUND] = "not Ready, length is a bound",
+        [MARK_BOUND] = "not Ready, start or end not observed",
         [MARK_DOWN] = "not Ready",
         [MARK_NO_PRIMARY] = "no primary",
         [MARK_WRITE] = "write",

@@ -156,7 +156,9 @@ static enum rank rank_of(const struct incident *incident, const struct event *ev
     case EVENT_PROBLEM:
         return event->severity == EVENT_ERROR ? RANK_FAILURE : RANK_DETAIL;
     case EVENT_LEADER_CHANGED:
-        return event->duration_us >= LONG_HANDOVER_US ? RANK_STATE : RANK_NONE;
+        return event->duration_us >= LONG_HANDOVER_US && !model_is_statefulset(incident->time.owner)
+                   ? RANK_STATE
+                   : RANK_NONE;
     case EVENT_WORKLOAD_UP:
     case EVENT_POD_NOT_READY:
     case EVENT_WRITE_INTERRUPTED:

@@ -27,7 +27,7 @@ struct phrase phrase_time(const struct review *review, int64_t at_us)
 
 struct phrase phrase_took(const struct review *review, const struct model_operation *operation)
 {
-    if (str_equal(operation->record.outcome, MODEL_HANDED_OVER))
+    if (!model_has_duration(operation))
         return (struct phrase){"an unknown time"};
     return phrase_duration(review_end_us(review, operation) - operation->record.begun_us,
                            operation->record.ended_us ? BOUND_EXACT : BOUND_AT_LEAST);
@@ -46,6 +46,8 @@ struct phrase phrase_id(const struct review *review, struct model_part part)
 const char *phrase_outcome(const struct review *review, const struct model_operation *operation)
 {
     const char *outcome = audit_outcome_text(&operation->record);
+    if (model_is_waiting(operation))
+        return "waiting";
     if (repair_left_down(operation))
         return "ended early";
     if (!str_equal(outcome, "superseded"))

@@ -145,6 +145,13 @@ static bool is_routine_drain(const struct model_operation *event)
            event->failures == 0;
 }
 
+/* A resize or an adoption deletes a StatefulSet too, but keeps its pods. */
+static bool is_removal(const struct model_operation *event)
+{
+    return str_equal(event->record.kind, HISTORY_KIND_DELETE) &&
+           !(event->observed.is_set && json_bool_or(event->detail, HISTORY_ORPHANS, false));
+}
+
 static enum severity severity_class(const struct model_operation *event)
 {
     const char *kind = event->record.kind;
@@ -154,9 +161,9 @@ static enum severity severity_class(const struct model_operation *event)
         return model_is_troubled(event) ? SEVERITY_TROUBLE : SEVERITY_EDIT;
     if (model_is_troubled(event) && !is_routine_drain(event))
         return event->is_undo ? SEVERITY_NOTABLE : SEVERITY_TROUBLE;
-    if (str_equal(kind, HISTORY_KIND_DELETE))
+    if (is_removal(event))
         return SEVERITY_NOTABLE;
-    if (event->is_edit)
+    if (event->is_edit || event->observed.is_found)
         return SEVERITY_EDIT;
     return str_equal(kind, "hooks") || str_equal(kind, "cleanup") || str_equal(kind, "settings")
                ? SEVERITY_SECONDARY
@@ -300,8 +307,7 @@ static bool keep_next_release(void *context, struct model_operation *operation)
     struct review *review = context;
     if (operation->journal->is_neosetctl || model_has_part(operation, review->focus->parts[0]) ||
         !(str_equal(operation->record.kind, "rollout") ||
-          str_equal(operation->record.kind, HISTORY_KIND_UNDO) ||
-          str_equal(operation->record.kind, HISTORY_KIND_DELETE)))
+          str_equal(operation->record.kind, HISTORY_KIND_UNDO) || is_removal(operation)))
         return true;
     review->next_release = *operation;
     *operation = (struct model_operation){0};
@@ -481,7 +487,9 @@ static void find_extent(struct review *review)
 {
     const struct model_notes *notes = &review->notes;
     for (size_t i = 0; i < review->operation_count; i++)
-        extend(review, model_edit_us(&review->operations[i]), review_end_us(review, &review->operations[i]));
+        if (!review->operations[i].observed.is_found) /* it can be years older than the rest */
+            extend(review, model_edit_us(&review->operations[i]),
+                   review_end_us(review, &review->operations[i]));
     for (size_t i = 0; i < notes->outage_count; i++)
         extend(review, notes->outages[i].down_us, notes->outages[i].up_us);
     for (size_t i = 0; i < notes->failover_count; i++)

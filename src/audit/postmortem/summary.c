@@ -93,7 +93,7 @@ static void answer_who(struct answer *answer, const struct review *review)
         answer_say(answer,
                    "Only the API server's audit log shows who deleted a pod or requested its eviction");
     if (str_equal(focus->record.kind, HISTORY_KIND_DELETE))
-        answer_say(answer, "Only the API server's audit log shows who deleted a NeoSet");
+        answer_say(answer, "Only the API server's audit log shows who deleted a %s", focus->record.object);
     if (focus->changed_us)
         answer_say(answer, "Changed at %s", phrase_time(review, model_edit_us(focus)).text);
     if (focus->cause)
@@ -222,6 +222,8 @@ static void answer_what(struct answer *answer, const struct review *review)
     }
     if (more > 0)
         answer_say(answer, "And %s", phrase_count((size_t)more, "more field").text);
+    if (model_is_waiting(focus))
+        answer_say(answer, "It is waiting, because %s holds it back", focus->hold.by);
     if (focus->only_expanded)
         answer_say(answer, RESIZE_ONLY_EXPANDED);
     say_events(answer, review, EVENT_HOOK_POSTPONED, true);
@@ -253,7 +255,7 @@ static void say_delays(struct answer *answer, const struct review *review)
         bool has_waited = event->type == EVENT_LONG_WAIT && event->severity != EVENT_INFO &&
                           review_is_of_focus(review, event);
         bool lacked_leader = event->type == EVENT_LEADER_CHANGED && event->duration_us >= LONG_HANDOVER_US &&
-                             !review->focus->journal->is_neosetctl &&
+                             !review->focus->journal->is_neosetctl && !review->focus->observed.is_set &&
                              overlaps_focus(review, event->at_us - event->duration_us, event->at_us);
         if ((has_waited || lacked_leader) && count++ < EVENTS_SHOWN)
             answer_say(answer, "%s, at %s", event->message, phrase_time(review, event->at_us).text);
@@ -304,7 +306,7 @@ static void say_worst_event(struct answer *answer, const struct review *review)
     for (size_t i = 0; !answer->has_headline && i < review->gap_count; i++)
         if (overlaps_focus(review, review->gaps[i].since_us, review->gaps[i].until_us))
             answer_say(answer, "Not known. %s", review->gaps[i].text);
-    if (focus && !focus->is_recorded)
+    if (focus && (!focus->is_recorded || focus->observed.is_found))
         answer_say(answer, "Pod trouble not recorded");
     else if (!answer->has_headline && focus && has_others)
         answer_say(answer, "No error recorded in this %s. The chronology has other warnings",
@@ -590,6 +592,9 @@ void postmortem_summary(struct document *document, const struct review *review)
                  phrase_id(review, review->focus->parts[0]).text);
     if (scope->object)
         buf_addf(&title, "%s/%s", scope->object, scope->name);
+    else if (scope->object_count == 2 && str_equal(scope->objects[0].name, scope->objects[1].name))
+        buf_addf(&title, "%s and %s %s", scope->objects[0].kind, scope->objects[1].kind,
+                 scope->objects->name);
     else
         buf_add_text(&title, scope->object_count ? phrase_count(scope->object_count, "object").text
                                                  : "All workloads");

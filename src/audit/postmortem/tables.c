@@ -409,7 +409,11 @@ static void add_restarts(struct document *document, const struct review *review)
     static const char *const titles[] = {"Last seen",   "Leader",        "Resumed",
                                          "Next leader", "No leader for", NULL};
     size_t count = review->chronology.restarts.count;
-    if (!begin_table(document, "Controller restarts and failovers", count, titles))
+    if (!begin_table(document,
+                     count > 0 && review->chronology.restarts.items->is_of_recorder
+                         ? "Recorder restarts and failovers"
+                         : "Controller restarts and failovers",
+                     count, titles))
         return;
     for (size_t i = count - MIN(count, RESTARTS_SHOWN); i < count; i++) {
         const struct restart *restart = &review->chronology.restarts.items[i];

@@ -3,6 +3,7 @@
 
 #include "audit/model/model.h"
 #include "control/step.h"
+#include "journal/history.h"
 
 static const char *const operation_kinds[] = {
 #define X(text) text,
@@ -18,6 +19,7 @@ static const char *const operation_outcomes[] = {
     OPERATION_OUTCOMES(X)
 #undef X
         "open",
+    HISTORY_FOUND,
     MODEL_HANDED_OVER,
 };
 /* Not by control/step.c: it would bring the network's libraries along. */

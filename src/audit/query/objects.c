@@ -2,6 +2,7 @@
  *
  * The objects that --for names. */
 #include "audit/audit.h"
+#include "audit/query/records.h"
 #include "kube/resource.h"
 
 /* There is no discovery to ask, so this knows kubectl's names only for kinds that charts commonly render.
@@ -101,5 +102,44 @@ int audit_check_objects(const struct audit *audit, const struct audit_filter *fi
                 "statefulset, pvc, gitlabcore, or a kind from `neoset-audit export steps`",
                 one.object, one.name);
     }
+    return 0;
+}
+
+struct namesakes {
+    char *namespace;
+    bool is_ambiguous, has_neoset, has_statefulset;
+};
+
+static bool take_namesake(void *context, const struct journal_operation_record *operation)
+{
+    struct namesakes *found = context;
+    bool is_neoset = str_equal(operation->object, "NeoSet");
+    if (!is_neoset && (!record_has_pods(operation->object) || operation->steps > 0))
+        return true;
+    found->has_neoset |= is_neoset;
+    found->has_statefulset |= !is_neoset;
+    found->is_ambiguous |= found->namespace && !str_equal(found->namespace, operation->namespace);
+    str_replace(&found->namespace, operation->namespace);
+    return !found->is_ambiguous;
+}
+
+int audit_follow_adoption(const struct audit *audit, struct audit_filter *filter,
+                          struct audit_object both[static 2], struct error **err)
+{
+    if (!audit_records_statefulsets(audit) || !record_has_pods(filter->object))
+        return 0;
+    const struct journal_operation_filter named = {.name = filter->name, .namespace = filter->namespace};
+    struct namesakes found = {0};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < audit->count; i++)
+        r = journal_read_operations(audit->journals[i].reader, &named, take_namesake, &found, err);
+    free(found.namespace);
+    if (r < 0 || !found.has_neoset || !found.has_statefulset || found.is_ambiguous)
+        return r;
+    both[0] = (struct audit_object){"StatefulSet", filter->name};
+    both[1] = (struct audit_object){"NeoSet", filter->name};
+    filter->objects = both;
+    filter->object_count = 2;
+    filter->object = filter->name = NULL;
     return 0;
 }

@@ -100,6 +100,11 @@ bool record_is_owner(const char *kind)
     return str_equal(kind, "NeoSet") || str_equal(kind, "GitLabCore");
 }
 
+bool record_has_pods(const char *kind)
+{
+    return journal_object_matches(kind, "NeoSet") || journal_object_matches(kind, "StatefulSet");
+}
+
 bool record_has_outcome(const struct journal_operation_record *operation, const char *outcome)
 {
     return !outcome || (!operation->outcome && str_equal(outcome, "open")) ||
@@ -330,6 +335,26 @@ static int find_own_operations(const struct flow *flow, int64_t limit, struct id
     return journal_read_operations(flow->journal->reader, &own, note_operation, ret, err);
 }
 
+/* The operations of a StatefulSet have no steps, so only their notes name its pods. */
+static int find_operations_with_notes(const struct flow *flow, struct id_list *ret, struct error **err)
+{
+    const struct audit_filter *wanted = flow->query->filter;
+    const char *dash = strrchr(wanted->name, '-');
+    if (!dash || !str_equal(wanted->object, "Pod"))
+        return 0;
+    CLEANUP_FREE char *set = xstrndup(wanted->name, (size_t)(dash - wanted->name));
+    const struct journal_operation_filter of_set = {
+        .object = "StatefulSet", .name = set, .namespace = wanted->namespace};
+    struct id_list all = {0};
+    int r = journal_read_operations(flow->journal->reader, &of_set, note_operation, &all, err);
+    for (size_t i = 0; r == 0 && i < all.count; i++) {
+        const struct journal_entry_filter note = {.operation = all.ids[i], .about = wanted->name, .limit = 1};
+        r = journal_read_entries(flow->journal->reader, &note, note_entry, ret, err);
+    }
+    free(all.ids);
+    return r;
+}
+
 static int find_operations_on_target(const struct flow *flow, struct id_list *ret, struct error **err)
 {
     const struct audit_filter *wanted = flow->query->filter;
@@ -337,6 +362,8 @@ static int find_operations_on_target(const struct flow *flow, struct id_list *re
     struct journal_entry_filter target = {
         .object = wanted->object, .name = wanted->name, .namespace = wanted->namespace, .kinds = kinds};
     int r = journal_read_entries(flow->journal->reader, &target, note_entry, ret, err);
+    if (r == 0)
+        r = find_operations_with_notes(flow, ret, err);
     sort_ids(ret);
     return r;
 }

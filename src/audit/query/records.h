@@ -53,3 +53,5 @@ struct journal_wait_record *record_copy_wait(const struct journal_wait_record *w
 struct journal_run_record *record_copy_run(const struct journal_run_record *run);
 /* Whether the history of such an object is outside other objects' operations. */
 bool record_is_owner(const char *kind);
+/* A NeoSet or a StatefulSet. Takes NULL. */
+bool record_has_pods(const char *kind);

@@ -55,6 +55,7 @@ int stories_read(struct audit *audit, struct model_part part, struct stories *re
                        err);
     if (r < 0)
         return r;
+    ret->items->begin_us = MIN(ret->items->begin_us, operation->record.begun_us);
     share_axis(ret);
     const struct journal_operation_record *record = &operation->record;
     int64_t ended_us = ret->items[ret->count - 1].operation->ended_us;
@@ -63,7 +64,9 @@ int stories_read(struct audit *audit, struct model_part part, struct stories *re
                                   .name = record->name,
                                   .since_us = record->begun_us,
                                   .until_us = ended_us ? ended_us + SAME_RECONCILE_US : 0};
-    return operation->is_edit ? 0 : model_each_operation(audit, &during, false, keep_edit, ret, err);
+    return operation->is_edit || operation->observed.is_found
+               ? 0
+               : model_each_operation(audit, &during, false, keep_edit, ret, err);
 }
 
 void stories_done(struct stories *stories)
@@ -114,6 +117,8 @@ void stories_add_summary(const struct stories *stories)
                         operation->server ? operation->server : "an unknown address");
     if (operation->changes)
         story_add_field(out, "changes", "%s", operation->changes);
+    if (model_is_waiting(operation))
+        story_add_field(out, "waiting", "%s holds it back", operation->hold.by);
     if (operation->is_undo)
         story_add_field(out, "undo", "returns to an earlier revision");
     if (operation->reason)
@@ -127,6 +132,9 @@ void stories_add_summary(const struct stories *stories)
         story_add_field(out, "outage", "%s%s",
                         model_outage_text(operation->outage_us, operation->outage_bound, outage),
                         model_failover_of(operation) ? " without a primary" : ", summed over pods");
+    else if (operation->observed.is_found)
+        story_add_field(out, "note",
+                        "only its ControllerRevision shows it, so its duration and outcome are not known");
     else if (str_equal(operation->record.kind, "rollout"))
         story_add_field(out, "outage", "not recorded; the waits below are not pod downtime");
     if (operation->notes.failover_count > 0)
@@ -148,7 +156,7 @@ char *story_trouble_text(const struct model_trouble *trouble)
         buf_addf(&text, ", container %s", trouble->container);
     if (trouble->exit_code != MODEL_UNKNOWN)
         buf_addf(&text, ", exit code %d", trouble->exit_code);
-    if (trouble->message)
-        buf_addf(&text, ", %s", trouble->message);
+    if (trouble->message || trouble->refusal)
+        buf_addf(&text, ", %s", trouble->message ?: trouble->refusal);
     return buf_take(&text);
 }

@@ -330,11 +330,14 @@ static void fill_short(const struct audit *audit, const struct model_operation *
     struct sheet_cell *cells = row->cells;
     free(row->change);
     row->change = phrase_short_change(operation);
-    cells[OP_AGE] = cell_number(audit->now_us - operation->record.begun_us);
+    cells[OP_AGE] = operation->observed.lacks_start ? cell_null()
+                                                    : cell_number(audit->now_us - operation->record.begun_us);
     cells[OP_CHANGE] = cell_text(row->change);
     cells[OP_RESULT] = cells[OP_OUTCOME];
     if (operation->is_undone)
         cells[OP_RESULT].text = "rolled back";
+    if (model_is_waiting(operation))
+        cells[OP_RESULT].text = "waiting";
     cells[OP_BY] = cell_text(short_actor(operation->user ?: operation->actor));
 }
 
@@ -348,8 +351,8 @@ void audit_row_of_operation(const struct audit *audit, const struct model_operat
     const char *outcome = audit_outcome_text(operation);
     int64_t until_us = is_open ? MAX(audit->now_us, operation->begun_us) : operation->ended_us;
     cells[OP_ID] = audit_id_cell(audit, journal, operation->id, &row->ids[0]);
-    cells[OP_BEGUN] = cell_number(operation->begun_us);
-    cells[OP_ENDED] = cell_number_or_null(operation->ended_us);
+    cells[OP_BEGUN] = whole->observed.lacks_start ? cell_null() : cell_number(operation->begun_us);
+    cells[OP_ENDED] = whole->observed.lacks_end ? cell_null() : cell_number_or_null(operation->ended_us);
     cells[OP_KIND] = cell_text(operation->kind);
     cells[OP_OBJECT] = cell_text(operation->object);
     cells[OP_NAMESPACE] = cell_text(operation->namespace);
@@ -359,14 +362,15 @@ void audit_row_of_operation(const struct audit *audit, const struct model_operat
     bool says_unchanged = is_for_people && is_unchanged(operation);
     cells[OP_TO] = cell_text(says_unchanged ? "unchanged" : operation->go_to);
     cells[OP_OUTCOME] = cell_with_tone(cell_text(outcome), audit_tone_of(outcome));
-    cells[OP_DURATION] = is_open ? cell_null() : cell_number(operation->ended_us - operation->begun_us);
+    cells[OP_DURATION] = is_open || !model_has_duration(whole)
+                             ? cell_null()
+                             : cell_number(operation->ended_us - operation->begun_us);
     cells[OP_STEPS] = cell_number(operation->steps);
     cells[OP_ATTEMPTS] = cell_number(operation->attempts);
     cells[OP_RETRIES] = cell_number(MAX(operation->attempts - operation->steps, 0));
     cells[OP_JOURNAL] = journal_cell(journal);
     cells[OP_WHAT] = object_cell(audit, row, operation->object, operation->name);
-    cells[OP_TOOK] =
-        str_equal(outcome, MODEL_HANDED_OVER) ? cell_null() : cell_number(until_us - operation->begun_us);
+    cells[OP_TOOK] = !model_has_duration(whole) ? cell_null() : cell_number(until_us - operation->begun_us);
     fill_summary(audit, whole, row);
     if (audit->look.format == SHEET_SHORT)
         fill_short(audit, whole, row);

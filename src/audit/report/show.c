@@ -76,8 +76,8 @@ static void add_header(const struct stories *stories)
     bool is_unchanged = *operation->go_to && str_equal(operation->come_from, operation->go_to);
     story_add_field(out, "to", "%s", is_unchanged ? "unchanged" : operation->go_to);
     sheet_format_time(&story->audit->look, operation->begun_us, at);
-    story_add_field(out, "begun", "%s", at);
-    if (operation->ended_us) {
+    story_add_field(out, "begun", "%s", stories->operation.observed.lacks_start ? "not known" : at);
+    if (operation->ended_us && model_has_duration(&stories->operation)) {
         sheet_format_time(&story->audit->look, operation->ended_us, at);
         duration_format(MAX(operation->ended_us - operation->begun_us, 0), took);
         story_add_field(out, "ended", "%s, after %s", at, took);
@@ -93,8 +93,11 @@ static void add_header(const struct stories *stories)
     buf_add_char(out, '\n');
     stories_add_summary(stories);
     int retries = MAX(operation->attempts - operation->steps, 0);
-    story_add_field(out, "steps", "%d, sent %d times, %d %s", operation->steps, operation->attempts, retries,
-                    retries == 1 ? "retry" : "retries");
+    if (stories->operation.observed.is_set)
+        story_add_field(out, "steps", "none, because Kubernetes manages this StatefulSet");
+    else
+        story_add_field(out, "steps", "%d, sent %d times, %d %s", operation->steps, operation->attempts,
+                        retries, retries == 1 ? "retry" : "retries");
     for (size_t i = 0; i < stories->count; i++)
         for (size_t j = 0; j < stories->items[i].run_count; j++)
             add_run(&stories->items[i], stories->items[i].runs[j], i + j == 0 ? "runs" : "");

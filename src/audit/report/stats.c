@@ -3,6 +3,7 @@
  * `stats`: one row for each kind of operation or failover, and each object or week. */
 #include "audit/report/rows.h"
 #include "base/time_text.h"
+#include "journal/history.h"
 
 #include <stdio.h>
 #include <uthash.h>
@@ -77,7 +78,7 @@ struct group {
     UT_hash_handle hh;
 };
 
-/* A NeoSet's newest release, which a rollback would take back. */
+/* A workload's newest release, which a rollback would take back. */
 struct last_release {
     struct group *group; /* of its rollout; NULL once it is counted */
     UT_hash_handle hh;
@@ -175,13 +176,13 @@ static bool count_operation(void *context, struct model_operation *operation)
     group->counts[STAT_TROUBLED] += model_is_troubled(operation);
     if (operation->is_undo || str_equal(record->kind, "rollout"))
         count_rollback(stats, group, operation);
-    if (operation->is_edit)
+    if (operation->is_edit || str_equal(record->outcome, HISTORY_FOUND))
         return true;
     int column = STAT_COMPLETED;
     while (column < STAT_OPEN && !str_equal(stat_columns[column].name, audit_outcome_text(record)))
         column++;
     group->counts[column]++;
-    if (column == STAT_COMPLETED)
+    if (column == STAT_COMPLETED && model_has_duration(operation))
         add_sample(&group->durations, MAX(record->ended_us - record->begun_us, 0));
     if (operation->outage_us != MODEL_UNKNOWN) {
         add_sample(&group->outages, operation->outage_us);
@@ -207,7 +208,7 @@ static void note_gap(void *context, const struct model_gap *gap)
     audit_say(stats->audit, "%s", gap->text);
     if (gap->is_pruned)
         stats->pruned_before_us = MAX(stats->pruned_before_us, gap->until_us);
-    else
+    else if (!gap->is_unwatched)
         stats->is_journal_missing = true;
 }
 

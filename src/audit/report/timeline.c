@@ -248,7 +248,10 @@ static void add_title(const struct picture *picture)
     char at[40];
     char took[TIME_TEXT_SIZE];
     audit_id_text(story->audit, story->journal, operation->id, &id);
-    duration_format(story->end_us - story->begin_us, took);
+    const struct model_observed *observed = &picture->stories->operation.observed;
+    duration_format(observed->is_set && operation->ended_us ? operation->ended_us - operation->begun_us
+                                                            : story->end_us - story->begin_us,
+                    took);
     sheet_format_time(&story->audit->look, operation->begun_us, at);
     CLEANUP_FREE char *change = audit_change_text(operation);
     CLEANUP_FREE char *title = xasprintf(
@@ -258,10 +261,13 @@ static void add_title(const struct picture *picture)
     escape_plain(picture->out, title);
     buf_add_text(picture->out, story->audit->look.has_color ? "\x1b[0m\n" : "\n");
     const char *outcome = audit_outcome_text(operation);
-    buf_addf(picture->out, "begun %s, %s", at, sheet_tone_on(&story->audit->look, audit_tone_of(outcome)));
+    buf_addf(picture->out, "begun %s, %s", observed->lacks_start ? "at an unknown time" : at,
+             sheet_tone_on(&story->audit->look, audit_tone_of(outcome)));
     escape_plain(picture->out, outcome);
-    buf_addf(picture->out, "%s %s %s\n", sheet_tone_off(&story->audit->look, audit_tone_of(outcome)),
-             operation->outcome ? "after" : "for", took);
+    buf_add_text(picture->out, sheet_tone_off(&story->audit->look, audit_tone_of(outcome)));
+    if (!observed->lacks_start && !observed->lacks_end)
+        buf_addf(picture->out, " %s %s", operation->outcome ? "after" : "for", took);
+    buf_add_char(picture->out, '\n');
     stories_add_summary(picture->stories);
 }
 
@@ -373,7 +379,8 @@ static bool draw(struct audit *audit, const struct stories *stories, const struc
     for (size_t i = 0; i < stories->count; i++)
         measure(&picture, &stories->items[i]);
     add_title(&picture);
-    if (stories->operation.is_edit && stories->operation.record.steps == 0)
+    if (stories->operation.observed.is_found ||
+        (stories->operation.is_edit && stories->operation.record.steps == 0))
         return out_row(audit->out);
     add_axis(&picture);
     for (size_t i = 0; i < notes->outage_count; i++)

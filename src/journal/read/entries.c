@@ -208,8 +208,8 @@ static void add_conditions(struct query *query, const struct entry_cursor *curso
         query_add(query, by_name ? " AND namespace IS NULL" : " AND +namespace IS NULL");
     if (filter->object)
         query_add_object(query, filter->object);
-    if (cursor->action)
-        query_add_text(query, " AND action = ", cursor->action);
+    if (filter->action)
+        query_add_text(query, " AND action = ", filter->action);
     if (filter->since_us)
         query_add_number(query, " AND +at_us >= ", filter->since_us);
     if (filter->until_us)

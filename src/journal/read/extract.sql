@@ -27,6 +27,8 @@ CREATE TEMP TABLE candidate AS
     in_scope(namespace, 0, coalesce(max(begun_us, ended_us), :until)) - in_scope(namespace, begun_us, :until) AS side
   FROM source.operation WHERE in_scope(namespace, 0, :until);
 INSERT OR IGNORE INTO wanted SELECT id FROM candidate WHERE side = 0;
+-- A found rollout happened at any time before its entries.
+INSERT OR IGNORE INTO wanted SELECT id FROM candidate JOIN source.operation USING (id) WHERE side = 1 AND outcome = 'found';
 INSERT OR IGNORE INTO wanted SELECT seq FROM source.entry WHERE operation IN wanted;
 
 -- The nearest operations outside the range name the release that ran, and reveal an operation that another leader
@@ -48,6 +50,7 @@ CREATE TEMP TABLE term AS
         UNION SELECT pruned_seq + 1 FROM source.meta);
 INSERT OR IGNORE INTO wanted
   SELECT first FROM term UNION ALL
+  SELECT seq FROM term CROSS JOIN source.entry ON seq BETWEEN first AND first + 100 WHERE action = 'recording' UNION ALL
   SELECT seq FROM term CROSS JOIN source.entry ON seq <= last AND seq >= coalesce(
     (SELECT coalesce(step, seq) FROM source.entry
      WHERE seq BETWEEN first AND last AND (+kind = 'applied' OR +kind = 'note' AND action = 'member') ORDER BY seq DESC), first);

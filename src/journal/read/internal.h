@@ -145,10 +145,9 @@ void page_visit(void *page, sqlite3_stmt *statement);
 /* One page of entries that fit the filter, after (or, newest first, before) the cursor. At most rows. */
 struct entry_cursor {
     struct journal_entry_filter filter;
-    const char *action; /* also: this action */
-    int64_t low;        /* seq > low */
-    int64_t high;       /* seq <= high */
-    int64_t left;       /* of the limit */
+    int64_t low;  /* seq > low */
+    int64_t high; /* seq <= high */
+    int64_t left; /* of the limit */
     bool done;
 };
 int entry_cursor_begin(struct journal_reader *reader, const struct journal_entry_filter *filter,

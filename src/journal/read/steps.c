@@ -202,7 +202,7 @@ int journal_read_steps(struct journal_reader *reader, const struct journal_step_
     bool more = true;
     int result = entry_cursor_begin(reader, &entries, &cursor, err);
     if (result == 0)
-        cursor.action = filter->action;
+        cursor.filter.action = filter->action;
     while (result == 0 && more) {
         result = reader_begin(reader, err);
         if (result == 0)

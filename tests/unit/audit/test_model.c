@@ -19,6 +19,7 @@ static struct {
     struct audit_filter filter;
     int64_t start_us;
     int64_t epoch;
+    const char *kind; /* of the workload */
 } world;
 static struct audit *const audit = &world.output.audit;
 
@@ -37,6 +38,7 @@ static int setup(void **state)
 {
     (void)state;
     memset(&world, 0, sizeof world);
+    world.kind = "NeoSet";
     history_catch(&world.output);
     for (int who = A; who < CONTROLLERS; who++) {
         struct journal_fixture *fixture = &world.controllers[who];
@@ -80,7 +82,7 @@ static int64_t begin(int who, const char *kind, const char *detail)
 {
     return append(who, (struct journal_entry){.kind = JOURNAL_BEGIN,
                                               .action = kind,
-                                              .object = "NeoSet",
+                                              .object = world.kind,
                                               .namespace = "db",
                                               .name = "db",
                                               .detail = detail});
@@ -137,14 +139,14 @@ static void note(int who, int64_t operation, const char *action, const char *det
 static void down(int who, int64_t operation, int since, const char *more)
 {
     CLEANUP_FREE char *detail =
-        xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%lld%s}", time_us(since), more);
+        xasprintf("{\"owner\":\"%s/db\",\"down_us\":%lld%s}", world.kind, time_us(since), more);
     note(who, operation, "down", detail);
 }
 
 static void up(int who, int64_t operation, int since, int until, const char *more)
 {
-    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"NeoSet/db\",\"down_us\":%lld,\"up_us\":%lld%s}",
-                                          time_us(since), time_us(until), more);
+    CLEANUP_FREE char *detail = xasprintf("{\"owner\":\"%s/db\",\"down_us\":%lld,\"up_us\":%lld%s}",
+                                          world.kind, time_us(since), time_us(until), more);
     note(who, operation, "up", detail);
 }
 
@@ -858,6 +860,122 @@ static void one_status_write_records_each_postponement(void **state)
     EXPECT(audit_export_hooks, "result exit_code", "postponed -;postponed -;");
 }
 
+/* --- StatefulSets ----------------------------------------------------------------------------------- */
+
+static void record_statefulsets(int who)
+{
+    world.kind = "StatefulSet";
+    append(who, (struct journal_entry){
+                    .kind = JOURNAL_NOTE, .action = "recording", .detail = "{\"history_only\":true}"});
+}
+
+static int64_t observe_rollout(int who, int revision, const char *time_key, int second, const char *more)
+{
+    CLEANUP_FREE char *detail =
+        xasprintf("{\"from\":\"\",\"to\":\"db:%d\",\"identity\":\"u/%d\",\"%s\":%lld%s}", revision, revision,
+                  time_key, time_us(second), more);
+    return begin(who, "rollout", detail);
+}
+
+static void find_rollout(int who, int revision, const char *time_key, int second)
+{
+    end(who, observe_rollout(who, revision, time_key, second, ",\"found\":true"), "found");
+}
+
+static void a_found_rollout_stands_at_its_own_time_without_a_duration(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    find_rollout(A, 2, "changed_us", -1000);
+    find_rollout(A, 3, "after_us", -1000);
+    find_rollout(A, 1, "changed_us", -9000);
+    read_journals("A");
+    EXPECT(audit_list, "to outcome ended duration_s outage_s",
+           "db:3 found - - -;db:2 found - - -;db:1 found - - -;");
+    EXPECT(stats_by_object, "operations open success_percent duration_median_s", "3 0 - -;");
+    world.filter = (struct audit_filter){.limit = 1};
+    EXPECT(audit_list, "to begun", "db:3 -;");
+    world.filter = (struct audit_filter){.until_us = time_us(-5000)};
+    EXPECT(audit_export_operations, "to", "db:1;");
+    EXPECT(audit_export_events, "event", "started;");
+    world.filter = (struct audit_filter){.since_us = time_us(-5000)};
+    EXPECT(audit_export_operations, "to", "db:2;db:3;");
+}
+
+static void two_recorders_list_each_rollout_once(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    for (int revision = 1; revision <= 6; revision++)
+        find_rollout(A, revision, "changed_us", revision - 100);
+    int64_t watched = observe_rollout(A, 7, "seen_us", 0, "");
+    at(10);
+    end(A, watched, "completed");
+    observe_rollout(A, 8, "seen_us", 10, "");
+    at(60);
+    lead(B);
+    record_statefulsets(B);
+    for (int revision = 1; revision <= 8; revision++)
+        find_rollout(B, revision, "changed_us", revision - 100);
+    CLEANUP_FREE char *late = xasprintf("{\"found\":true,\"ended_us\":%lld}", time_us(55));
+    append(B, (struct journal_entry){.kind = JOURNAL_END,
+                                     .operation = observe_rollout(B, 9, "seen_us", 50, ""),
+                                     .action = "completed",
+                                     .detail = late});
+    read_journals("BA");
+    EXPECT(audit_list, "to duration_s", "db:9 5;db:8 -;db:7 10;db:6 -;db:5 -;db:4 -;db:3 -;db:2 -;db:1 -;");
+    world.filter = (struct audit_filter){.outcome = "found", .since_us = time_us(0)};
+    EXPECT(audit_list, "to", "db:8;");
+}
+
+static void a_pod_of_a_statefulset_has_the_rollouts_that_took_it_down(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    find_rollout(A, 1, "changed_us", -100);
+    int64_t rollout = observe_rollout(A, 2, "seen_us", 0, "");
+    down(A, rollout, 0, "");
+    at(4);
+    up(A, rollout, 0, 4, "");
+    read_journals("A");
+    world.filter = (struct audit_filter){.object = "Pod", .name = "db-0"};
+    EXPECT(audit_list, "to outage_s outage_bound", "db:2 4 exact;");
+}
+
+static void a_suspended_recorder_leaves_one_gap(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    for (int i = 0; i < 2; i++) {
+        at(100 + i);
+        CLEANUP_FREE char *gap =
+            xasprintf("{\"since_us\":%lld,\"until_us\":%lld}", time_us(10), i * time_us(101));
+        append(A, (struct journal_entry){.kind = JOURNAL_NOTE, .action = "gap", .detail = gap});
+    }
+    read_journals("A");
+    EXPECT(audit_export_events, "event", "gap;");
+    world.filter.since_us = time_us(102);
+    EXPECT(audit_export_events, "event", "");
+}
+
+static void an_adopted_workload_has_one_history(void **state)
+{
+    (void)state;
+    record_statefulsets(A);
+    find_rollout(A, 1, "changed_us", -100);
+    at(5);
+    lead(B);
+    world.kind = "NeoSet";
+    roll(B, ROLLOUT("n/2"));
+    read_journals("AB");
+    struct audit_object both[2];
+    world.filter = (struct audit_filter){.object = "StatefulSet", .name = "db"};
+    assert_int_equal(audit_follow_adoption(audit, &world.filter, both, NULL), 0);
+    EXPECT(audit_list, "object to", "NeoSet db:2;StatefulSet db:1;");
+    CLEANUP_FREE char *events = select_columns(audit_export_events, "event");
+    assert_null(strstr(events, "leader-changed"));
+}
+
 int main(void)
 {
     journal_fixture_use_memory();
@@ -894,6 +1012,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_slow_scale_down_explains_its_later_pvcs, setup, teardown),
         cmocka_unit_test_setup_teardown(two_edits_by_one_user_are_two_events, setup, teardown),
         cmocka_unit_test_setup_teardown(one_status_write_records_each_postponement, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_found_rollout_stands_at_its_own_time_without_a_duration, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(two_recorders_list_each_rollout_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pod_of_a_statefulset_has_the_rollouts_that_took_it_down, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_suspended_recorder_leaves_one_gap, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_adopted_workload_has_one_history, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

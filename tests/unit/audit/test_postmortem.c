@@ -692,16 +692,21 @@ static void write_each_note(struct history *history, const char *header, cJSON *
 static void every_kind_of_note_is_an_event_or_bookkeeping(void **state)
 {
     CLEANUP_JSON cJSON *kinds = json_new_object();
+    journal_append(((struct history *)*state)->fixture.journal,
+                   &(struct journal_entry){.kind = JOURNAL_EPOCH});
     write_each_note(*state, "src/journal/history.h", kinds);
     write_each_note(*state, "src/journal/write/internal.h", kinds);
     write_each_note(*state, "src/journal/write/retention.h", kinds);
     assert_true(cJSON_GetArraySize(kinds) >= 11);
     for (const cJSON *kind = kinds->child; kind; kind = kind->next) {
         bool is_bookkeeping =
-            str_equal(kind->string, "clock-jump") || str_equal(kind->string, "bodies-dropped");
+            str_equal(kind->string, "clock-jump") || str_equal(kind->string, "bodies-dropped") ||
+            str_equal(kind->string, HISTORY_NOTE_RECORDING) || str_equal(kind->string, HISTORY_NOTE_BASELINE);
         CLEANUP_FREE char *row = xasprintf("%sZ\",\"%s\",", is_bookkeeping ? "!" : "", kind->string);
         EXPECT(exported_events(*state, (struct audit_filter){0}),
-               str_equal(kind->string, HISTORY_NOTE_STANDBY) ? "\"gap\"" : row);
+               str_equal(kind->string, HISTORY_NOTE_STANDBY) ? "Another controller led"
+               : str_equal(kind->string, HISTORY_NOTE_GAP)   ? "StatefulSets were not recorded"
+                                                             : row);
     }
 }
 

@@ -628,7 +628,8 @@ static void a_drain_is_no_trouble_of_a_creation_that_waited_for_a_node(void **st
     seconds(scene, 60);
     evict(scene, POD(0));
     read_journals(scene);
-    EXPECT_ROWS("completed Unschedulable", audit_list, of_kind("scale"), "outcome", "reason");
+    EXPECT_ROWS("scale completed -", audit_list, (struct audit_filter){.reason = "Unschedulable"}, "kind",
+                "outcome", "reason");
 }
 
 static void a_drain_does_not_outrank_a_longer_outage(void **state)
@@ -781,6 +782,19 @@ static void a_change_of_cpu_and_memory_shows_its_values(void **state)
     seconds(scene, 120);
     read_journals(scene);
     EXPECT(postmortem(), "resources.requests.cpu`: unset → 250m", "resources.requests.memory`: unset → 1Gi");
+}
+
+static void a_defaulted_request_is_no_change_of_the_user(void **state)
+{
+    struct scene *scene = running(state);
+    patch_set(
+        scene,
+        "{\"spec\":{\"template\":{\"spec\":{\"containers\":[{\"name\":\"mysql\",\"image\":\"mysql:8.0\","
+        "\"readinessProbe\":{\"tcpSocket\":{\"port\":3306}},"
+        "\"resources\":{\"requests\":{\"cpu\":\"1\"},\"limits\":{\"cpu\":\"1\",\"memory\":\"1Gi\"}}}]}}}}");
+    seconds(scene, 120);
+    read_journals(scene);
+    EXPECT(postmortem(), "limits.memory", "requests.cpu", "!requests.memory");
 }
 
 /* --- the chronology --------------------------------------------------------------------------------- */
@@ -1060,6 +1074,7 @@ int main(void)
         report_test(a_hook_over_a_crash_of_the_leader_is_one_attempt),
         report_test(a_replacement_is_no_trouble),
         report_test(a_replacement_that_stops_halfway_is_trouble),
+        report_test(a_defaulted_request_is_no_change_of_the_user),
         report_test(a_change_of_cpu_and_memory_shows_its_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -249,15 +249,27 @@ cJSON *edit_describe_settings(const struct change *change, const cJSON *before, 
     return details;
 }
 
-/* A normalised template has plain numbers, and no request that equals its limit. */
-static void spell_resources(cJSON *containers)
+static bool omits_resource(const cJSON *containers, const char *name, enum resource_key key)
+{
+    const cJSON *container = NULL;
+    cJSON_ArrayForEach (container, containers)
+        if (str_equal(json_str(container, "name"), name))
+            return !json_path(container, "resources", resource_side(key), resource_name(key), NULL);
+    return false;
+}
+
+/* A normalised template has plain numbers, and no request that equals its limit. Such a request stays out if
+ * the containers that the user wrote omit it too. */
+static void spell_resources(cJSON *containers, const cJSON *written)
 {
     cJSON *container = NULL;
     cJSON_ArrayForEach (container, containers) {
         cJSON *field = json_get(container, "resources");
         struct resources values = resources_read(field);
         for (enum resource_key key = 0; key < RESOURCE_KEY_COUNT; key++) {
-            if (values.milli[key] < 0)
+            bool is_default = !json_path(field, resource_side(key), resource_name(key), NULL);
+            if (values.milli[key] < 0 ||
+                (is_default && omits_resource(written, json_str(container, "name"), key)))
                 continue;
             CLEANUP_FREE char *text = resource_text(key, values.milli[key]);
             json_set_str(json_ensure_object(field, resource_side(key)), resource_name(key), text);
@@ -265,20 +277,28 @@ static void spell_resources(cJSON *containers)
     }
 }
 
-cJSON *edit_comparable_spec(const cJSON *template)
+static cJSON *comparable_spec(const cJSON *template, const cJSON *written)
 {
     cJSON *normalised = defaults_normalise_template(template);
-    spell_resources(json_path(normalised, "spec", "containers", NULL));
-    spell_resources(json_path(normalised, "spec", "initContainers", NULL));
+    spell_resources(json_path(normalised, "spec", "containers", NULL),
+                    json_path(written, "spec", "containers", NULL));
+    spell_resources(json_path(normalised, "spec", "initContainers", NULL),
+                    json_path(written, "spec", "initContainers", NULL));
     return json_make("{template: %p}", normalised);
+}
+
+cJSON *edit_comparable_spec(const cJSON *template)
+{
+    return comparable_spec(template, NULL);
 }
 
 cJSON *edit_describe_template(const struct change *change, const cJSON *before)
 {
     cJSON *detail = NULL;
     if (before) {
-        CLEANUP_JSON cJSON *old_spec = edit_comparable_spec(before);
-        CLEANUP_JSON cJSON *new_spec = edit_comparable_spec(json_get(change->spec, "template"));
+        const cJSON *written = json_get(change->spec, "template");
+        CLEANUP_JSON cJSON *old_spec = comparable_spec(before, written);
+        CLEANUP_JSON cJSON *new_spec = comparable_spec(written, written);
         detail = change_describe(change, old_spec, new_spec);
     }
     if (!detail) {
