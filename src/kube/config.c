@@ -36,6 +36,7 @@ void kube_config_free(struct kube_config *config)
     free(config->ca_file);
     free(config->certificate_file);
     free(config->key_file);
+    free(config->kubeconfig);
     free(config->context_name);
     free(config->namespace);
     free(config->token);
@@ -216,6 +217,7 @@ int kube_config_load(struct env *env, const struct kube_config_options *options,
     if (result < 0)
         return result;
     ENSURE(config);
+    config->kubeconfig = xstrdup_or_null(options->kubeconfig);
     if (options->impersonate_user)
         str_replace(&config->impersonate_user, options->impersonate_user);
     POST(config->server.base_url && config->namespace);

@@ -131,6 +131,22 @@ static int read_token(struct kube_credential *credential, char **ret)
     return result;
 }
 
+/* A login tool replaces the token in the kubeconfig. The token of another server is never sent. */
+static char *inline_token(const struct kube_credential *credential)
+{
+    const struct kube_config *config = credential->config;
+    if (!config->token || !credential->current)
+        return xstrdup_or_null(config->token);
+    const struct kube_config_options options = {.kubeconfig = config->kubeconfig,
+                                                .context = config->context_name};
+    CLEANUP_KUBE_CONFIG struct kube_config *now = NULL;
+    if (credential->refused && options.context &&
+        kube_config_load(credential->env, &options, &now, NULL) == 0 && now->token &&
+        str_equal(now->server.base_url, config->server.base_url))
+        return STEAL(now->token);
+    return xstrdup(credential->current->authorization + strlen("Bearer "));
+}
+
 /* Reloads the token and certificate files. If a file cannot be read, its previous content stays in use. */
 static void read_files(struct kube_credential *credential)
 {
@@ -147,7 +163,7 @@ static void read_files(struct kube_credential *credential)
         bool keep = current && current->authorization;
         token = keep ? xstrdup(current->authorization + strlen("Bearer ")) : xstrdup_or_null(config->token);
     } else if (!config->token_file) {
-        token = xstrdup_or_null(config->token);
+        token = inline_token(credential);
     }
     if (config->token_file && !token)
         http_server_done(&server); /* fail instead of sending anonymous requests */
@@ -313,7 +329,8 @@ void kube_credential_free(struct kube_credential *credential)
 struct kube_identity *kube_credential_now(struct kube_credential *credential)
 {
     const struct kube_config *config = credential->config;
-    bool has_files = config->token_file || config->ca_file || config->certificate_file || config->key_file;
+    bool has_files = config->token || config->token_file || config->ca_file || config->certificate_file ||
+                     config->key_file;
     int64_t age_us = env_boot_us(credential->env) - credential->read_us;
     if (!config->exec && has_files && (credential->refused || !credential->current || age_us >= REREAD_US))
         read_files(credential);

@@ -53,6 +53,38 @@ static void a_refused_read_is_tried_once_more_with_the_new_token(void **state)
     kube_client_free(client);
 }
 
+static void log_in(struct model *model, const char *server, const char *token)
+{
+    CLEANUP_FREE char *text =
+        xasprintf("current-context: c\ncontexts: [{name: c, context: {cluster: c, user: u}}]\n"
+                  "clusters: [{name: c, cluster: {server: 'https://%s'}}]\n"
+                  "users: [{name: u, user: {token: %s}}]\n",
+                  server, token);
+    env_sim_file_put(model->env, "/config", text);
+}
+
+static void a_new_login_counts_only_for_the_same_server(void **state)
+{
+    struct model *model = *state;
+    struct kube_config *config = NULL;
+    log_in(model, "localhost", "one");
+    assert_int_equal(
+        kube_config_load(model->env, &(struct kube_config_options){.kubeconfig = "/config"}, &config, NULL),
+        0);
+    struct kube_client *client = kube_client_make(model->env, config);
+    static const char *const logins[][2] = {{"localhost", "two"}, {"localhost:2", "three"}};
+    for (size_t i = 0; i < ARRAY_SIZE(logins); i++) {
+        struct seen seen = {0};
+        log_in(model, logins[i][0], logins[i][1]);
+        get(client, &seen);
+        model_answer(model, model_next(model), 401, STATUS(401, "Unauthorized"));
+        struct env_sim_call *again = model_next(model);
+        assert_string_equal(token_of(again), "Bearer two");
+        model_answer(model, again, 200, "{}");
+    }
+    kube_client_free(client);
+}
+
 static void a_second_refusal_is_reported(void **state)
 {
     struct model *model = *state;
@@ -480,6 +512,7 @@ int main(void)
         TEST(a_token_file_is_read_again_after_a_minute),
         TEST(a_refused_read_is_tried_once_more_with_the_new_token),
         TEST(a_second_refusal_is_reported),
+        TEST(a_new_login_counts_only_for_the_same_server),
         TEST(a_refused_write_is_not_repeated_but_the_next_has_the_new_token),
         TEST(without_any_token_nothing_is_sent_as_nobody),
         TEST(a_static_token_stands_in_for_an_unreadable_file),
