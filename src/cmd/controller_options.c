@@ -69,6 +69,9 @@ static const struct option_spec specs[] = {
      .help = "recreate such a StatefulSet once it has been unchanged for this long (default 30s, or 15m in a "
              "Helm release)"},
     {.name = "volumes-only", .help = "only expand those PVCs; recreate and reconcile nothing else"},
+    {.name = "record-statefulsets", .help = "also journal the rollouts and outages of StatefulSets"},
+    {.name = "history-only",
+     .help = "only journal those, with get, list and watch; --lease and --listen default to none"},
     {.name = "release-allow-namespace",
      .value = "NS",
      .help = "with ENABLE_BRIDGE=true: let any GitLabCore write to this namespace",
@@ -88,6 +91,8 @@ static const struct option_example examples[] = {
      .line = "neoset-controller --journal /var/lib/neoset/journal.db"},
     {.what = "Try it in one namespace",
      .line = "neoset-controller -n demo --journal ./journal.db --lease demo/neoset"},
+    {.what = "Record the history of StatefulSets, and change nothing",
+     .line = "neoset-controller --history-only -n shop --journal shop.db"},
     {.what = "Converge and exit", .line = "neoset-controller --journal ./journal.db --no-lease --once"},
     {0},
 };
@@ -301,6 +306,27 @@ static int read_listen(const struct options *options, struct controller_settings
     return 0;
 }
 
+static int read_recording(const struct options *options, struct controller_settings *settings,
+                          struct error **err)
+{
+    settings->is_history_only = option_flag(options, "history-only");
+    settings->records_statefulsets = settings->is_history_only || option_flag(options, "record-statefulsets");
+    if (!settings->is_history_only)
+        return 0;
+    if (settings->resizes_statefulsets)
+        return error_set(err, ERROR_USAGE,
+                         "--history-only expands no PVCs: use --record-statefulsets with %s",
+                         settings->is_volumes_only ? "--volumes-only" : "--resize-statefulsets");
+    settings->no_lease = !settings->lease_namespace;
+    if (!settings->no_lease && str_equal(settings->lease_name, "neoset"))
+        return error_set(err, ERROR_USAGE,
+                         "the Lease neoset is for a controller: give --history-only another name, such as "
+                         "neoset-recorder");
+    if (!option_is_given(options, "listen"))
+        settings->listen = NULL;
+    return 0;
+}
+
 static int read_release_policy(const struct options *options, struct controller_settings *settings,
                                struct error **err)
 {
@@ -342,6 +368,8 @@ int controller_settings_read(const struct options *options, bool is_root, struct
         result = read_resize(options, &settings, err);
     if (result == 0)
         result = read_listen(options, &settings, err);
+    if (result == 0)
+        result = read_recording(options, &settings, err);
     if (result == 0)
         result = option_number(options, "history-port", UINT16_MAX, &settings.history_port, err);
     if (result == 0)

@@ -29,6 +29,8 @@ struct controller_settings {
     bool records_users;
     bool resizes_statefulsets;
     bool is_volumes_only;
+    bool records_statefulsets;
+    bool is_history_only;
     int64_t resize_quiet_us;   /* negative: the default */
     cJSON *release_namespaces; /* arrays of strings */
     cJSON *release_cluster_kinds;

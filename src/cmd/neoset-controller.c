@@ -11,6 +11,7 @@
 #include "ctl/own_journal.h"
 #include "env/blame.h"
 #include "neoset/controller/controller.h"
+#include "neoset/recorder/recorder.h"
 #include "release/names.h"
 #include "version.h"
 #include "volume/deploy/reconciler.h"
@@ -236,6 +237,33 @@ static int open_journal(struct program *program, struct error **err)
     return result;
 }
 
+/* Resolving a step can take a write. */
+static int refuse_open_steps(struct program *program, struct error **err)
+{
+    struct journal_metrics metrics;
+    journal_metrics_get(program->journal, &metrics);
+    if (metrics.open_steps == 0)
+        return 0;
+    program->stop_reason = "the journal has open steps";
+    return error_set(err, ERROR_INVALID,
+                     "the journal %s has open steps, which --history-only cannot finish: give it another "
+                     "--journal, or first run the program that began them",
+                     program->settings.journal_path);
+}
+
+static void say_what_is_recorded(const struct program *program)
+{
+    const struct controller_settings *settings = &program->settings;
+    const char *writes = !settings->is_history_only ? ""
+                         : settings->no_lease       ? "; nothing is written to the cluster"
+                                                    : "; only the Lease is written to the cluster";
+    CLEANUP_FREE char *sentence = xasprintf("recording the rollouts, scaling, outages and volumes of "
+                                            "StatefulSets in %s%s to %s%s; read it with neoset-audit",
+                                            settings->namespace ? "namespace " : "all namespaces",
+                                            settings->namespace ?: "", settings->journal_path, writes);
+    say(program, LOG_INFO, sentence);
+}
+
 static int listen_on(struct program *program, struct error **err)
 {
     if (!program->settings.listen)
@@ -251,6 +279,14 @@ static int listen_on(struct program *program, struct error **err)
 static int add_reconcilers(struct program *program, struct error **err)
 {
     struct manager *manager = program->manager;
+    if (program->settings.history_port)
+        history_server_add(manager, program->settings.journal_path, (unsigned)program->settings.history_port);
+    if (program->settings.records_statefulsets)
+        recorder_add(manager);
+    else
+        recorder_end_operations(program->journal);
+    if (program->settings.is_history_only)
+        return 0;
     bool is_volumes_only = program->settings.is_volumes_only;
     struct abandoned *abandoned =
         is_volumes_only ? NULL : abandoned_add(manager, program->settings.resize_abandoned_us);
@@ -262,8 +298,6 @@ static int add_reconcilers(struct program *program, struct error **err)
     if (!is_volumes_only)
         neoset_controller_add(manager, abandoned);
     other_leaders_add(manager);
-    if (program->settings.history_port)
-        history_server_add(manager, program->settings.journal_path, (unsigned)program->settings.history_port);
     return is_volumes_only ? 0 : gitlab_reconcilers_add(manager, &program->settings, err);
 }
 
@@ -285,6 +319,7 @@ static int start_controller(struct program *program, struct error **err)
         .journal_path = settings->journal_path,
         .version = NEOSET_VERSION,
         .records_users = settings->records_users,
+        .is_history_only = settings->is_history_only,
         .report = report,
         .report_operation = report_operation,
         .ended = ended,
@@ -324,6 +359,8 @@ static int run(struct program *program, struct error **err)
     /* Open the journal first. That waits for the previous process, which also holds the port. */
     if (result == 0)
         result = open_journal(program, err);
+    if (result == 0 && program->settings.is_history_only)
+        result = refuse_open_steps(program, err);
     if (result == 0)
         result = listen_on(program, err);
     if (result == 0)
@@ -333,6 +370,8 @@ static int run(struct program *program, struct error **err)
     CLEANUP_FREE char *sentence = xasprintf("neoset-controller %s, journal %s, run %s", NEOSET_VERSION,
                                             program->settings.journal_path, journal_nonce(program->journal));
     say(program, LOG_INFO, sentence);
+    if (program->settings.records_statefulsets)
+        say_what_is_recorded(program);
     give_back(program);
     blame_run_thread(run_event_loop, program);
     return 0;

@@ -134,6 +134,8 @@ void trouble_record(struct trouble_log *log, const struct trouble *trouble)
         json_add_str(detail, HISTORY_CONTAINER, trouble->container);
     if (trouble->node)
         json_add_str(detail, HISTORY_NODE, trouble->node);
+    if (trouble->message)
+        json_add_str(detail, HISTORY_MESSAGE, trouble->message);
     if (trouble->predates)
         json_add_int64(detail, HISTORY_PREDATES, trouble->predates);
     if (trouble->release)

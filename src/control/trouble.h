@@ -23,6 +23,7 @@ struct trouble {
     const char *reason;    /* stored as "Unknown" unless it is one word */
     const char *container; /* or NULL */
     const char *node;      /* the node that is at fault, or NULL */
+    const char *message;   /* from a fixed list, or NULL */
     const cJSON *release;  /* HISTORY_RELEASE of a pod whose container fails, or NULL */
     bool has_exit_code;
     int exit_code;

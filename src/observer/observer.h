@@ -9,7 +9,7 @@
 
 struct observer;
 
-/* One for each process, before the reconcilers that use it. The manager frees it. */
+/* One for each set of watches, before the reconciler that runs them. The manager frees it. */
 struct observer *observer_add(struct manager *manager);
 /* The Events of one of this workload's pods name a missing object, or may not be listed. */
 typedef void observer_warned(void *context, const struct kube_ref *workload);

@@ -189,6 +189,15 @@ static void lease_report(void *context, bool is_trouble, const char *sentence)
     manager_check_once(manager);
 }
 
+static void lease_refused(void *context)
+{
+    struct manager *manager = context;
+    CLEANUP_FREE char *sentence =
+        xasprintf("the Lease %s/%s belongs to a controller: give --history-only another --lease, or none",
+                  manager->options.lease_namespace, manager->options.lease_name);
+    manager_end(manager, 1, sentence);
+}
+
 static void lead_without_lease(struct manager *manager)
 {
     journal_set_epoch(manager->services.journal, journal_epoch(manager->services.journal) + 1);
@@ -214,6 +223,8 @@ static void start_to_lead(struct manager *manager)
         .name = options->lease_name,
         .identity = options->identity,
         .scope = options->namespace,
+        .is_recorder = options->is_history_only,
+        .refused = lease_refused,
         .gained = lease_gained,
         .other_journal = hand_over,
         .pending_us = pending_us,

@@ -114,6 +114,11 @@ static int64_t jittered_us(const struct lease *lease, int64_t delay_us)
 
 /* --- parsing the Lease ---------------------------------------------------------------------------------- */
 
+static const char *head_annotation(const struct lease *lease)
+{
+    return lease->options.is_recorder ? LEASE_RECORDER_HEAD_ANNOTATION : LEASE_HEAD_ANNOTATION;
+}
+
 static int64_t published_pending_us(const struct lease *lease, const cJSON *object)
 {
     const char *text = kube_object_annotation(object, LEASE_RELEASED_ANNOTATION);
@@ -151,7 +156,7 @@ static void take_object(struct lease *lease, const cJSON *object)
     str_replace(&lease->uid, json_path_str(object, "metadata", "uid", NULL));
     const char *holder = json_str(spec, "holderIdentity");
     str_replace(&lease->holder, holder ? holder : "");
-    str_replace(&lease->head, json_path_str(object, "metadata", "annotations", LEASE_HEAD_ANNOTATION, NULL));
+    str_replace(&lease->head, json_path_str(object, "metadata", "annotations", head_annotation(lease), NULL));
     lease->transitions = MAX(0, json_int64_or(spec, "leaseTransitions", 0));
     int64_t length_s = json_int64_or(spec, "leaseDurationSeconds", LEASE_US / US_PER_S);
     lease->length_us = MIN(MAX(length_s, 1), 3600) * US_PER_S;
@@ -397,10 +402,11 @@ static cJSON *lease_body(const struct lease *lease, bool takes)
     cJSON *body =
         lease->version ? guarded_patch(lease) : kube_manifest(KUBE_LEASE, options->namespace, options->name);
     cJSON *annotations = annotations_of(body);
-    json_add_str(annotations, LEASE_SCOPE_ANNOTATION, options->scope ? options->scope : "*");
+    json_add_str(annotations, options->is_recorder ? LEASE_RECORDER_SCOPE_ANNOTATION : LEASE_SCOPE_ANNOTATION,
+                 options->scope ? options->scope : "*");
     if (!takes) {
         CLEANUP_FREE char *head = journal_head_text(lease->options.journal);
-        json_add_str(annotations, LEASE_HEAD_ANNOTATION, head);
+        json_add_str(annotations, head_annotation(lease), head);
         publish_fullness(lease, annotations);
     }
     cJSON *spec = json_add_object(body, "spec");
@@ -535,7 +541,11 @@ static void read_done(void *context, const struct kube_answer *answer)
         return;
     struct response_target target = {
         .resource = KUBE_LEASE, .namespace = lease->options.namespace, .name = lease->options.name};
-    if (answer->outcome == KUBE_OK && response_is_target(answer->body, &target)) {
+    if (lease->options.is_recorder && (kube_object_annotation(answer->body, LEASE_HEAD_ANNOTATION) ||
+                                       kube_object_annotation(answer->body, LEASE_SCOPE_ANNOTATION))) {
+        lose(lease, LET_GO, "a controller took the lease");
+        lease->options.refused(lease->options.context);
+    } else if (answer->outcome == KUBE_OK && response_is_target(answer->body, &target)) {
         take_object(lease, answer->body);
         take_reading(lease);
     } else if (answer->http == 404 && str_equal(answer->reason, "NotFound")) {
@@ -634,7 +644,7 @@ static cJSON *release_body(const struct lease *lease)
     CLEANUP_FREE char *head = journal_head_text(lease->options.journal);
     CLEANUP_FREE char *note = release_note(lease);
     cJSON *annotations = annotations_of(body);
-    json_add_str(annotations, LEASE_HEAD_ANNOTATION, head);
+    json_add_str(annotations, head_annotation(lease), head);
     json_add_str(annotations, LEASE_RELEASED_ANNOTATION, note);
     json_add_str(json_add_object(body, "spec"), "holderIdentity", "");
     return body;

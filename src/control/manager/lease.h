@@ -22,6 +22,9 @@ struct lease_options {
     const char *name;
     const char *identity; /* pod or host name; the run's nonce is added */
     const char *scope;    /* the namespace that this controller reconciles; NULL: all */
+    bool is_recorder;
+    /* A recorder has found a controller's Lease, and has stopped reading it. */
+    void (*refused)(void *context);
     /* This process leads, and the epoch is journaled. head compares the Lease's journal head with the
      * journal. */
     void (*gained)(void *context, enum journal_head_verdict head);
@@ -64,6 +67,9 @@ void lease_give_back(struct lease *lease, env_callback *done, void *context);
 #define LEASE_HEAD_ANNOTATION "apps.neo.io/journal-head"
 /* The holder's --namespace, or "*". */
 #define LEASE_SCOPE_ANNOTATION "apps.neo.io/scope"
+/* A recorder writes these instead of the two above, so no release takes it for a controller. */
+#define LEASE_RECORDER_HEAD_ANNOTATION "apps.neo.io/recorder-head"
+#define LEASE_RECORDER_SCOPE_ANNOTATION "apps.neo.io/recorder-scope"
 /* {"uid", "epoch", "pending_us"}, written on release. uid and epoch tie it to that one release. */
 #define LEASE_RELEASED_ANNOTATION "apps.neo.io/released"
 /* Set by a holder whose journal is full, and then by a standby that has room. Both hold leaseTransitions. */

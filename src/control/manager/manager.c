@@ -90,6 +90,12 @@ static bool may_write(void *context)
     return manager->lease ? lease_is_ours(manager->lease) : true;
 }
 
+static bool may_write_unjournaled(void *context)
+{
+    const struct manager *manager = context;
+    return !manager->options.is_history_only && may_write(context);
+}
+
 static int64_t left_us(void *context)
 {
     const struct manager *manager = context;
@@ -174,11 +180,12 @@ struct manager *manager_make(const struct manager_options *options)
                                           .namespace = options->namespace,
                                           .own_namespace = options->own_namespace,
                                           .contains_bugs = options->contains_bugs,
-                                          .records_users = options->records_users};
+                                          .records_users = options->records_users,
+                                          .is_history_only = options->is_history_only};
     services->unjournaled = unjournaled_make(&(struct unjournaled_options){.env = options->env,
                                                                            .client = options->client,
                                                                            .field_manager = "neoset",
-                                                                           .may_write = may_write,
+                                                                           .may_write = may_write_unjournaled,
                                                                            .slow = on_slow_dry_run,
                                                                            .context = manager});
     services->troubles = trouble_log_make(options->journal);
@@ -306,7 +313,8 @@ void manager_write_metrics(const struct manager *manager, struct buf *text)
     outcomes_write_metrics(&manager->outcomes, text);
     metrics_write(text, "neoset_journal_went_back", "gauge", "1 if the journal is an older or forked copy.",
                   manager->went_back);
-    metrics_write(text, "neoset_leading", "gauge", "1 if this controller is the leader.", manager->leads);
+    if (!manager->options.is_history_only)
+        metrics_write(text, "neoset_leading", "gauge", "1 if this controller is the leader.", manager->leads);
     metrics_write(text, "neoset_epoch", "gauge", "Leadership term of new journal entries.",
                   journal_epoch(services->journal));
     for (const struct reconciler *each = manager->reconcilers; each; each = each->next)

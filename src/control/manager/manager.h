@@ -28,7 +28,8 @@ struct manager_options {
     bool contains_bugs;
     /* Objects that keep crashing this version are skipped. The count is beside the journal. NULL: none is. */
     const char *journal_path, *version;
-    bool records_users; /* an admission policy keeps HISTORY_USERS_ANNOTATION, so it can be believed */
+    bool records_users;   /* an admission policy keeps HISTORY_USERS_ANNOTATION, so it can be believed */
+    bool is_history_only; /* it writes nothing but its Lease, and counts as no leader */
     /* A log line. object: "NeoSet/default/mysql", or NULL. */
     void (*report)(void *context, enum report_level level, const char *object, const char *sentence);
     /* A log line for a finished operation. May be NULL. */
@@ -95,6 +96,7 @@ struct manager_services {
     const char *own_namespace; /* where this process runs; NULL: unknown */
     bool contains_bugs;
     bool records_users;
+    bool is_history_only;
 };
 /* Valid from manager_make() to manager_free(). */
 const struct manager_services *manager_services(const struct manager *manager);

@@ -45,7 +45,9 @@ static void once_is_done(void *context)
             return;
         }
     }
-    manager_end(manager, 0, "all objects have converged");
+    manager_end(manager, 0,
+                manager->options.is_history_only ? "recorded the current state"
+                                                 : "all objects have converged");
 }
 
 static const char *trouble_of(const struct manager *manager)

@@ -262,10 +262,7 @@ static const char *watch_trouble(void *context)
 static void controller_free(void *context)
 {
     struct controller *controller = context;
-    for (size_t i = 0; i < WATCHED_COUNT; i++) {
-        kube_watch_stop(controller->watched[i].watch);
-        free(controller->watched[i].trouble);
-    }
+    controller_stop_watches(controller);
     struct refresh *refresh = NULL, *next = NULL;
     DL_FOREACH_SAFE (controller->refreshes, refresh, next) {
         refresh_free(refresh);
@@ -301,7 +298,9 @@ void neoset_controller_add(struct manager *manager, struct abandoned *abandoned)
     };
     const struct manager_services *services = manager_services(manager);
     struct controller *controller = xcalloc(1, sizeof(*controller));
-    *controller = (struct controller){.manager = manager,
+    *controller = (struct controller){.kind = KUBE_NEOSET,
+                                      .observe_set = history_observe,
+                                      .manager = manager,
                                       .abandoned = abandoned,
                                       .env = services->env,
                                       .client = services->client,

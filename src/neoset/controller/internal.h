@@ -107,9 +107,15 @@ struct set_state {
     char *phase; /* at the last reconcile */
 };
 
+/* The recorder has one too, for the watches, outages and troubles of StatefulSets. */
 struct controller {
+    enum kube_resource kind; /* of its sets */
+    /* After the cache took a set. is_next: it came from a watch stream, which skips no write. */
+    void (*observe_set)(struct controller *controller, const cJSON *object, bool is_next);
+    /* Optional. While it returns true, watch events are ignored, so a relist must follow. */
+    bool (*was_suspended)(const struct controller *controller);
     struct manager *manager;
-    struct abandoned *abandoned;
+    struct abandoned *abandoned; /* or NULL */
     struct observer *observer;
     struct env *env;
     struct kube_client *client;
@@ -143,6 +149,7 @@ struct set_state *controller_state_of(struct set_group *group);
 
 /* watch.c */
 void controller_start_watches(struct controller *controller);
+void controller_stop_watches(struct controller *controller);
 /* Plans nothing until everything is listed again. Waits get the same grace as after a restart. */
 void controller_relist(void *context);
 /* Whether every resource has been listed; whether every watch is also connected and current. */

@@ -59,8 +59,11 @@ static bool is_watched(const struct controller *controller, const struct tracked
 }
 
 /* A new leader also writes outages that ended while it was the standby. They may predate what is open now. */
-static bool predates_rollout(const struct set_group *group, const struct outage *outage)
+static bool predates_rollout(const struct controller *controller, const struct set_group *group,
+                             const struct outage *outage)
 {
+    if (controller->kind == KUBE_STATEFULSET)
+        return outage->has_ended && outage->up_us < tracking_find(controller, group->key)->rollout_us;
     const struct set_state *state = group->state;
     return outage->has_ended && (!state || outage->up_us < history_rollout_changed_us(state->history));
 }
@@ -73,13 +76,13 @@ static int64_t operation_of_outage(const struct controller *controller, const st
     /* A rollout that selects a pod which is down already has not caused that. */
     if (outage->down_recorded)
         return is_rollout && !outage->has_operation ? 0 : operation;
-    return !outage->has_ended || (is_rollout && !predates_rollout(group, outage)) ? operation : 0;
+    return !outage->has_ended || (is_rollout && !predates_rollout(controller, group, outage)) ? operation : 0;
 }
 
-static cJSON *describe(const struct set_group *group, const struct tracked_set *tracked,
-                       const struct outage *outage, bool is_up)
+static cJSON *describe(const struct controller *controller, const struct set_group *group,
+                       const struct tracked_set *tracked, const struct outage *outage, bool is_up)
 {
-    CLEANUP_FREE char *owner = xasprintf("NeoSet/%s", group->name);
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", kube_resource_id(controller->kind), group->name);
     cJSON *detail = json_new_object();
     json_add_str(detail, HISTORY_OWNER, owner);
     json_add_int64(detail, HISTORY_DOWN_US, outage->down_us);
@@ -109,7 +112,7 @@ static void write_note(struct controller *controller, const struct set_group *gr
                        const struct tracked_set *tracked, struct outage *outage, bool is_up)
 {
     CLEANUP_FREE char *name = xasprintf("%s-%d", group->name, outage->ordinal);
-    CLEANUP_JSON cJSON *detail = describe(group, tracked, outage, is_up);
+    CLEANUP_JSON cJSON *detail = describe(controller, group, tracked, outage, is_up);
     json_add_int64(detail, HISTORY_READY, is_up ? outage->ready_at_up : outage->ready_at_down);
     if (!is_up && group->set && group->set->primary_text)
         json_add_bool(detail, HISTORY_TRACKS_PRIMARY, true);
@@ -161,12 +164,13 @@ static void widen_to_last_leader(const struct controller *controller, struct out
 static void write_failover_note(struct controller *controller, const struct set_group *group,
                                 const struct tracked_set *tracked, struct outage *failover, bool is_up)
 {
-    CLEANUP_JSON cJSON *detail = describe(group, tracked, failover, is_up);
+    CLEANUP_JSON cJSON *detail = describe(controller, group, tracked, failover, is_up);
     add_pod(detail, HISTORY_FROM, group, failover->ordinal);
     add_pod(detail, HISTORY_TO, group, is_up ? failover->successor : FAILOVER_NO_POD);
     int64_t rollout = tracking_open_operation(controller, group, "rollout");
     if (!is_up && !failover->down_recorded)
-        failover->has_operation = rollout && failover->was_updating && !predates_rollout(group, failover) &&
+        failover->has_operation = rollout && failover->was_updating &&
+                                  !predates_rollout(controller, group, failover) &&
                                   !kubelet_reason_is_disruption(failover->reason);
     failover->note_seq = journal_note(
         controller->journal,
@@ -181,7 +185,7 @@ static void write_failover_note(struct controller *controller, const struct set_
 static void write_overlap_note(struct controller *controller, const struct set_group *group,
                                const struct tracked_set *tracked, struct outage *overlap, bool is_end)
 {
-    CLEANUP_JSON cJSON *detail = describe(group, tracked, overlap, is_end);
+    CLEANUP_JSON cJSON *detail = describe(controller, group, tracked, overlap, is_end);
     if (overlap->primaries)
         json_add_str(detail, HISTORY_TO, overlap->primaries);
     overlap->note_seq = journal_note(
@@ -303,11 +307,11 @@ static void record_deletion(const struct controller *controller, const struct se
     json_add_int64(detail, HISTORY_REPLICAS, tracked->replicas);
     if (tracked->is_orphaning)
         json_add_bool(detail, HISTORY_ORPHANS, true);
-    else
+    else if (!tracked->deletes_claims) /* the cache does not know which PVCs a StatefulSet owns */
         add_owned_pvcs(detail, controller, group, tracked->uid);
     if (tracking_may_record(controller))
         gateway_record_operation(controller->gateway, HISTORY_KIND_DELETE,
-                                 &(struct kube_ref){KUBE_NEOSET, group->namespace, group->name}, detail);
+                                 &(struct kube_ref){controller->kind, group->namespace, group->name}, detail);
 }
 
 void controller_untrack(struct controller *controller, const struct set_group *group)
@@ -334,7 +338,7 @@ void controller_track_outages(struct controller *controller, const struct set_gr
         record_deletion(controller, group, tracked);
     if (tracked && (!group->set || !str_equal(tracked->uid, group->set->uid)))
         controller_untrack(controller, group);
-    if (!group->set || group->set->problem)
+    if (!group->set || (group->set->problem && controller->kind == KUBE_NEOSET))
         return;
     tracked = find_or_add(controller, group->key);
     tracked->replicas = group->set->spec.replicas;
@@ -384,12 +388,15 @@ static void pod_changing(void *context, const struct set_group *group, struct po
         trouble_forget(manager_services(controller->manager)->troubles, "Pod", group->namespace,
                        before->name);
     outages_observe(&tracked->outages, group->set, slot, after, now_us);
-    if (after)
+    if (after && controller->kind == KUBE_NEOSET)
         note_replacement(controller, group, outages_find(&tracked->outages, after->ordinal));
     failovers_observe(&tracked->failovers, &tracked->outages, group, before, after, now_us);
     if (!after || !after->trouble)
         return;
-    if (tracking_may_record(controller))
+    /* Kubernetes replaces a pod before the StatefulSet's status names the rollout. */
+    bool is_early =
+        controller->kind == KUBE_STATEFULSET && group->set->observed_generation < group->set->generation;
+    if (tracking_may_record(controller) && !is_early)
         tracking_record_pod_trouble(controller, group, after);
     else
         tracked->has_unrecorded_troubles = true;
@@ -468,11 +475,17 @@ static void forget_exact_ends(const struct controller *controller)
     }
 }
 
+static bool is_of_kind(const struct controller *controller, const struct journal_entry *note)
+{
+    bool is_of_statefulset = strstr(note->detail, "\"" HISTORY_OWNER "\":\"StatefulSet/") != NULL;
+    return is_of_statefulset == (controller->kind == KUBE_STATEFULSET);
+}
+
 static void restore(void *context, const struct journal_entry *note)
 {
     if (str_equal(note->action, HISTORY_NOTE_STANDBY))
         forget_exact_ends(context);
-    if (!note->namespace)
+    if (!note->namespace || !is_of_kind(context, note))
         return;
     if (str_equal(note->action, HISTORY_NOTE_PRIMARY_DOWN) ||
         str_equal(note->action, HISTORY_NOTE_PRIMARY_UP))

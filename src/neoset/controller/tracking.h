@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * What outages.c, primary.c and troubles.c share. */
+ * What outages.c, primary.c, troubles.c and the recorder share. */
 #pragma once
 
 #include "neoset/controller/internal.h"
@@ -26,6 +26,9 @@ struct tracked_set {
     bool is_orphaning; /* its deletion keeps its pods and PVCs */
     bool was_standby;  /* at the previous reconcile */
     bool has_unrecorded_troubles;
+    /* Of a StatefulSet. */
+    bool deletes_claims; /* whenDeleted is Delete */
+    int64_t rollout_us;  /* when its last rollout began */
 };
 
 /* NULL before the first reconcile of this key. */
@@ -53,3 +56,6 @@ void tracking_check_overlap(struct controller *controller, const struct set_grou
                             struct tracked_set *tracked);
 void tracking_record_pod_trouble(const struct controller *controller, const struct set_group *group,
                                  const struct cached_pod *pod);
+/* Those that no watch event has recorded. */
+void tracking_record_pod_troubles(const struct controller *controller, const struct set_group *group,
+                                  struct tracked_set *tracked);

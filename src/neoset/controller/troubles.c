@@ -23,8 +23,8 @@ bool tracking_may_record(const struct controller *controller)
 int64_t tracking_open_operation(const struct controller *controller, const struct set_group *group,
                                 const char *kind)
 {
-    const struct journal_open_operation *operation =
-        journal_open_operation_find(controller->journal, kind, "NeoSet", group->namespace, group->name);
+    const struct journal_open_operation *operation = journal_open_operation_find(
+        controller->journal, kind, kube_resource_id(controller->kind), group->namespace, group->name);
     return operation ? operation->seq : 0;
 }
 
@@ -91,6 +91,21 @@ bool tracking_runs_replaced_release(const struct controller *controller, const s
     return revision && !revision_matches(revision, group->set);
 }
 
+/* A StatefulSet's status does not say which pod is being updated, and its rollout can be held for weeks. So
+ * that explains only the trouble of a pod that has just started on the update revision. */
+static bool statefulset_rollout_explains(const struct controller *controller, const struct set_group *group,
+                                         int ordinal, const char *reason)
+{
+    if (str_equal(reason, HISTORY_REASON_UPDATING))
+        return true;
+    const struct cached_pod *pod = tracking_find_pod(group, ordinal);
+    if (!pod || !reason || str_equal(reason, HISTORY_REASON_DELETED) ||
+        str_equal(reason, HISTORY_REASON_NOT_READY) || tracking_runs_replaced_release(controller, group, pod))
+        return false;
+    return env_wall_us(controller->env) - pod->created_us < OUTAGE_STEADY_US ||
+           (!outage_pod_is_up(pod) && !pod->was_ready);
+}
+
 /* The operation that can explain the problem of a pod; ordinal is -1 for a prefetch pod. A scale explains
  * only new replicas. */
 int64_t tracking_operation_of_pod(const struct controller *controller, const struct set_group *group,
@@ -100,6 +115,11 @@ int64_t tracking_operation_of_pod(const struct controller *controller, const str
     int64_t repair = tracking_open_operation(controller, group, "repair");
     if (kubelet_reason_is_disruption(reason) || str_equal(reason, HISTORY_REASON_REPLACED))
         return repair;
+    if (controller->kind == KUBE_STATEFULSET) {
+        if (rollout && statefulset_rollout_explains(controller, group, ordinal, reason))
+            return rollout;
+        return was_ready ? 0 : tracking_open_operation(controller, group, "scale");
+    }
     if (rollout && rollout_explains(group->set, ordinal, reason))
         return rollout;
     if (repair || was_ready)
@@ -111,7 +131,7 @@ int64_t tracking_operation_of_pod(const struct controller *controller, const str
 static void record_trouble(const struct controller *controller, const struct set_group *group,
                            struct trouble trouble)
 {
-    CLEANUP_FREE char *owner = xasprintf("NeoSet/%s", group->name);
+    CLEANUP_FREE char *owner = xasprintf("%s/%s", kube_resource_id(controller->kind), group->name);
     trouble.owner = owner;
     trouble.namespace = group->namespace;
     trouble_record(manager_services(controller->manager)->troubles, &trouble);
@@ -241,6 +261,15 @@ static void record_silent_nodes(const struct controller *controller, const struc
         if (outage && !pod->node_lost && node_lost_from_us(pod) <= now_us)
             record_cause(controller, group, outage, pod, HISTORY_REASON_NODE_LOST);
     }
+}
+
+void tracking_record_pod_troubles(const struct controller *controller, const struct set_group *group,
+                                  struct tracked_set *tracked)
+{
+    for (size_t i = 0; tracked->has_unrecorded_troubles && i < group->pod_count; i++)
+        tracking_record_pod_trouble(controller, group, group->pods[i].cached);
+    tracked->has_unrecorded_troubles = false;
+    record_silent_nodes(controller, group, tracked);
 }
 
 /* `neosetctl adopt` and `neosetctl replace` block a NeoSet for a moment. That is trouble only if it lasts. */
@@ -380,10 +409,7 @@ void controller_record_troubles(struct controller *controller, const struct set_
     struct tracked_set *tracked = tracking_find(controller, group->key);
     if (!tracked || !tracking_may_record(controller))
         return;
-    for (size_t i = 0; tracked->has_unrecorded_troubles && i < group->pod_count; i++)
-        tracking_record_pod_trouble(controller, group, group->pods[i].cached);
-    tracked->has_unrecorded_troubles = false;
-    record_silent_nodes(controller, group, tracked);
+    tracking_record_pod_troubles(controller, group, tracked);
     record_problems(controller, group, tracked, decision);
     record_expansions(controller, group);
     record_failed_hooks(controller, group);

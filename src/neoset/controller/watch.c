@@ -5,13 +5,6 @@
 
 #include "kube/object.h"
 
-static const enum kube_resource watched_resources[WATCHED_COUNT] = {
-    [WATCHED_SETS] = KUBE_NEOSET,
-    [WATCHED_PODS] = KUBE_POD,
-    [WATCHED_CLAIMS] = KUBE_CLAIM,
-    [WATCHED_REVISIONS] = KUBE_REVISION,
-};
-
 bool controller_has_listed(const struct controller *controller)
 {
     for (size_t i = 0; i < WATCHED_COUNT; i++)
@@ -54,7 +47,7 @@ void controller_take_response(struct controller *controller, enum kube_resource 
 {
     const char *version = NULL;
     for (size_t i = 0; i < WATCHED_COUNT; i++)
-        if (watched_resources[i] == resource && controller->watched[i].watch)
+        if (controller->watched[i].resource == resource && controller->watched[i].watch)
             version = kube_watch_version(controller->watched[i].watch);
     cache_take_response(controller->store, resource, object, version, env_wall_us(controller->env),
                         env_boot_us(controller->env));
@@ -69,8 +62,9 @@ static void check_listed(struct controller *controller)
         return;
     if (!controller->first_boot_us) {
         controller->first_boot_us = env_boot_us(controller->env);
-        manager_report(controller->manager, REPORT_INFO, NULL, "listed %zu NeoSets and %zu pods",
-                       controller->store->set_count, controller->store->pod_count);
+        manager_report(controller->manager, REPORT_INFO, NULL, "listed %zu %ss and %zu pods",
+                       controller->store->set_count, kube_resource_id(controller->kind),
+                       controller->store->pod_count);
     }
     controller_enqueue_all(controller);
     manager_check_once(controller->manager);
@@ -89,7 +83,7 @@ static void list_end(void *context)
     struct watched *watched = context;
     cache_sweep(watched->controller->store, watched->resource, watched->mark,
                 kube_watch_version(watched->watch));
-    if (watched->resource == KUBE_REVISION)
+    if (watched->resource == KUBE_REVISION && watched->controller->abandoned)
         abandoned_sweep(watched->controller->abandoned, watched->mark);
     observer_list_end(watched->controller->observer, watched->resource);
     watched->listed = true;
@@ -114,7 +108,7 @@ static void watch_went_back(void *context)
 static void observe_key(const struct watched *watched, const cJSON *object)
 {
     const char *key = kube_object_annotation(object, STEP_ANNOTATION);
-    if (key)
+    if (key && watched->controller->kind == KUBE_NEOSET)
         gateway_observe_key(watched->controller->gateway, key);
 }
 
@@ -133,17 +127,25 @@ static bool watch_knows(void *context, const cJSON *object)
     return true;
 }
 
+static bool ignores_events(const struct watched *watched)
+{
+    const struct controller *controller = watched->controller;
+    return !watched->is_listing && controller->was_suspended && controller->was_suspended(controller);
+}
+
 static void watch_object(void *context, const cJSON *object)
 {
     struct watched *watched = context;
     struct controller *controller = watched->controller;
+    if (ignores_events(watched))
+        return;
     cache_take(controller->store, watched->resource, object, watched->mark, env_wall_us(controller->env),
                env_boot_us(controller->env));
     pass_to_observer(controller, watched->resource, object);
-    if (watched->resource == KUBE_REVISION)
+    if (watched->resource == KUBE_REVISION && watched->controller->abandoned)
         abandoned_seen(controller->abandoned, object, watched->mark);
-    if (watched->resource == KUBE_NEOSET) {
-        history_observe(controller, object, !watched->is_listing);
+    if (watched->resource == controller->kind) {
+        controller->observe_set(controller, object, !watched->is_listing);
         tracking_observe_deletion(controller, object);
     }
     observe_key(watched, object);
@@ -152,9 +154,11 @@ static void watch_object(void *context, const cJSON *object)
 static void watch_deleted(void *context, const cJSON *last_state)
 {
     struct watched *watched = context;
+    if (ignores_events(watched))
+        return;
     cache_drop(watched->controller->store, watched->resource, last_state);
     observer_drop(watched->controller->observer, watched->resource, last_state);
-    if (watched->resource == KUBE_REVISION)
+    if (watched->resource == KUBE_REVISION && watched->controller->abandoned)
         abandoned_gone(watched->controller->abandoned, last_state);
 }
 
@@ -187,16 +191,30 @@ void controller_start_watches(struct controller *controller)
         .went_back = watch_went_back,
         .state = watch_state,
     };
+    const enum kube_resource resources[WATCHED_COUNT] = {
+        [WATCHED_SETS] = controller->kind,
+        [WATCHED_PODS] = KUBE_POD,
+        [WATCHED_CLAIMS] = KUBE_CLAIM,
+        [WATCHED_REVISIONS] = KUBE_REVISION,
+    };
     for (size_t i = 0; i < WATCHED_COUNT; i++) {
         struct watched *watched = &controller->watched[i];
         watched->controller = controller;
-        watched->resource = watched_resources[i];
+        watched->resource = resources[i];
         watched->watch = kube_watch_start(
             controller->client,
             &(struct kube_watch_spec){.resource = watched->resource,
-                                      .keeps_managed_fields = watched->resource == KUBE_NEOSET,
+                                      .keeps_managed_fields = watched->resource == controller->kind,
                                       .namespace = manager_services(controller->manager)->namespace},
             &callbacks, watched);
+    }
+}
+
+void controller_stop_watches(struct controller *controller)
+{
+    for (size_t i = 0; i < WATCHED_COUNT; i++) {
+        kube_watch_stop(controller->watched[i].watch);
+        free(controller->watched[i].trouble);
     }
 }
 

@@ -94,6 +94,8 @@ static const struct {
     const char *second; /* or NULL */
     const char *says;   /* part of the sentence */
 } refused[] = {
+    {"--history-only", "--volumes-only", "use --record-statefulsets with --volumes-only"},
+    {"--history-only", "--lease=neoset-system/neoset", "is for a controller"},
     {"--lease=neo", NULL, "NAMESPACE/NAME"},
     {"--lease=/neo", NULL, "NAMESPACE/NAME"},
     {"--lease=a/b/c", NULL, "NAMESPACE/NAME"},

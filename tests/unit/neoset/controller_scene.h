@@ -47,6 +47,7 @@ struct scene {
     int64_t retention_us;
     bool with_lease;
     bool once;
+    bool is_history_only;
     bool server_is_away; /* for a route that a test makes */
 };
 
@@ -96,10 +97,13 @@ static inline void make_program(struct scene *scene, struct program *program, co
         .lease_name = "neoset",
         .identity = identity,
         .once = scene->once,
+        .is_history_only = scene->is_history_only,
         .report = report,
         .ended = ended,
         .context = program,
     });
+    if (scene->is_history_only)
+        return;
     program->abandoned = abandoned_add(program->manager, 120 * US_PER_S);
     neoset_controller_add(program->manager, program->abandoned);
 }

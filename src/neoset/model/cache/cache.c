@@ -164,7 +164,7 @@ static void replace_set(struct neoset_cache *cache, struct set_group *group, str
     group->set = cached;
     if (!same_selector)
         link_selector(cache, group);
-    if (!is_new)
+    if (!is_new || cache->kind != KUBE_NEOSET) /* only the planner reads observations */
         return;
     observations_free(group->observed);
     group->observed = observations_make();
@@ -221,14 +221,14 @@ bool cache_knows(const struct neoset_cache *cache, enum kube_resource resource, 
         return cache_knows_pod_state(cache, object);
     const char *namespace = kube_object_namespace(object), *name = kube_object_name(object);
     const struct set_group *group =
-        resource == KUBE_NEOSET && namespace && name ? cache_find_group(cache, namespace, name) : NULL;
+        resource == cache->kind && namespace && name ? cache_find_group(cache, namespace, name) : NULL;
     return group && group->set && cache_is_known(object, group->set->uid, group->set->version);
 }
 
 void cache_take(struct neoset_cache *cache, enum kube_resource resource, const cJSON *object, uint32_t mark,
                 int64_t wall_us, int64_t boot_us)
 {
-    if (resource == KUBE_NEOSET)
+    if (resource == cache->kind)
         take_set(cache, object, mark, wall_us, boot_us);
     else if (resource == KUBE_POD)
         cache_take_pod(cache, object, mark, wall_us, boot_us);
@@ -246,8 +246,9 @@ const char *cache_version(const struct neoset_cache *cache, enum kube_resource r
     const struct revision_slot *revision = NULL;
     switch (resource) {
     case KUBE_NEOSET:
+    case KUBE_STATEFULSET:
         group = cache_find_group(cache, namespace, name);
-        return group && group->set ? group->set->version : NULL;
+        return resource == cache->kind && group && group->set ? group->set->version : NULL;
     case KUBE_CLAIM:
         claim = cache_find_claim_slot(cache, namespace, name);
         return claim ? claim->cached->version : NULL;
@@ -283,7 +284,7 @@ void cache_drop(struct neoset_cache *cache, enum kube_resource resource, const c
     const char *uid = kube_object_uid(last_state);
     if (!name)
         return;
-    if (resource == KUBE_NEOSET) {
+    if (resource == cache->kind) {
         struct set_group *group = cache_find_group(cache, namespace, name);
         if (group && group->set && str_equal(group->set->uid, uid))
             remove_set(cache, group);
@@ -309,7 +310,7 @@ void cache_drop_name(struct neoset_cache *cache, enum kube_resource resource, co
         return;
     if (resource == KUBE_POD) {
         cache_drop_pod(cache, namespace, name, NULL);
-    } else if (resource == KUBE_NEOSET) {
+    } else if (resource == cache->kind) {
         struct set_group *group = cache_find_group(cache, namespace, name);
         if (group)
             remove_set(cache, group);
@@ -341,7 +342,7 @@ static void sweep_sets(struct neoset_cache *cache, uint32_t mark, const char *li
 void cache_sweep(struct neoset_cache *cache, enum kube_resource resource, uint32_t mark,
                  const char *list_version)
 {
-    if (resource == KUBE_NEOSET) {
+    if (resource == cache->kind) {
         sweep_sets(cache, mark, list_version);
     } else if (resource == KUBE_POD) {
         cache_sweep_pods(cache, mark, list_version);
@@ -384,6 +385,7 @@ struct neoset_cache *cache_make(void (*changed)(void *context, struct set_group 
                                 void (*dropped)(void *context, struct set_group *group), void *context)
 {
     struct neoset_cache *cache = xcalloc(1, sizeof(*cache));
+    cache->kind = KUBE_NEOSET;
     cache->pool = intern_make();
     cache->changed = changed;
     cache->dropped = dropped;

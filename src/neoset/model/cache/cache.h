@@ -85,6 +85,7 @@ struct selector_slot {
 enum { ANSWERED_PLACES = 512 };
 
 struct neoset_cache {
+    enum kube_resource kind; /* of its sets: KUBE_NEOSET, unless the recorder has set KUBE_STATEFULSET */
     struct intern *pool;
     uint64_t answered[ANSWERED_PLACES]; /* hashes of resourceVersions from responses */
     struct selector_slot *selectors;

@@ -132,8 +132,8 @@ void cache_note_mounts(struct neoset_cache *cache, const cJSON *pod, bool exists
         int ordinal = 0;
         if (claim && neoset_split_pod_name(claim, &length, &ordinal))
             set_user(cache, KUBE_POD, pod, claim,
-                     may_run &&
-                         !(is_controlled_by(pod, "NeoSet") && str_ends_with(claim, kube_object_name(pod))),
+                     may_run && !(is_controlled_by(pod, kube_resource_id(cache->kind)) &&
+                                  str_ends_with(claim, kube_object_name(pod))),
                      mark);
     }
 }

@@ -125,8 +125,7 @@ bool outage_expects_trouble(const struct outage *outage, const struct cached_pod
            (pod->deleting || str_equal(pod->trouble->cause, "Unschedulable"));
 }
 
-/* pod is down, or NULL after its deletion. */
-static void take_reason(struct outage *outage, const struct cached_set *set, const struct cached_pod *pod)
+void outage_take_reason(struct outage *outage, const struct cached_set *set, const struct cached_pod *pod)
 {
     if (!outage || outage->has_trouble)
         return;
@@ -206,7 +205,9 @@ static void observe_down(struct outages *outages, struct pod_slot *slot, const s
         outages_begin(outages, before->ordinal, down_since(after, now_us), OUTAGE_AT_MOST, now_us)
             ->is_flapping = true;
     }
-    outages_find(outages, before->ordinal)->node = xstrdup_or_null(before->node);
+    struct outage *outage = outages_find(outages, before->ordinal);
+    outage->node = xstrdup_or_null(before->node);
+    outage->revision_hash = before->revision ? text_hash64(before->revision) : 0;
 }
 
 void outages_observe(struct outages *outages, const struct cached_set *set, struct pod_slot *slot,
@@ -226,13 +227,13 @@ void outages_observe(struct outages *outages, const struct cached_set *set, stru
         if (outage_pod_is_up(before) && !outage_pod_is_up(after) && is_desired(set, ordinal) &&
             str_equal(before->owner_uid, set->uid))
             observe_down(outages, slot, after, now_us);
-        take_reason(outages_find(outages, ordinal), set, after);
+        outage_take_reason(outages_find(outages, ordinal), set, after);
         return;
     }
     outage->seen_us = now_us;
     outage->is_flapping = outage->is_flapping && !is_renewed;
     if (!outage_pod_is_up(after)) {
-        take_reason(outage, set, after);
+        outage_take_reason(outage, set, after);
         outage->flaps += outage->up_us != 0;
         outage->up_us = 0;
         return;
@@ -351,14 +352,14 @@ void outages_resync(struct outages *outages, const struct set_group *group, int6
             if (str_equal(pod->owner_uid, set->uid))
                 resync_pod(outages, pod, all_were_ready, now_us);
             if (!outage_pod_is_up(pod))
-                take_reason(outages_find(outages, ordinal), set, pod);
+                outage_take_reason(outages_find(outages, ordinal), set, pod);
             continue;
         }
         struct outage *outage = outages_find(outages, ordinal);
         if (outage)
             outage->up_us = 0;
         else if (has_existed(set, status, ordinal))
-            take_reason(outages_begin(outages, ordinal, now_us, OUTAGE_AT_LEAST, now_us), set, NULL);
+            outage_take_reason(outages_begin(outages, ordinal, now_us, OUTAGE_AT_LEAST, now_us), set, NULL);
     }
     outages->seen_us = now_us;
 }

@@ -25,11 +25,12 @@ struct outage {
     UT_hash_handle hh;          /* in `open`, until it has ended */
     struct outage *prev, *next; /* in `unrecorded`, until the journal is up to date */
     int64_t down_us;
-    int64_t up_us;      /* 0 while the pod is down */
-    int64_t seen_us;    /* the last observation */
-    int64_t note_seq;   /* of its last `down` note; 0: the journal has none */
-    const char *reason; /* static: the first trouble, or else one of HISTORY_REASON_*; NULL: unknown */
-    char *node;         /* on which the pod went down; NULL: unknown */
+    int64_t up_us;          /* 0 while the pod is down */
+    int64_t seen_us;        /* the last observation */
+    int64_t note_seq;       /* of its last `down` note; 0: the journal has none */
+    const char *reason;     /* static: the first trouble, or else one of HISTORY_REASON_*; NULL: unknown */
+    char *node;             /* on which the pod went down; NULL: unknown */
+    uint64_t revision_hash; /* of the revision that the pod ran then; 0: unknown */
     int exit_code;
     bool has_exit_code;
     bool has_trouble;
@@ -74,6 +75,8 @@ void outages_expire(struct outages *outages, const struct cached_set *set, bool 
 struct outage *outages_find(const struct outages *outages, int ordinal);
 struct outage *outages_begin(struct outages *outages, int ordinal, int64_t down_us, enum outage_bound bound,
                              int64_t now_us);
+/* pod is down, or NULL after its deletion. outage may be NULL. */
+void outage_take_reason(struct outage *outage, const struct cached_set *set, const struct cached_pod *pod);
 /* Set up_us first. */
 void outages_end(struct outages *outages, struct outage *outage);
 /* Queues the pod's open outage for another `down` note, if none has tied it to an operation. */

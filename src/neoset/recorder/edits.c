@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Compares each version of a StatefulSet with its baseline. */
+#include "neoset/recorder/internal.h"
+
+#include "kube/object.h"
+#include "neoset/controller/operation_names.h"
+#include "neoset/model/bodies/edit.h"
+
+/* One version of a StatefulSet. */
+struct version {
+    struct recorder *recorder;
+    struct recorded_set *set;
+    const struct set_group *group;
+    bool is_first; /* of this run */
+};
+
+static void add_edit(const struct version *version, const char *kind, const cJSON *described)
+{
+    const struct cached_set *cached = version->group->set;
+    cJSON *detail = operation_journal_detail(cached, described);
+    bool is_other = str_equal(kind, HISTORY_KIND_SETTINGS);
+    if (is_other)
+        edit_set_summary(detail);
+    /* One generation can yield several edits of that kind. */
+    CLEANUP_FREE char *identity =
+        xasprintf("%s/%lld%s%s", cached->uid, (long long)cached->generation, is_other ? "/" : "",
+                  is_other ? json_str(detail, HISTORY_TO) : "");
+    json_add_str(detail, HISTORY_IDENTITY, identity);
+    record_add(version->recorder, version->set, kind, detail)->predates_run = version->is_first;
+}
+
+static void compare_settings(const struct version *version, const struct change *change)
+{
+    /* A claim template's size changes only with a recreation, which by itself expands no PVC. */
+    static const struct {
+        const char *part, *kind;
+    } kinds[] = {{HISTORY_KIND_PARTITION, HISTORY_KIND_PARTITION},
+                 {"scale", "scale"},
+                 {"resize", HISTORY_KIND_SETTINGS},
+                 {HISTORY_KIND_SETTINGS, HISTORY_KIND_SETTINGS}};
+    struct recorded_set *set = version->set;
+    CLEANUP_JSON cJSON *after = edit_settings(change->spec);
+    CLEANUP_FREE char *text = json_print(after);
+    if (str_equal(text, set->settings))
+        return;
+    CLEANUP_JSON cJSON *before = recorded_parse(set->settings);
+    CLEANUP_JSON cJSON *details = before ? edit_describe_settings(change, before, after) : NULL;
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+        if (json_get(details, kinds[i].part))
+            add_edit(version, kinds[i].kind, json_get(details, kinds[i].part));
+    bool has_moved =
+        json_int64_or(json_get(before, "ordinals"), "start", 0) != version->group->set->spec.start;
+    set->served = has_moved ? 0 : MIN(set->served, version->group->set->spec.replicas);
+    str_replace(&set->settings, text);
+    set->baseline_seq = 0;
+}
+
+static int64_t creation_us(const cJSON *object)
+{
+    const char *text = json_path_str(object, "metadata", "creationTimestamp", NULL);
+    int64_t at_us = 0;
+    return text && time_parse_rfc3339(text, &at_us, NULL) == 0 ? at_us : 0;
+}
+
+/* As after a resize or `neosetctl adopt --undo`. */
+static bool takes_over_pods(const struct version *version, const cJSON *object)
+{
+    const struct set_group *group = version->group;
+    for (size_t i = 0; i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        bool is_doomed = pod->deleting || (pod->owner_uid && str_equal(pod->owner_uid, version->set->uid));
+        if (!is_doomed &&
+            (!str_equal(pod->owner_uid, group->set->uid) || pod->created_us < creation_us(object)))
+            return true;
+    }
+    return version->set->is_orphaning;
+}
+
+static void take_creation(const struct version *version, const struct change *change)
+{
+    struct recorded_set *set = version->set;
+    record_end(record_running(set, "rollout"), "cancelled", "the StatefulSet was deleted", change->seen_us);
+    record_end(record_running(set, "scale"), "cancelled", "the StatefulSet was deleted", change->seen_us);
+    free(STEAL(set->settings));
+    set->served = 0;
+    CLEANUP_JSON cJSON *detail = change_describe_whole(change);
+    CLEANUP_FREE char *replicas = xasprintf("%d", version->group->set->spec.replicas);
+    json_add_str(detail, HISTORY_FROM, "0");
+    json_add_str(detail, HISTORY_TO, replicas);
+    add_edit(version, "scale", detail);
+}
+
+/* Takes the change. */
+static void take_generation(const struct version *version, const cJSON *object, struct change *change)
+{
+    struct recorded_set *set = version->set;
+    const struct cached_set *cached = version->group->set;
+    bool is_known = set->uid != NULL;
+    if (!str_equal(set->uid, cached->uid)) {
+        set->is_new = change->seen_us && !takes_over_pods(version, object);
+        if (set->is_new)
+            take_creation(version, change);
+        str_replace(&set->uid, cached->uid);
+        set->is_orphaning = false;
+        set->template_hash = 0;
+        set->baseline_seq = 0;
+    }
+    compare_settings(version, change);
+    free(set->last_edit);
+    set->last_edit = xasprintf("%s/%lld", cached->uid, (long long)cached->generation);
+    json_delete(STEAL(change->spec)); /* the revisions have the templates */
+    if (!is_known && !change->seen_us && !set->shows_rollout)
+        json_delete(STEAL(change->managers)); /* later edits may have overwritten those of its last release */
+    uint64_t template_hash = text_hash64(cached->template_text ?: "");
+    if (template_hash == set->template_hash && change->seen_us) {
+        change_free(change);
+        return;
+    }
+    set->template_hash = template_hash;
+    change_free(set->template_edit);
+    set->template_edit = change;
+}
+
+static void take_late_cause(const struct version *version, const cJSON *object)
+{
+    const struct recorded_set *set = version->set;
+    CLEANUP_JSON cJSON *detail = change_describe_cause(object);
+    if (!detail)
+        return;
+    if (change_cause_follows_edit(&set->observer)) {
+        json_add_str(detail, HISTORY_FOLLOWS, set->last_edit);
+        if (set->template_edit)
+            str_replace(&set->template_edit->cause, json_str(detail, HISTORY_CAUSE));
+    }
+    add_edit(version, HISTORY_KIND_SETTINGS, detail);
+}
+
+void edits_observe(struct controller *controller, const cJSON *object, bool is_next)
+{
+    struct recorder *recorder = (struct recorder *)controller;
+    const char *namespace = kube_object_namespace(object), *name = kube_object_name(object);
+    const struct set_group *group =
+        namespace && name ? cache_find_group(controller->store, namespace, name) : NULL;
+    if (!group || !group->set || !group->set->uid || group->set->generation < 1 ||
+        !str_equal(group->set->version, kube_object_version(object)))
+        return;
+    struct recorded_set *set = recorded_need(recorder, namespace, name);
+    const struct version version = {recorder, set, group, !is_next && !set->observer.generation};
+    bool is_recreated = !str_equal(set->uid, group->set->uid);
+    if (is_recreated)
+        set->observer = (struct change_observer){0};
+    if (is_recreated || !is_next)
+        set->is_behind = !is_next;
+    const cJSON *status = json_get(object, "status");
+    str_replace(&set->update_revision, json_str(status, "updateRevision"));
+    set->shows_rollout = !str_equal(set->update_revision, json_str(status, "currentRevision"));
+    set->gone_boot_us = 0;
+    const struct change_observer before = set->observer;
+    struct change *change = change_observe(&set->observer, object, is_next, env_wall_us(controller->env));
+    if (change)
+        take_generation(&version, object, change);
+    else if (is_next && change_cause_differs(&before, &set->observer))
+        take_late_cause(&version, object);
+    set->is_orphaning |= kube_object_is_deleting(object) && kube_object_has_finalizer(object, "orphan");
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Notes the times in which StatefulSets were not watched. A watch that resumed after one would deliver old
+ * events as if they were new, so everything is listed again. */
+#include "neoset/recorder/internal.h"
+
+#include "journal/write/notes.h"
+
+#define GAP_US (15 * US_PER_S)
+
+/* The boot clock of a virtual machine can stand still while its host sleeps. */
+bool gaps_was_suspended(const struct controller *controller)
+{
+    const struct recorder *recorder = (const struct recorder *)controller;
+    return env_boot_us(controller->env) - recorder->tick_boot_us > GAP_US ||
+           env_wall_us(controller->env) - recorder->tick_us > GAP_US;
+}
+
+static void note_gap(const struct recorder *recorder, int64_t until_us)
+{
+    CLEANUP_JSON cJSON *detail = json_make("{%s: %jd, %s: %s}", HISTORY_SINCE_US, recorder->gap_since_us,
+                                           HISTORY_REASON, recorder->gap_reason);
+    if (until_us)
+        json_add_int64(detail, HISTORY_UNTIL_US, until_us);
+    journal_note(recorder->controller.journal, (struct journal_entry){.action = HISTORY_NOTE_GAP}, detail);
+    journal_commit_soon(recorder->controller.journal);
+    char since[TIME_TEXT_SIZE];
+    time_format_seconds(recorder->gap_since_us, since);
+    manager_report(recorder->controller.manager, until_us ? REPORT_INFO : REPORT_WARNING, NULL,
+                   "%s; the history has a gap from %s",
+                   until_us ? "recording again"
+                   : str_equal(recorder->gap_reason, HISTORY_REASON_SUSPENDED)
+                       ? "this process was suspended"
+                       : "StatefulSets cannot be watched",
+                   since);
+}
+
+void gaps_check(struct recorder *recorder)
+{
+    struct controller *controller = &recorder->controller;
+    int64_t now_us = env_wall_us(controller->env);
+    bool was_suspended = gaps_was_suspended(controller);
+    recorder->tick_boot_us = env_boot_us(controller->env);
+    recorder->tick_us = now_us;
+    if (was_suspended || (!recorder->gap_reason && now_us - recorder->watched_us > GAP_US)) {
+        recorder->gap_reason = recorder->gap_reason
+                                   ?: was_suspended ? HISTORY_REASON_SUSPENDED
+                                                    : HISTORY_REASON_DISCONNECTED;
+        if (was_suspended || controller_has_listed(controller))
+            controller_relist(controller);
+    }
+    if (recorder->gap_reason && !recorder->gap_since_us && tracking_may_record(controller)) {
+        recorder->gap_since_us = MAX(recorder->watched_us, manager_last_leader_us(controller->manager));
+        note_gap(recorder, 0);
+    }
+    const char *why = NULL;
+    recorder->fresh_us = controller_is_fresh(controller, &why) ? recorder->fresh_us ?: now_us : 0;
+    if (!recorder->fresh_us || controller_watch_trouble(controller))
+        return;
+    if (recorder->gap_since_us)
+        note_gap(recorder, MAX(recorder->fresh_us, recorder->gap_since_us));
+    recorder->gap_reason = NULL;
+    recorder->gap_since_us = 0;
+    recorder->watched_us = now_us;
+}

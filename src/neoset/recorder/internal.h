@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * State shared by the files of this folder. */
+#pragma once
+
+#include "base/json_make.h"
+#include "control/change.h"
+#include "journal/history.h"
+#include "neoset/controller/releases.h"
+#include "neoset/controller/tracking.h"
+#include "neoset/recorder/recorder.h"
+
+/* An operation that is running, or that the journal does not have in full yet. */
+struct record {
+    struct record *prev, *next;
+    const char *kind;    /* static, like outcome and reason */
+    cJSON *detail;       /* of its `begin` */
+    const char *outcome; /* NULL while it runs */
+    const char *reason;
+    int64_t ended_us;  /* 0: unknown */
+    bool predates_run; /* another leader may have recorded it since this journal's baseline */
+};
+
+/* One name, which outlives a StatefulSet that is recreated over its pods. */
+struct recorded_set {
+    UT_hash_handle hh;
+    char *key; /* the group's */
+    char *namespace;
+    char *name;
+    struct record *records; /* oldest first */
+
+    /* The baseline. Texts are NULL until they are known. */
+    char *uid;
+    char *settings;       /* edit_settings() as text */
+    char *release;        /* the identity of the update revision */
+    char *chart;          /* of that release */
+    char *revisions;      /* their numbers by uid at that time, as text */
+    int64_t noted_number; /* this journal has the releases up to this revision number */
+    int served;           /* so many of the desired pods have been Ready */
+    int64_t baseline_seq; /* of its note; 0: it has changed since */
+
+    struct change_observer observer;
+    uint64_t template_hash;
+    struct change *template_edit; /* until the status names its revision */
+    char *last_edit;              /* its identity, for a change-cause that follows */
+    char *update_revision;        /* from the status */
+    bool shows_rollout;           /* currentRevision is another one */
+    bool is_new;                  /* it was created without pods, and has had no release */
+    bool is_orphaning;
+    bool is_behind;       /* it was listed, and not reconciled since */
+    const char *wait;     /* what holds its rollout, or NULL */
+    int64_t epoch;        /* in which its records were last written */
+    int64_t down_boot_us; /* since when an outage waits for its cause, or 0 */
+    int64_t gone_boot_us;
+    int missing_ordinal;
+    int64_t missing_boot_us; /* since when Kubernetes should have created that pod; 0: none is missing */
+    int64_t missing_us;      /* the same by the API server's clock; 0: unknown */
+    int64_t list_boot_us;    /* when to list the Events for it */
+};
+
+struct recorder {
+    struct controller controller; /* first, because callbacks get its address */
+    struct recorded_set *sets;
+    struct env_timer *tick;
+    int64_t tick_boot_us, tick_us;
+    int64_t watched_us;     /* every watch worked until then */
+    int64_t fresh_us;       /* since when they are all connected; 0: they are not */
+    const char *gap_reason; /* NULL outside a gap */
+    int64_t gap_since_us;   /* as noted; 0: the journal does not have this gap */
+    int64_t noted_epoch;
+    struct kube_call *listing; /* of Events */
+    char *listing_key;
+    int64_t next_list_boot_us;
+};
+
+/* sets.c */
+struct recorded_set *recorded_find(const struct recorder *recorder, const char *key);
+struct recorded_set *recorded_need(struct recorder *recorder, const char *namespace, const char *name);
+void recorded_free(struct recorder *recorder, struct recorded_set *set);
+/* NULL for NULL or invalid JSON. The caller frees it. */
+cJSON *recorded_parse(const char *text);
+/* A start reads only the recent notes, so an old one is repeated. */
+bool baseline_is_due(const struct recorder *recorder, const struct recorded_set *set);
+void baseline_note(struct recorder *recorder, struct recorded_set *set);
+void baselines_restore(struct recorder *recorder);
+
+/* records.c */
+/* Takes the detail. A rollout or scale supersedes the running one; any other kind is complete at once. */
+struct record *record_add(struct recorder *recorder, struct recorded_set *set, const char *kind,
+                          cJSON *detail);
+struct record *record_running(const struct recorded_set *set, const char *kind);
+/* Accepts NULL. */
+void record_end(struct record *record, const char *outcome, const char *reason, int64_t ended_us);
+void record_free(struct recorded_set *set, struct record *record);
+/* Drops the records that ended before then, which another leader has journaled. */
+void records_trim(struct recorder *recorder, struct recorded_set *set, int64_t before_us);
+/* Only the leader calls these two. group is NULL if the StatefulSet is gone. */
+void records_write(struct recorder *recorder, struct recorded_set *set, const struct set_group *group);
+/* Makes this the wait of the set's rollout. NULL: none. */
+void records_set_wait(struct journal *journal, const struct kube_ref *set, const char *action);
+void records_restore(struct recorder *recorder);
+
+/* edits.c */
+void edits_observe(struct controller *controller, const cJSON *object, bool is_next);
+
+/* revisions.c */
+/* NULL until the status and the cache have caught up with the spec. */
+const struct cached_revision *revisions_update(const struct recorder *recorder,
+                                               const struct recorded_set *set, const struct set_group *group);
+/* Adds a rollout if the update revision is a new release. */
+void revisions_follow(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
+                      const struct cached_revision *update);
+/* The detail of the oldest release up to this number that the journal lacks, or NULL. The caller frees it. */
+cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last);
+
+/* progress.c */
+/* Ends the rollout and the scale that are done. Returns the action of the rollout's wait, or NULL. */
+const char *progress_follow(struct recorder *recorder, struct recorded_set *set,
+                            const struct set_group *group);
+/* After a list: begins the outages of the pods that were replaced unseen, and have not become Ready. */
+void progress_find_outages(struct recorder *recorder, const struct recorded_set *set,
+                           const struct set_group *group);
+/* Tells the deletions of a rolling update or a scale-down from others. */
+void progress_explain_outages(struct recorder *recorder, const struct recorded_set *set,
+                              const struct set_group *group);
+
+/* missing_pods.c */
+void missing_pods_follow(struct recorder *recorder, struct recorded_set *set, const struct set_group *group);
+
+/* gaps.c */
+bool gaps_was_suspended(const struct controller *controller);
+/* Call every second. */
+void gaps_check(struct recorder *recorder);

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "neoset/recorder/internal.h"
+
+#include "control/manager/metrics.h"
+#include "journal/write/notes.h"
+#include "neoset/controller/skipped.h"
+#include "neoset/model/rules/lost_node.h"
+
+/* Watches overtake each other. A pod's deletion waits this long for the edit that caused it, */
+#define EDIT_LAG_US (250 * US_PER_MS)
+/* and this long for the status and the revision of that edit. */
+#define STATUS_LAG_US (30 * US_PER_S)
+/* How long a StatefulSet whose pods were orphaned may take to be created again. */
+#define RECREATION_US (180 * US_PER_S)
+/* Longer than a failover. */
+#define STANDBY_KEEPS_US (120 * US_PER_S)
+
+static void write_records(struct recorder *recorder, struct recorded_set *set, const struct set_group *group)
+{
+    const struct controller *controller = &recorder->controller;
+    if (!manager_may_reconcile(controller->manager))
+        records_trim(recorder, set, env_wall_us(controller->env) - STANDBY_KEEPS_US);
+    else if (set->epoch != journal_epoch(controller->journal))
+        records_trim(recorder, set,
+                     manager_last_leader_us(controller->manager) - JOURNAL_NOTE_DELAY_S * US_PER_S);
+    else
+        records_trim(recorder, set, 0);
+    if (!tracking_may_record(controller))
+        return;
+    set->epoch = journal_epoch(controller->journal);
+    records_write(recorder, set, group);
+}
+
+static void follow_deleted(struct recorder *recorder, struct recorded_set *set, const struct set_group *group)
+{
+    const struct controller *controller = &recorder->controller;
+    int64_t now_us = env_boot_us(controller->env);
+    set->gone_boot_us = set->gone_boot_us ?: now_us;
+    int64_t age_us = now_us - set->gone_boot_us;
+    bool has_orphans = group->pod_count > 0 && !group->pods[0].cached->owner_uid;
+    bool may_return = (set->is_orphaning || has_orphans) && age_us < RECREATION_US;
+    int64_t ended_us = set->is_behind ? 0 : env_wall_us(controller->env) - age_us;
+    const char *outcome = set->is_behind ? HISTORY_FOUND : "cancelled";
+    if (!may_return) {
+        record_end(record_running(set, "rollout"), outcome, "the StatefulSet was deleted", ended_us);
+        record_end(record_running(set, "scale"), outcome, "the StatefulSet was deleted", ended_us);
+    }
+    write_records(recorder, set, NULL);
+    if (may_return || set->records)
+        loop_wake_at(controller->loop, set->key,
+                     now_us + (may_return ? RECREATION_US - age_us : STANDBY_KEEPS_US));
+    else
+        recorded_free(recorder, set);
+}
+
+/* Whether a new outage may yet turn out to be part of a rollout or a scale-down. */
+static bool awaits_cause(const struct recorder *recorder, struct recorded_set *set,
+                         const struct tracked_set *tracked, bool is_current)
+{
+    const struct outage *outage = tracked->outages.unrecorded;
+    while (outage && !outage->revision_hash)
+        outage = outage->next;
+    int64_t now_us = env_boot_us(recorder->controller.env);
+    set->down_boot_us = set->down_boot_us ?: now_us;
+    int64_t due_us = set->down_boot_us + (is_current ? EDIT_LAG_US : STATUS_LAG_US);
+    bool is_explained = is_current && record_running(set, "rollout") && !set->wait;
+    if (!outage || is_explained || now_us >= due_us || recorder->controller.is_stopping) {
+        set->down_boot_us = 0;
+        return false;
+    }
+    loop_wake_at(recorder->controller.loop, set->key, due_us);
+    return true;
+}
+
+/* No event tells that a node has been silent for too long. */
+static void wake_for_silent_nodes(const struct controller *controller, const struct set_group *group)
+{
+    int64_t now_us = env_wall_us(controller->env);
+    for (size_t i = 0; i < group->pod_count; i++) {
+        int64_t lost_us = node_lost_from_us(group->pods[i].cached);
+        if (lost_us > now_us && lost_us != INT64_MAX)
+            loop_wake_at(controller->loop, group->key, env_boot_us(controller->env) + (lost_us - now_us));
+    }
+}
+
+static void follow_set(struct recorder *recorder, struct recorded_set *set, const struct set_group *group)
+{
+    struct controller *controller = &recorder->controller;
+    struct tracked_set *tracked = tracking_find(controller, group->key);
+    tracked->deletes_claims = group->set->spec.delete_claims_with_set;
+    const struct cached_revision *update = revisions_update(recorder, set, group);
+    if (update)
+        revisions_follow(recorder, set, group, update);
+    if (set->is_behind)
+        progress_find_outages(recorder, set, group);
+    if (awaits_cause(recorder, set, tracked, update != NULL))
+        return;
+    progress_explain_outages(recorder, set, group);
+    missing_pods_follow(recorder, set, group);
+    if (update) {
+        set->wait = progress_follow(recorder, set, group);
+        set->is_behind = false;
+    }
+    write_records(recorder, set, group);
+    if (!tracking_may_record(controller))
+        return;
+    controller_record_outages(controller, group);
+    tracking_record_pod_troubles(controller, group, tracked);
+    wake_for_silent_nodes(controller, group);
+    if (update)
+        records_set_wait(controller->journal, &(struct kube_ref){KUBE_STATEFULSET, set->namespace, set->name},
+                         set->wait);
+    if (baseline_is_due(recorder, set))
+        baseline_note(recorder, set);
+}
+
+/* A list does not show how a StatefulSet was deleted, but pods that are older than its successor do. */
+static void find_orphaning(const struct controller *controller, const struct recorded_set *set,
+                           const struct set_group *group)
+{
+    struct tracked_set *tracked = tracking_find(controller, group->key);
+    if (!tracked || !set->is_behind || (group->set && str_equal(tracked->uid, group->set->uid)))
+        return;
+    for (size_t i = 0; i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        tracked->is_orphaning |=
+            !str_equal(pod->owner_uid, tracked->uid) && pod->created_us <= tracked->outages.seen_us;
+    }
+}
+
+static void reconcile(void *context, const char *key)
+{
+    struct recorder *recorder = context;
+    struct controller *controller = &recorder->controller;
+    struct recorded_set *set = recorded_find(recorder, key);
+    const char *why = NULL;
+    if (!set || controller_find_skipped(controller->manager, set->namespace, set->name))
+        return;
+    set->is_behind |= !controller_has_listed(controller);
+    if (!controller_is_fresh(controller, &why) || gaps_was_suspended(controller)) {
+        loop_wake_at(controller->loop, key, env_boot_us(controller->env) + US_PER_S);
+        return;
+    }
+    /* Also without any object, to end the outages that an earlier run left open. */
+    struct set_group *group = cache_need_group(controller->store, set->namespace, set->name);
+    find_orphaning(controller, set, group);
+    controller_track_outages(controller, group);
+    if (group->set && set->uid && str_equal(set->uid, group->set->uid))
+        follow_set(recorder, set, group);
+    else
+        follow_deleted(recorder, set, group);
+    cache_drop_if_empty(controller->store, group);
+}
+
+static void group_changed(void *context, struct set_group *group)
+{
+    const struct recorder *recorder = context;
+    struct recorded_set *set = recorded_find(recorder, group->key);
+    const struct watched *watched = recorder->controller.watched;
+    if (set && (watched[WATCHED_SETS].is_listing || watched[WATCHED_PODS].is_listing))
+        set->is_behind = true;
+    if (set || group->set)
+        loop_wake(recorder->controller.loop, group->key);
+}
+
+static void group_dropped(void *context, struct set_group *group)
+{
+    controller_untrack(context, group);
+}
+
+static void tick(void *context)
+{
+    struct recorder *recorder = context;
+    recorder->tick = env_timer_start(recorder->controller.env, US_PER_S, tick, recorder);
+    gaps_check(recorder);
+    for (const struct recorded_set *set = recorder->sets; set; set = set->hh.next)
+        if (set->baseline_seq && baseline_is_due(recorder, set))
+            loop_wake(recorder->controller.loop, set->key);
+}
+
+/* --- the manager's callbacks ---------------------------------------------------------------------------- */
+
+static void resume(void *context)
+{
+    struct recorder *recorder = context;
+    const struct controller *controller = &recorder->controller;
+    for (const struct recorded_set *set = recorder->sets; set; set = set->hh.next)
+        loop_wake(controller->loop, set->key);
+    if (!tracking_may_record(controller) || recorder->noted_epoch == journal_epoch(controller->journal))
+        return;
+    recorder->noted_epoch = journal_epoch(controller->journal);
+    const struct manager_services *services = manager_services(controller->manager);
+    CLEANUP_JSON cJSON *detail =
+        json_make("{%s: %p}", HISTORY_NAMESPACE, json_optional_str(services->namespace));
+    if (services->is_history_only)
+        json_add_bool(detail, HISTORY_ONLY, true);
+    journal_note(controller->journal, (struct journal_entry){.action = HISTORY_NOTE_RECORDING}, detail);
+}
+
+static bool wind_down(void *context)
+{
+    struct recorder *recorder = context;
+    recorder->controller.is_stopping = true;
+    struct recorded_set *set = NULL, *next = NULL;
+    HASH_ITER (hh, recorder->sets, set, next)
+        if (set->down_boot_us)
+            reconcile(recorder, set->key);
+    return true;
+}
+
+/* A missing permission must not make a controller unready that has other work. */
+static bool is_ready(void *context, const char **ret_why)
+{
+    const struct controller *controller = context;
+    const char *why = NULL;
+    if (controller_is_fresh(controller, &why) || !manager_services(controller->manager)->is_history_only)
+        return true;
+    *ret_why = why ?: "waiting for the initial list of objects";
+    return false;
+}
+
+static bool is_quiet(void *context)
+{
+    const char *why = NULL;
+    return controller_is_fresh(context, &why);
+}
+
+static const char *watch_trouble(void *context)
+{
+    return controller_watch_trouble(context);
+}
+
+static void write_metrics(void *context, struct buf *text)
+{
+    const struct recorder *recorder = context;
+    metrics_write(text, "neoset_recording", "gauge",
+                  "1 if this process journals the history of StatefulSets.",
+                  tracking_may_record(&recorder->controller) && !recorder->gap_reason);
+    metrics_write(text, "neoset_recorded_statefulsets", "gauge", "StatefulSets known to the recorder.",
+                  (int64_t)recorder->controller.store->set_count);
+}
+
+static void recorder_free(void *context)
+{
+    struct recorder *recorder = context;
+    struct controller *controller = &recorder->controller;
+    env_timer_cancel(controller->env, &recorder->tick);
+    kube_call_cancel(controller->client, &recorder->listing);
+    controller_stop_watches(controller);
+    controller_stop_tracking(controller);
+    cache_free(controller->store);
+    loop_free(controller->loop);
+    while (recorder->sets)
+        recorded_free(recorder, recorder->sets);
+    free(recorder->listing_key);
+    free(recorder);
+}
+
+void recorder_add(struct manager *manager)
+{
+    static const struct reconciler_ops ops = {
+        .resume = resume,
+        .wind_down = wind_down,
+        .is_ready = is_ready,
+        .is_quiet = is_quiet,
+        .trouble = watch_trouble,
+        .write_metrics = write_metrics,
+        .free = recorder_free,
+    };
+    const struct manager_services *services = manager_services(manager);
+    struct recorder *recorder = xcalloc(1, sizeof(*recorder));
+    struct controller *controller = &recorder->controller;
+    *controller =
+        (struct controller){.kind = KUBE_STATEFULSET,
+                            .observe_set = edits_observe,
+                            .was_suspended = gaps_was_suspended,
+                            .manager = manager,
+                            .observer = observer_add(manager),
+                            .env = services->env,
+                            .client = services->client,
+                            .journal = services->journal,
+                            .gateway = services->gateway,
+                            .loop = manager_loop_make(manager, KUBE_STATEFULSET, reconcile, recorder),
+                            .store = cache_make(group_changed, group_dropped, recorder)};
+    controller->store->kind = KUBE_STATEFULSET;
+    observer_follow(controller->observer, KUBE_STATEFULSET, NULL, NULL);
+    baselines_restore(recorder);
+    records_restore(recorder);
+    controller_start_tracking(controller);
+    controller_start_watches(controller);
+    recorder->tick_boot_us = env_boot_us(controller->env);
+    recorder->tick_us = recorder->watched_us = env_wall_us(controller->env);
+    tick(recorder);
+    manager_add(manager, &ops, recorder);
+}

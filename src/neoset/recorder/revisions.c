@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * Reads releases from ControllerRevisions. A release is known by its revision's uid and number, so every
+ * journal agrees on it, also after the StatefulSet was recreated. */
+#include "neoset/recorder/internal.h"
+
+#include "neoset/model/bodies/edit.h"
+
+/* The set's revision with the lowest number above this one, or NULL. */
+static const struct cached_revision *next_revision(const struct recorder *recorder,
+                                                   const struct recorded_set *set, int64_t number)
+{
+    const struct owner_slot *owner =
+        set->uid ? cache_find_revisions(recorder->controller.store, set->uid) : NULL;
+    const struct cached_revision *next = NULL;
+    for (size_t i = 0; owner && i < owner->count; i++) {
+        const struct cached_revision *each = owner->items[i]->cached;
+        if (each->uid && each->template_text && each->number > number &&
+            (!next || each->number < next->number))
+            next = each;
+    }
+    return next;
+}
+
+const struct cached_revision *revisions_update(const struct recorder *recorder,
+                                               const struct recorded_set *set, const struct set_group *group)
+{
+    const struct cached_revision *update =
+        release_find_revision(&recorder->controller, group->set, set->update_revision, NULL);
+    if (!update || !update->uid || update->number < 1 ||
+        group->set->observed_generation < group->set->generation)
+        return NULL;
+    /* An undo gives an earlier revision the highest number. */
+    return next_revision(recorder, set, update->number) ? NULL : update;
+}
+
+static char *identity_of(const struct cached_revision *revision)
+{
+    return xasprintf("%s/%lld", revision->uid, (long long)revision->number);
+}
+
+static const char *chart_of(const cJSON *template)
+{
+    return json_path_str(template, "metadata", "labels", "helm.sh/chart", NULL);
+}
+
+/* from may be NULL. */
+static cJSON *describe_change(const struct recorded_set *set, const struct cached_revision *from,
+                              const struct cached_revision *to, struct change change)
+{
+    CLEANUP_JSON cJSON *before = from ? recorded_parse(from->template_text) : NULL;
+    CLEANUP_JSON cJSON *spec = json_make("{template: %p}", recorded_parse(to->template_text));
+    change.spec = spec;
+    cJSON *detail = before ? edit_describe_template(&change, before) : change_describe_whole(&change);
+    bool by_image =
+        to->first_image && (!from || (from->first_image && !str_equal(from->first_image, to->first_image)));
+    json_add_str(detail, HISTORY_FROM, !from ? "" : by_image ? from->first_image : from->name);
+    json_add_str(detail, HISTORY_TO, by_image ? to->first_image : to->name);
+    json_add_item(detail, HISTORY_RELEASE,
+                  release_name(to->number, chart_of(json_get(spec, "template")) ?: change.chart));
+    if (from) {
+        CLEANUP_FREE char *identity = identity_of(from);
+        const char *chart = chart_of(before) ?: str_equal(identity, set->release) ? set->chart : NULL;
+        json_add_item(detail, HISTORY_FROM_RELEASE, release_name(from->number, chart));
+    }
+    return detail;
+}
+
+static cJSON *describe(const struct recorder *recorder, const struct recorded_set *set,
+                       const struct cached_revision *to, const struct change *change)
+{
+    const struct cached_revision *from = NULL;
+    int64_t newest_us = 0;
+    for (const struct cached_revision *each = next_revision(recorder, set, 0);
+         each && each->number < to->number; each = next_revision(recorder, set, each->number)) {
+        from = each;
+        newest_us = MAX(newest_us, each->created_us);
+    }
+    /* An undo takes a revision away from its place. Unless the baseline has that place, what preceded `to` is
+     * unknown. */
+    CLEANUP_JSON cJSON *known = recorded_parse(set->revisions);
+    if (from && from->number != to->number - 1) {
+        from = next_revision(recorder, set, to->number);
+        while (from && json_int64_or(known, from->uid, 0) != to->number - 1)
+            from = next_revision(recorder, set, from->number);
+    }
+    cJSON *detail = describe_change(set, from, to, change ? *change : (struct change){0});
+    CLEANUP_FREE char *identity = identity_of(to);
+    json_add_str(detail, HISTORY_IDENTITY, identity);
+    int64_t earlier_number = json_int64_or(known, to->uid, to->number);
+    bool is_undo = earlier_number < to->number || to->created_us < newest_us;
+    if (earlier_number < to->number)
+        json_add_int64(detail, HISTORY_RESTORES, earlier_number);
+    if (is_undo)
+        json_add_bool(detail, HISTORY_UNDO, true);
+    /* `helm rollback` brings back that release's change-cause too. */
+    if (is_undo && change && change_is_by_deployment(change, json_str(detail, HISTORY_ACTOR)))
+        json_remove(detail, HISTORY_CAUSE);
+    if (!is_undo && !json_get(detail, HISTORY_SEEN_US))
+        json_set_item(detail, HISTORY_CHANGED_US, json_new_int64(to->created_us));
+    else if (!json_get(detail, HISTORY_CHANGED_US))
+        json_add_int64(detail, HISTORY_AFTER_US, newest_us);
+    return detail;
+}
+
+cJSON *revisions_next_found(const struct recorder *recorder, const struct recorded_set *set, int64_t last)
+{
+    const struct cached_revision *revision = next_revision(recorder, set, set->noted_number);
+    if (!revision || revision->number > last)
+        return NULL;
+    cJSON *detail = describe(recorder, set, revision, NULL);
+    json_add_bool(detail, HISTORY_FOUND, true);
+    return detail;
+}
+
+static bool has_pods_to_update(const struct recorded_set *set, const struct set_group *group)
+{
+    int up = 0;
+    for (size_t i = 0; i < group->pod_count; i++) {
+        const struct cached_pod *pod = group->pods[i].cached;
+        if (str_equal(pod->owner_uid, set->uid) && !str_equal(pod->revision, set->update_revision))
+            return true;
+        up += outage_pod_is_up(pod);
+    }
+    /* Under OnDelete, currentRevision can stay behind for ever. */
+    return set->shows_rollout && up < group->set->spec.replicas &&
+           group->set->spec.strategy != NEOSET_ON_DELETE;
+}
+
+static void add_rollout(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
+                        const struct cached_revision *update)
+{
+    cJSON *detail = describe(recorder, set, update, set->template_edit);
+    if (set->is_behind && !has_pods_to_update(set, group)) {
+        json_add_bool(detail, HISTORY_FOUND, true);
+        record_end(record_add(recorder, set, "rollout", detail), HISTORY_FOUND, NULL, 0);
+        return;
+    }
+    json_add_int64(detail, HISTORY_REPLICAS, group->set->spec.replicas);
+    if (json_get(detail, HISTORY_UNDO))
+        record_add(recorder, set, HISTORY_KIND_UNDO, json_copy(detail));
+    record_add(recorder, set, "rollout", detail);
+    str_replace(&set->last_edit, json_str(detail, HISTORY_IDENTITY));
+}
+
+static void take_release(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
+                         const struct cached_revision *update)
+{
+    CLEANUP_JSON cJSON *known = recorded_parse(set->revisions);
+    CLEANUP_JSON cJSON *numbers = json_new_object();
+    bool continues = false;
+    for (const struct cached_revision *each = next_revision(recorder, set, 0); each;
+         each = next_revision(recorder, set, each->number)) {
+        json_add_int64(numbers, each->uid, each->number);
+        continues |= json_get(known, each->uid) != NULL;
+    }
+    if (!continues)
+        set->noted_number = 0;
+    CLEANUP_FREE char *identity = identity_of(update);
+    const struct record *running = record_running(set, "rollout");
+    bool is_running = running && str_equal(json_str(running->detail, HISTORY_IDENTITY), identity);
+    bool is_creation =
+        set->template_edit && set->template_edit->seen_us && set->template_edit->generation == 1;
+    if (is_running || (is_creation && (set->is_new || !has_pods_to_update(set, group))))
+        set->noted_number = update->number;
+    else
+        add_rollout(recorder, set, group, update);
+    CLEANUP_FREE char *text = json_print(numbers);
+    str_replace(&set->revisions, text);
+    str_replace(&set->release, identity);
+    str_replace(&set->chart, set->template_edit ? set->template_edit->chart : NULL);
+    set->baseline_seq = 0;
+}
+
+void revisions_follow(struct recorder *recorder, struct recorded_set *set, const struct set_group *group,
+                      const struct cached_revision *update)
+{
+    CLEANUP_FREE char *identity = identity_of(update);
+    if (!str_equal(identity, set->release))
+        take_release(recorder, set, group, update);
+    change_free(STEAL(set->template_edit));
+    set->is_new = false;
+}

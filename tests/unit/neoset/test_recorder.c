@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * The history of a StatefulSet, as the recorder journals it in virtual time. */
+#include "cluster_scene.h"
+
+#include "control/manager/notice.h"
+#include "journal/write/notes.h"
+#include "neoset/recorder/recorder.h"
+
+#define STS APPS "/statefulsets/db"
+#define CREATED "scale 3 completed"
+#define ROLLOUTS "kind = 'begin' AND action = 'rollout'"
+#define DOWNS "action = 'down'"
+
+static int prepare(void **state)
+{
+    setup(state);
+    cluster_begin(*state);
+    sim_server_apply_file(cluster.scene->server, "tools/kubesim/storage-class.yaml");
+    kubesim_run_volumes(sim_server_kubesim(cluster.scene->server));
+    kubesim_run_statefulsets(sim_server_kubesim(cluster.scene->server));
+    cluster.scene->is_history_only = true;
+    return 0;
+}
+
+static void start_recorder(struct program *program, const char *journal)
+{
+    make_program(cluster.scene, program, journal, "recorder");
+    recorder_add(program->manager);
+    manager_start(program->manager);
+    run_for(10);
+}
+
+static void record(void)
+{
+    start_recorder(&cluster.scene->program, cluster.scene->files.path);
+}
+
+static void kill_recorder(void)
+{
+    kill_program(&cluster.scene->program);
+}
+
+static void create_statefulset(const char *image, const char *more)
+{
+    create(
+        APPS "/statefulsets",
+        TEXT("{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {%s replicas: 3,"
+             " serviceName: db, selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}},"
+             " spec: {containers: [{name: db, image: '%s', readinessProbe: {initialDelaySeconds: 5, "
+             "tcpSocket: {port: 1}}}]}},"
+             " volumeClaimTemplates: [{metadata: {name: data},"
+             " spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}",
+             more, image));
+    run_for(120);
+}
+
+static void record_new_set(const char *more)
+{
+    record();
+    create_statefulset("db:1", more);
+}
+
+static void deploy(const char *image, int seconds)
+{
+    edit_as("helm", STS, TEXT("{spec: {template: {spec: {containers: [{name: db, image: '%s'}]}}}}", image));
+    run_for(seconds);
+}
+
+static void change(const char *spec)
+{
+    edit(STS, TEXT("{spec: {%s}}", spec));
+    run_for(120);
+}
+
+static void delete_pod(int ordinal)
+{
+    delete_object(TEXT(PODS_PATH "/db-%d", ordinal));
+    run_for(120);
+}
+
+static void orphan_pods(void)
+{
+    request("DELETE", STS, KUBE_JSON, "{apiVersion: v1, kind: DeleteOptions, propagationPolicy: Orphan}");
+    run_for(5);
+}
+
+static const char *operations_in(const char *journal)
+{
+    return TEXT("%s",
+                journal_fixture_sql(
+                    journal,
+                    "SELECT group_concat(kind || ' ' || go_to || ' ' || coalesce(outcome, 'open'), ', ')"
+                    " FROM (SELECT * FROM operation WHERE object = 'StatefulSet' ORDER BY id)"));
+}
+#define assert_operations(text) assert_string_equal(operations_in(cluster.scene->files.path), text)
+
+/* One field of each matching entry, with "-" where it is absent. */
+static const char *all_in(const char *journal, const char *condition, const char *path)
+{
+    return TEXT("%s",
+                journal_fixture_sql(
+                    journal, TEXT("SELECT coalesce(group_concat(coalesce(detail ->> '$.%s', '-'), ' '), '')"
+                                  " FROM (SELECT * FROM entry WHERE %s ORDER BY seq)",
+                                  path, condition)));
+}
+#define assert_all(condition, key, text)                                                                     \
+    assert_string_equal(all_in(cluster.scene->files.path, condition, key), text)
+
+SCENARIO(a_rollout_has_its_changes_its_tool_and_its_outages)
+{
+    record_new_set("");
+    edit_as("helm", STS,
+            "{spec: {template: {spec: {containers: [{name: db, image: 'db:2', env: [{name: PASSWORD, value: "
+            "hunter2}]}]}}}}");
+    run_for(120);
+    assert_operations(CREATED ", rollout db:2 completed");
+    assert_all(ROLLOUTS, "actor", "helm");
+    assert_all(ROLLOUTS, "from", "db:1");
+    assert_all(DOWNS " AND operation", "reason", "Updating Updating Updating");
+    assert_int_equal(entries("action = 'up' AND operation"), 3);
+    assert_int_equal(entries("detail LIKE '%PASSWORD%'"), 1);
+    assert_int_equal(entries("detail LIKE '%hunter%'"), 0);
+    edit(STS, "{metadata: {annotations: {kubernetes.io/change-cause: ticket 7}}}");
+    run_for(10);
+    assert_all("action = 'edit'", "follows", all_in(cluster.scene->files.path, ROLLOUTS, "identity"));
+}
+
+SCENARIO(earlier_releases_are_found_once)
+{
+    create_statefulset("db:1", "");
+    deploy("db:2", 120);
+    deploy("db:3", 120);
+    deploy("db:2", 120);
+    record();
+    assert_operations("rollout db:1 found, rollout db:3 found, rollout db:2 found");
+    assert_all(ROLLOUTS, "from", "  db:3");
+    assert_all(ROLLOUTS, "undo", "- - 1");
+    assert_int_equal(entries(ROLLOUTS " AND detail ->> 'changed_us'"), 2);
+    long before = entries("object NOTNULL");
+    kill_recorder();
+    record();
+    assert_no_writes_for(3600);
+    assert_int_equal(entries("object NOTNULL OR action = 'gap'"), before);
+}
+
+SCENARIO(an_old_baseline_is_repeated)
+{
+    record_new_set("");
+    long before = entries("action = 'baseline'");
+    for (int i = 0; i < JOURNAL_RECENT_ENTRIES * 4 / 5; i++)
+        journal_append(cluster.scene->program.journal,
+                       &(struct journal_entry){.kind = JOURNAL_NOTE, .reason = "other"});
+    run_for(60);
+    assert_int_equal(entries("action = 'baseline'"), before + 1);
+}
+
+SCENARIO(a_bad_release_keeps_its_failures_through_a_restart_and_an_undo)
+{
+    record_new_set("");
+    deploy("db:crash", 120);
+    kill_recorder();
+    record();
+    delete_pod(0);
+    deploy("db:1", 120);
+    delete_pod(0);
+    delete_pod(2);
+    assert_operations(CREATED ", rollout db:crash superseded, undo db:1 completed, rollout db:1 completed");
+    assert_all(ROLLOUTS, "restores", "- 1");
+    assert_all(DOWNS, "reason", "Updating Deleted");
+    assert_string_equal(sql(cluster.scene, "SELECT group_concat(DISTINCT coalesce(go_to, 'none')) FROM entry "
+                                           "LEFT JOIN operation ON id = operation WHERE action = 'trouble'"),
+                        "db:crash");
+}
+
+SCENARIO(a_scale_down_is_no_outage)
+{
+    record_new_set("");
+    change("replicas: 1");
+    change("replicas: 2, minReadySeconds: 1");
+    assert_operations(CREATED ", scale 1 completed, scale 2 completed, edit spec.minReadySeconds completed");
+    assert_int_equal(entries(DOWNS), 0);
+}
+
+SCENARIO(a_partition_holds_a_rollout_through_a_recreation)
+{
+    const char *canary = "updateStrategy: {rollingUpdate: {partition: 2}},";
+    record_new_set(canary);
+    deploy("db:2", 120);
+    delete_pod(1);
+    assert_all(DOWNS " AND operation ISNULL", "reason", "Deleted");
+    orphan_pods();
+    create_statefulset("db:2", canary);
+    assert_int_equal(entries("kind LIKE 'wait%' AND action = 'partition'"), 1);
+    change("updateStrategy: {rollingUpdate: {partition: 0}}");
+    assert_operations(CREATED ", rollout db:2 completed, delete deleted completed, partition 0 completed");
+    assert_all("action = 'delete'", "orphans", "1");
+    assert_all(DOWNS " AND operation", "reason", "Updating Updating Updating");
+    assert_int_equal(entries("kind = 'wait_end'"), 1);
+}
+
+SCENARIO(on_delete_is_blamed_for_no_deletion)
+{
+    record_new_set("updateStrategy: {type: OnDelete},");
+    deploy("db:2", 120);
+    assert_int_equal(entries("kind LIKE 'wait%' AND action = 'on-delete'"), 1);
+    for (int i = 2; i >= 0; i--)
+        delete_pod(i);
+    assert_operations(CREATED ", rollout db:2 completed");
+    assert_all(DOWNS " AND operation ISNULL", "reason", "Deleted Deleted Deleted");
+}
+
+SCENARIO(a_deletion_cancels_a_rollout_and_a_lost_volume_is_noted)
+{
+    record_new_set("");
+    deploy("db:crash", 120);
+    delete_object(STS);
+    delete_object(V1 "/persistentvolumeclaims/data-db-0");
+    run_for(120);
+    create_statefulset("db:1", "");
+    deploy("db:2", 120);
+    assert_operations(CREATED ", rollout db:crash cancelled, delete deleted completed, " CREATED
+                              ", rollout db:2 completed");
+    assert_string_equal(
+        sql(cluster.scene,
+            "SELECT count(DISTINCT detail ->> '$.volumes[0].uid') FROM entry WHERE name = 'db-0'"),
+        "2");
+}
+
+SCENARIO(a_restart_finds_the_net_change)
+{
+    record_new_set("");
+    deploy("db:2", 1);
+    kill_recorder();
+    run_for(120);
+    deploy("db:3", 120);
+    change("replicas: 2");
+    deploy("db:none", 120);
+    record();
+    assert_operations(CREATED ", rollout db:2 found, scale 2 open, rollout db:3 found, rollout db:none open");
+    assert_all(DOWNS " AND name = 'db-1' AND operation", "bound", "at_least");
+}
+
+SCENARIO(a_restart_ends_what_a_deleted_statefulset_left_open)
+{
+    record_new_set("");
+    deploy("db:crash", 120);
+    kill_recorder();
+    delete_object(STS);
+    run_for(120);
+    record();
+    assert_operations(CREATED ", rollout db:crash found");
+    assert_all("action = 'up'", "removed", "1");
+}
+
+SCENARIO(a_sleep_is_a_gap_and_does_not_lengthen_a_rollout)
+{
+    record_new_set("");
+    deploy("db:2", 1);
+    env_sim_freeze(cluster.scene->program.env, 3600 * US_PER_S);
+    run_for(3700);
+    assert_operations(CREATED ", rollout db:2 completed");
+    assert_all("action = 'gap'", "reason", "Suspended Suspended");
+    assert_int_equal(
+        entries(
+            "action = 'gap' AND (detail ->> 'until_us') - (detail ->> 'since_us') BETWEEN 3600e6 AND 3605e6"),
+        1);
+    assert_int_equal(entries("kind = 'end' AND at_us - (detail ->> 'ended_us') > 3400e6"), 1);
+}
+
+SCENARIO(a_recreation_during_a_sleep_deletes_no_pods)
+{
+    record_new_set("");
+    env_sim_freeze(cluster.scene->program.env, 60 * US_PER_S);
+    orphan_pods();
+    create_statefulset("db:1", "");
+    assert_operations(CREATED ", delete deleted completed");
+    assert_all("action = 'delete'", "orphans", "1");
+}
+
+SCENARIO(a_refused_credential_is_a_gap)
+{
+    record_new_set("");
+    fault(cluster.scene, "401,verb=watch,times=0;401,verb=list,times=0");
+    run_for(900);
+    deploy("db:2", 120);
+    assert_all("action = 'gap'", "until_us", "-");
+    kubesim_fault_clear(sim_server_kubesim(cluster.scene->server));
+    run_for(120);
+    assert_all("action = 'gap'", "reason", "Disconnected Disconnected");
+    assert_operations(CREATED ", rollout db:2 found");
+    assert_all(ROLLOUTS, "actor", "helm");
+}
+
+SCENARIO(a_new_leader_writes_only_what_its_predecessor_missed)
+{
+    cluster.scene->with_lease = true;
+    record();
+    struct program standby;
+    const char *other = TEXT("%s/standby.db", cluster.scene->files.folder);
+    start_recorder(&standby, other);
+    create_statefulset("db:1", "");
+    change("replicas: 2");
+    deploy("db:2", 90);
+    deploy("db:crash", 10);
+    kill_recorder();
+    assert_contains(operations_in(cluster.scene->files.path), "db:crash open");
+    change("minReadySeconds: 1");
+    assert_string_equal(operations_in(other),
+                        "rollout db:2 found, rollout db:crash open, edit spec.minReadySeconds completed");
+    assert_all(ROLLOUTS, "identity", all_in(other, ROLLOUTS, "identity"));
+    assert_null(strstr(field(LEASE_PATH, "metadata.annotations"), "journal-head"));
+
+    deploy("db:3", 10);
+    delete_pod(1);
+    record();
+    stop_program(cluster.scene, &standby);
+    assert_operations(
+        CREATED
+        ", scale 2 completed, rollout db:2 completed, rollout db:crash superseded, rollout db:3 found");
+    assert_int_equal(entries("detail ->> 'handed_over'"), 1);
+}
+
+SCENARIO(a_controllers_lease_is_left_alone)
+{
+    cluster.scene->with_lease = true;
+    cluster.scene->is_history_only = false;
+    record();
+    stop_program(cluster.scene, &cluster.scene->program);
+    const char *version = field(LEASE_PATH, "metadata.resourceVersion");
+    cluster.scene->is_history_only = true;
+    record();
+    assert_contains(cluster.scene->program.said, "belongs to a controller");
+    assert_string_equal(field(LEASE_PATH, "metadata.resourceVersion"), version);
+}
+
+SCENARIO(no_event_is_written)
+{
+    record_new_set("");
+    notice_announce(cluster.scene->program.manager,
+                    &(struct notice){.kind = NOTICE_WARNING,
+                                     .subject = {KUBE_STATEFULSET, "default", "db", uid_of(STS)},
+                                     .reason = "Skipped",
+                                     .message = "Skipped."});
+    assert_no_writes_for(60);
+}
+
+SCENARIO(a_controller_records_both_kinds_until_that_is_turned_off)
+{
+    cluster.scene->is_history_only = false;
+    record_new_set("");
+    create_set(cluster.scene, 1, 1, "mysql:8.0");
+    deploy("db:crash", 120);
+    set_image(cluster.scene, "mysql:unready");
+    run_for(60);
+    kill_recorder();
+    record();
+    assert_all("action IN ('down', 'up')", "owner", "StatefulSet/db NeoSet/mysql");
+    kill_recorder();
+    start(cluster.scene);
+    recorder_end_operations(cluster.scene->program.journal);
+    run_for(10);
+    assert_operations(CREATED ", rollout db:crash found");
+}
+
+SCENARIO(a_pod_that_cannot_be_created_is_noted_without_the_events_text)
+{
+    record_new_set("");
+    create(V1 "/resourcequotas",
+           "{apiVersion: v1, kind: ResourceQuota, metadata: {name: q}, spec: {hard: {pods: '3'}}}");
+    run_for(10);
+    change("replicas: 4");
+    char now[TIME_TEXT_SIZE];
+    time_format_seconds(env_wall_us(cluster.scene->world), now);
+    create(V1 "/events",
+           TEXT("{apiVersion: v1, kind: Event, metadata: {name: e}, type: Warning, reason: FailedCreate,"
+                " involvedObject: {namespace: default, uid: '%s'}, lastTimestamp: '%s',"
+                " message: 'create Pod db-3 in StatefulSet db failed: hunter2 violates PodSecurity'}",
+                uid_of(STS), now));
+    run_for(1200);
+    assert_all("action = 'trouble' AND name = 'db-3' AND operation", "message", "violates PodSecurity");
+    assert_int_equal(entries("detail LIKE '%hunter%'"), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, prepare, cluster_teardown)
+
+int main(void)
+{
+    use_memory_for_journals();
+    const struct CMUnitTest tests[] = {
+        TEST(a_rollout_has_its_changes_its_tool_and_its_outages),
+        TEST(earlier_releases_are_found_once),
+        TEST(an_old_baseline_is_repeated),
+        TEST(a_bad_release_keeps_its_failures_through_a_restart_and_an_undo),
+        TEST(a_scale_down_is_no_outage),
+        TEST(a_partition_holds_a_rollout_through_a_recreation),
+        TEST(on_delete_is_blamed_for_no_deletion),
+        TEST(a_deletion_cancels_a_rollout_and_a_lost_volume_is_noted),
+        TEST(a_restart_finds_the_net_change),
+        TEST(a_restart_ends_what_a_deleted_statefulset_left_open),
+        TEST(a_sleep_is_a_gap_and_does_not_lengthen_a_rollout),
+        TEST(a_recreation_during_a_sleep_deletes_no_pods),
+        TEST(a_refused_credential_is_a_gap),
+        TEST(a_new_leader_writes_only_what_its_predecessor_missed),
+        TEST(a_controllers_lease_is_left_alone),
+        TEST(no_event_is_written),
+        TEST(a_controller_records_both_kinds_until_that_is_turned_off),
+        TEST(a_pod_that_cannot_be_created_is_noted_without_the_events_text),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
