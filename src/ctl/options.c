@@ -80,16 +80,16 @@ static const struct option_command commands[] = {
                  "that it declares. With gitlabcore/NAME or glc/NAME, explains a GitLab instance.",
          .arguments_min = 1,
          .arguments_max = 1},
-    [INDEX_HISTORY] =
-        {.name = "history",
-         .arguments = "NAME",
-         .help = "list a NeoSet's revisions and, with --journal, its rollouts",
-         .more =
-             "In the column IS, `stable` is the current revision and `target` the update revision. `was "
-             "stable` marks a revision that was once fully rolled out, with all pods available "
-             "(status.provenRevisionNames). `not seen stable` means that the status has no record of that.",
-         .arguments_min = 1,
-         .arguments_max = 1},
+    [INDEX_HISTORY] = {.name = "history",
+                       .arguments = "NAME",
+                       .help = "list a NeoSet's revisions and, with --journal, its rollouts",
+                       .more = "A revision has completed once all pods have run it and were available "
+                               "together (status.provenRevisionNames). One that served on only some pods has "
+                               "no completion recorded.\nIn a pipe, the column IS takes the place of STATUS: "
+                               "`stable` is the current revision, `target` the update revision, `was stable` "
+                               "one that completed earlier, and `not seen stable` any other.",
+                       .arguments_min = 1,
+                       .arguments_max = 1},
     [INDEX_UNDO] =
         {.name = "undo",
          .heading = "Control rollouts and pods",
@@ -121,7 +121,7 @@ static const struct option_command commands[] = {
                           .help = "let one rollout ignore updateStrategy.order",
                           .more =
                               "The NeoSet then waits for no other NeoSet, even if this release has failed "
-                              "in one. Its next template waits for its turn again. Its canary, hooks, "
+                              "in one. Its next template follows the order again. Its canary, hooks, "
                               "partition and pause still apply. Your journal, the controller's journal "
                               "and an Event name you.",
                           .arguments_min = 1,

@@ -80,7 +80,7 @@ int ctl_skip_order(struct ctl_server *server, const char *name, struct out *out,
     if (r < 0)
         return r;
     CLEANUP_FREE char *done =
-        xasprintf("neoset/%s %sskips its order for revision %.*s; the next template waits for its turn again",
+        xasprintf("neoset/%s %sskips its order for revision %.*s; the next template follows the order again",
                   name, written == CTL_ALREADY ? "already " : "", (int)strcspn(mark, "/"), mark);
     escape_plain(&out->text, done);
     buf_addf(&out->text, "\n%s: neosetctl %s %s -n %s%s\n",

@@ -21,8 +21,10 @@ bool library_is_affected(int version)
 void journal_library_text(char text[static JOURNAL_LIBRARY_TEXT_SIZE])
 {
     bool affected = library_is_affected(sqlite3_libversion_number());
-    snprintf(text, JOURNAL_LIBRARY_TEXT_SIZE, "%s (affected by the WAL-reset bug: %s)", sqlite3_libversion(),
-             affected ? "yes; harmless with a single writer: use `sqlite3 -readonly`" : "no");
+    snprintf(text, JOURNAL_LIBRARY_TEXT_SIZE, "%s%s", sqlite3_libversion(),
+             affected ? " (open a journal only with `sqlite3 -readonly`: in this version, a second writer "
+                        "can corrupt it)"
+                      : "");
 }
 
 void library_prepare(void)

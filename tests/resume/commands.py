@@ -95,7 +95,7 @@ class Resize(Command):
         was_open = "resize" in self.journal.open_kinds("db")
         result = self.resume_unnamed()
         self.first_output = result.output
-        if "only by name" in result.output:
+        if "only if you name" in result.output:
             require(self.is_overtaken(), "the resize was not resumed, although nothing newer was deployed")
             result = self.resume_with(["continue", "db"], may_refuse=False)
         if self.wanted:

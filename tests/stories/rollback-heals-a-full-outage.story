@@ -34,7 +34,7 @@ for set in undone image again setting; do wait_until 15 have_template "$set" 1; 
 stays 10 have_template image 1
 for set in undone image again; do wait_until 30 have_template "$set" 2; done
 stays 30 images_are image app:v1 app:v1 app:v2
-check why_says image 'health Unready; it is updated once .* in memory.*kubectl delete pod image-2'
+check why_says image 'no longer ready; the pod is updated once .* in memory.*kubectl delete pod image-2'
 check message_says setting 'kubectl delete pod setting-1'
 When the last pod of one NeoSet is deleted
 check have_template undone 2

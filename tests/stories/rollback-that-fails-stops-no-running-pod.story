@@ -20,7 +20,7 @@ stays 90 images_are whole app:v2 app:v2 app:v1
 check images_are part app:v1 app:v2 app:v1
 And the status and the commands say why
 check message_says whole "whole-1 will be updated once .* the rollback has failed.*kubectl delete pod whole-1"
-check why_says whole 'it is updated once [^;]* the rollback has failed'
+check why_says whole 'the pod is updated once [^;]* the rollback has failed'
 get neoset whole '{apiVersion, kind, metadata: {name: .metadata.name}, spec}' >"$folder/manifest"
 check matches 'the rollback has failed' "$(neosetctl plan -f "$folder/manifest" 2>&1)"
 When the dependency is back

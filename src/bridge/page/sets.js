@@ -26,6 +26,9 @@ const LOOKS = {
   'hook failed': ['bad', 'f'],
 };
 
+/** @param {string} state */
+const stateLabel = (state) => (state === 'not wanted' ? 'scaling down' : state);
+
 /** @param {Pod} pod */
 const label = (pod) => (pod.role ? `${pod.name} (${pod.role})` : pod.name);
 
@@ -40,7 +43,7 @@ function square(state, isPrimary) {
 
 /** What the tiles mean. */
 export const legend = () => [
-  ...Object.keys(LOOKS).map((state) => element('li', '', square(state, false), state)),
+  ...Object.keys(LOOKS).map((state) => element('li', '', square(state, false), stateLabel(state))),
   element('li', '', square('done', true), 'primary'),
 ];
 
@@ -48,7 +51,7 @@ export const legend = () => [
 function tile(pod) {
   const node = square(pod.state, pod.role === 'primary');
   node.setAttribute('role', 'img');
-  node.title = `${label(pod)}: ${pod.state}`;
+  node.title = `${label(pod)}: ${stateLabel(pod.state)}`;
   return node;
 }
 
@@ -57,7 +60,7 @@ function tally(pods) {
   /** @type {Map<string, number>} */
   const states = new Map();
   for (const { state } of pods) states.set(state, (states.get(state) ?? 0) + 1);
-  return [...states].map(([state, count]) => `${count} ${state}`).join(', ');
+  return [...states].map(([state, count]) => `${count} ${stateLabel(state)}`).join(', ');
 }
 
 /** @param {number} minutes */
@@ -125,7 +128,7 @@ export function cells(set) {
 
 /** @param {Pod} pod */
 const podLine = (pod) =>
-  element('li', '', tile(pod), element('strong', '', label(pod)), element('span', '', pod.images), note(pod.waits_for || pod.state));
+  element('li', '', tile(pod), element('strong', '', label(pod)), element('span', '', pod.images), note(pod.waits_for || stateLabel(pod.state)));
 
 /** @param {NeoSet} set */
 export function details(set) {

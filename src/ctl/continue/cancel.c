@@ -28,9 +28,9 @@ static void say_cancelled(const struct cancellation *cancellation,
 {
     const char *rest =
         str_equal(record->kind, CONVERGE_OPERATION)
-            ? (record->steps > 0 ? "; a PVC that was expanded stays so" : " before its first write")
+            ? (record->steps > 0 ? "; a PVC that was expanded keeps its new size" : " before its first write")
         : str_equal(record->kind, "replace")
-            ? "; a PVC that was deleted stays so, and `neosetctl replace` now starts anew"
+            ? "; a PVC that was deleted is not restored, and `neosetctl replace` now starts over"
             : "";
     CLEANUP_FREE char *line =
         xasprintf("%s %s: the %s is cancelled%s", record->object, record->name, record->kind, rest);

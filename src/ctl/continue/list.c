@@ -326,7 +326,7 @@ static struct phase phase_of(const struct half_done *all, const struct half_resi
                                     "StatefulSet (cascade=orphan) and recreates it with the larger sizes";
     if (why_held)
         return (struct phase){
-            xasprintf("%s; the request is resumed only by name", why_held),
+            xasprintf("%s; the resize resumes only if you name the StatefulSet", why_held),
             xasprintf("%s%s", kept ? "deletes the manifest backup and starts over: " : "", begins)};
     if (!set)
         return phase_of_gone(all, kept, recovers);
@@ -423,7 +423,7 @@ static void add_commands(struct halves *halves, const struct half_done *all,
             half.stands = xasprintf("the command ended before %s was available with new PVCs", record->go_to);
             half.on = xasprintf("neosetctl replace %s -n %s", record->go_to, record->namespace);
             half.next =
-                xstrdup("deletes what is left of the old PVCs, or starts anew if their template has changed");
+                xstrdup("deletes what is left of the old PVCs, or starts over if their template has changed");
         } else if (str_equal(record->kind, "hooks") && strchr(record->go_to, ' ')) {
             /* The goal reads "HOOK for POD". */
             half.what = "run-hook";

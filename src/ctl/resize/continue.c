@@ -102,7 +102,7 @@ static const char *find_deployment(struct ctl_server *server, const struct half_
                                                            : NULL;
     if (r < 0 || ctl_list(server, KUBE_REVISION, one->namespace, BACKUP_LABEL, "ControllerRevisions",
                           &backups, NULL) < 0)
-        return "a failed read hides whether it was deployed again";
+        return "a read failed, so it is unknown whether it was deployed again";
     *ret_is_void = one->goal.sizes && !converge_goal_is_met(one->goal.sizes, set);
     /* With a new UID, only a backup would start the resize over, and only beside the original pods. */
     const cJSON *backup = backup_find_for_resize(backups, NULL, one->name, set);

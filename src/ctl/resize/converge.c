@@ -390,7 +390,8 @@ void ctl_converge_give_up(const struct ctl_converge *wanted)
                         (struct ctl_limit){wanted->limit_us, "--timeout"}, NULL) < 0 ||
         !ctl_session_operation(wanted->session, CONVERGE_OPERATION))
         return;
-    ctl_session_end(wanted->session, CONVERGE_OPERATION, "cancelled", "the command failed first");
+    ctl_session_end(wanted->session, CONVERGE_OPERATION, "cancelled",
+                    "the command failed before this resize began");
     CLEANUP_FREE char *warning = xasprintf(
         "StatefulSet %s is not resized, and `neosetctl continue` will not do it: rerun this command",
         wanted->name);

@@ -289,6 +289,7 @@ enum {
     REVISION_CHANGES,
     REVISION_CHART,
     REVISION_VERSIONS,
+    REVISION_STATUS,
     REVISION_BY,
     REVISION_CHANGE,
     REVISION_COLUMNS
@@ -298,7 +299,7 @@ static const struct sheet_column revision_columns[REVISION_COLUMNS] = {
     [REVISION_NUMBER] = {"revision", "REVISION", SHEET_NUMBER, IN_ALL, 1, 1},
     [REVISION_NAME] = {"name", "NAME", SHEET_TEXT, IN_ALL, 2, 0},
     [REVISION_IMAGES] = {"images", "IMAGES", SHEET_TEXT, IN_ALL, 3, 0},
-    [REVISION_IS] = {"is", "IS", SHEET_TEXT, IN_ALL, 4, 3},
+    [REVISION_IS] = {"is", "IS", SHEET_TEXT, IN_ALL, 4, 0},
     [REVISION_PODS] = {"pods", "PODS", SHEET_NUMBER, IN_ALL, 5, 4},
     [REVISION_AGE] = {"age_s", "AGE", SHEET_AGE, IN_ALL, 6, 5},
     [REVISION_CREATED] = {"created", "CREATED", SHEET_TIME, IN_WIDE | IN_DATA, 7, 0},
@@ -307,6 +308,7 @@ static const struct sheet_column revision_columns[REVISION_COLUMNS] = {
     [REVISION_CHANGES] = {"changes", "CHANGES", SHEET_TEXT, IN_ALL, 10, 0},
     [REVISION_CHART] = {"chart", "CHART", SHEET_TEXT, IN_ALL, 11, 0},
     [REVISION_VERSIONS] = {.title = "VERSION", .short_place = 2},
+    [REVISION_STATUS] = {.title = "STATUS", .short_place = 3},
     [REVISION_BY] = {.title = "BY", .short_place = 6},
     [REVISION_CHANGE] = {.title = "CHANGE", .short_place = 7},
 };
@@ -353,17 +355,26 @@ static void add_changed_paths(struct buf *text, const cJSON *previous, const cJS
     kube_diff_specs(before, after, add_changed_path, text);
 }
 
-/* The IS column of a revision, or NULL if unknown. A status without provenRevisionNames says nothing about
- * older revisions, and the list omits those from before the controller began to keep it. */
-static const char *standing_of(const struct set_view *set, const char *revision)
+struct revision_status {
+    const char *is;   /* for scripts, so it never changes */
+    const char *text; /* for a terminal */
+};
+
+/* Both are NULL if unknown. A status without provenRevisionNames says nothing about older revisions, and the
+ * list omits those from before the controller began to keep it. */
+static struct revision_status status_of_revision(const struct set_view *set, const char *revision)
 {
     if (str_equal(revision, set->current_revision))
-        return "stable";
+        return (struct revision_status){"stable", "current"};
     if (str_equal(revision, set->update_revision))
-        return set_view_has_failed(set) && !set->template_waits ? "target, failed" : "target";
+        return set_view_has_failed(set) && !set->template_waits
+                   ? (struct revision_status){"target, failed", "update, failed"}
+                   : (struct revision_status){"target", "update"};
     if (json_has_str(set->available_revisions, revision))
-        return "was stable";
-    return cJSON_IsArray(set->available_revisions) ? "not seen stable" : NULL;
+        return (struct revision_status){"was stable", "completed earlier"};
+    if (cJSON_IsArray(set->available_revisions))
+        return (struct revision_status){"not seen stable", "no completion recorded"};
+    return (struct revision_status){0};
 }
 
 void ctl_report_history(struct out *out, const struct sheet_look *look, const struct set_view *set,
@@ -381,6 +392,7 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
         CLEANUP_BUF struct buf changes = BUF_INIT(FINDING_BYTES_MAX);
         if (previous)
             add_changed_paths(&changes, previous, object);
+        struct revision_status status = status_of_revision(set, revision->name);
         struct sheet_cell cells[REVISION_COLUMNS] = {
             [REVISION_ACTOR] = cell_text(kube_object_annotation(object, HISTORY_ACTOR_ANNOTATION)),
             [REVISION_CAUSE] = cell_text(kube_object_annotation(object, CHANGE_CAUSE_ANNOTATION)),
@@ -389,7 +401,8 @@ void ctl_report_history(struct out *out, const struct sheet_look *look, const st
             [REVISION_NUMBER] = cell_number(revision->number),
             [REVISION_NAME] = cell_text(revision->name),
             [REVISION_IMAGES] = cell_text(revision->images),
-            [REVISION_IS] = cell_text(standing_of(set, revision->name)),
+            [REVISION_IS] = cell_text(status.is),
+            [REVISION_STATUS] = cell_text(status.text),
             [REVISION_PODS] = cell_number(revision->pods),
             [REVISION_AGE] =
                 revision->created_us < 0 ? cell_null() : cell_number(MAX(now_us - revision->created_us, 0)),

@@ -115,19 +115,20 @@ static void find_sizes(struct report *report, const struct sizes_progress *progr
     const char *by = kube_object_annotation(report->set, SIZES_BY_ANNOTATION);
     CLEANUP_FREE char *templates = recreate_sizes_text(report->set);
     CLEANUP_FREE char *skipped = volume_decision_skipped_text(&progress->decision);
-    findings_add(&report->findings, "templates", "%s%s", *templates ? templates : "none",
-                 str_equal(templates, progress->goal) ? ""
-                 : progress->needs_recreation
-                     ? "; unless it has --volumes-only, the controller recreates the StatefulSet with the "
-                       "declared sizes once its pods are Ready and it has been unchanged for --resize-quiet"
-                     : "; they stay so, and each new PVC is expanded once it is Bound");
+    findings_add(
+        &report->findings, "templates", "%s%s", *templates ? templates : "none",
+        str_equal(templates, progress->goal) ? ""
+        : progress->needs_recreation
+            ? "; unless it has --volumes-only, the controller recreates the StatefulSet with the "
+              "declared sizes once its pods are Ready and it has been unchanged for --resize-quiet"
+            : "; the claim templates keep these sizes, and each new PVC is expanded once it is Bound");
     CLEANUP_FREE char *advice = sizes_template_advice(report->what->server->namespace);
     if (progress->why_not_recreated)
         findings_add(&report->findings, "templates", "%s. %s", progress->why_not_recreated, advice);
     if (declared)
         findings_add(&report->findings, "declared", "%.200s%s%.128s%s", declared, by ? ", by " : "", by ?: "",
                      by && str_equal(templates, progress->goal)
-                         ? "; no template is smaller, and none can shrink"
+                         ? "; the claim templates are at least that large, and cannot shrink"
                          : "");
     else if (report->is_why)
         findings_add(
@@ -242,8 +243,9 @@ static int report_read(const struct ctl_follow *what, struct report *report, str
 
 static char *cause_of(const struct report *report)
 {
+    const char *state = report->state == SIZES_DONE ? "Done" : sizes_state_text(report->state);
     return xasprintf("StatefulSet %s in %s: %s: %s", report->what->name, report->what->server->namespace,
-                     sizes_state_text(report->state), report->message);
+                     state, report->message);
 }
 
 static void add_text(struct buf *text, const struct report *report)

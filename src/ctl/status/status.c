@@ -42,6 +42,7 @@ enum {
     POD_MEMBER,
     POD_HEALTH,
     POD_TAGS,
+    POD_SHORT_STATE,
     POD_COLUMNS
 };
 
@@ -55,7 +56,7 @@ static const struct sheet_column pod_columns[POD_COLUMNS] = {
     [POD_RESTARTS] = {"restarts", "RESTARTS", SHEET_NUMBER, IN_ALL, 8, 6},
     [POD_WAITS_FOR] = {"waits_for", "WAITS FOR", SHEET_TEXT, IN_ALL, 9, 7},
     [POD_TROUBLE] = {"trouble", "TROUBLE", SHEET_BOOL, IN_DATA, 10, 0},
-    [POD_STATE] = {"state", "STATE", SHEET_TEXT, IN_ALL, 5, 4},
+    [POD_STATE] = {"state", "STATE", SHEET_TEXT, IN_ALL, 5, 0},
     [POD_SINCE] = {"since", "SINCE", SHEET_TIME, IN_WIDE | IN_DATA, 11, 0},
     [POD_UNTIL] = {"until", "UNTIL", SHEET_TIME, IN_WIDE | IN_DATA, 12, 0},
     [POD_ROLE] = {"role", "ROLE", SHEET_TEXT, IN_ALL, 13, 2},
@@ -64,6 +65,7 @@ static const struct sheet_column pod_columns[POD_COLUMNS] = {
     [POD_MEMBER] = {"member", "MEMBER", SHEET_TEXT, IN_WIDE | IN_DATA, 16, 0},
     [POD_HEALTH] = {"health", "HEALTH", SHEET_TEXT, IN_WIDE | IN_DATA, 17, 0},
     [POD_TAGS] = {.title = "VERSION", .short_place = 5},
+    [POD_SHORT_STATE] = {.title = "STATE", .short_place = 4},
 };
 
 /* A table leaves out what the NeoSet does not use. columns must outlive the sheet. */
@@ -96,6 +98,12 @@ static const char *state_text(const struct set_view *set, enum pod_state state)
     };
     PRE(state < POD_STATE_COUNT);
     return state == POD_DONE && !set->is_rolling ? "ready" : texts[state];
+}
+
+/* For people. Scripts read state_text(), so its words never change. */
+static const char *state_label(const struct set_view *set, enum pod_state state)
+{
+    return state == POD_EXTRA ? "scaling down" : state_text(set, state);
 }
 
 static char state_sign(enum pod_state state)
@@ -142,6 +150,8 @@ static void pod_cells(const struct set_view *set, const struct pod_view *pod, st
     cells[POD_TROUBLE] = cell_number(pod->is_trouble);
     cells[POD_STATE] = cell_text(state_text(set, pod->state));
     cells[POD_STATE].tone = state_tone(pod->state);
+    cells[POD_SHORT_STATE] = cells[POD_STATE];
+    cells[POD_SHORT_STATE].text = state_label(set, pod->state);
     cells[POD_SINCE] = cell_number_or_null(pod->since_us);
     cells[POD_UNTIL] = cell_number_or_null(pod->until_us);
     cells[POD_ROLE] = cell_text(pod->role);
@@ -300,7 +310,7 @@ static void add_legend(struct buf *text, const struct sheet_look *look, const st
         if (counts[state] == 0)
             continue;
         CLEANUP_FREE char *entry =
-            xasprintf("%c %s %" PRId64, state_sign(state), state_text(set, state), counts[state]);
+            xasprintf("%c %s %" PRId64, state_sign(state), state_label(set, state), counts[state]);
         if (width > 0 && width + 3 + strlen(entry) > look->columns) {
             buf_add_char(text, '\n');
             width = 0;

@@ -294,8 +294,9 @@ static void check_order(const struct set_view *set, struct ctl_frame *frame)
         return;
     frame->end = CTL_FAILED;
     frame->may_be_stale = true;
-    frame->warning = xasprintf("the order keeps this release from NeoSet %s. See: neosetctl why %s -n %s",
-                               set->name, set->name, set->namespace);
+    frame->warning =
+        xasprintf("updateStrategy.order blocks this release for NeoSet %s. See: neosetctl why %s -n %s",
+                  set->name, set->name, set->namespace);
 }
 
 /* A pipeline that waits for its release must not take the rollback of that release for success. */

@@ -150,6 +150,31 @@ static void find_in_hook_pod(const struct set_view *set, const cJSON *pod, const
         findings_add(findings, "output", "%s", line->valuestring);
 }
 
+/* What a value of the columns MEMBER and HEALTH means. */
+static const char *meaning_of(const char *value)
+{
+    static const struct {
+        const char *value, *meaning;
+    } meanings[] = {
+        {"Waiting", "not selected for the update yet"},
+        {"Preparing", "being prepared for the update"},
+        {"Cleared", "may be stopped for the update"},
+        {"Verifying", "updated, but not available yet"},
+        {"Done", "updated"},
+        {"Ready", "the pod is Ready"},
+        {"Pending", "the pod is not Ready"},
+        {"Gated", "another controller's readiness gate is not True"},
+        {"Starting", "a container is still starting"},
+        {"Unready", "a container is no longer ready"},
+        {"Broken", "a container has an error"},
+        {"NodeLost", "the node does not respond"},
+    };
+    for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
+        if (str_equal(value, meanings[i].value))
+            return meanings[i].meaning;
+    return value;
+}
+
 static void find_in_pods(const struct set_view *set, const struct pod_views *pods, int64_t now_us,
                          struct findings *findings)
 {
@@ -161,8 +186,9 @@ static void find_in_pods(const struct set_view *set, const struct pod_views *pod
             CLEANUP_FREE char *times = ctl_times_text(set, pod, now_us);
             findings_add(findings, "pod", "%s: %s%s%s", pod->name, pod->waits_for, *times ? "; " : "", times);
             if (pod->member && pod->health)
-                findings_add(findings, "its state", "%s, health %s%s%s", pod->member, pod->health,
-                             pod->hold ? "; it is updated " : "", pod->hold ? pod->hold : "");
+                findings_add(findings, "its state", "%s; %s%s%s", meaning_of(pod->member),
+                             meaning_of(pod->health), pod->hold ? "; the pod is updated " : "",
+                             pod->hold ? pod->hold : "");
             CLEANUP_FREE char *logs = pod_view_logs(set, pod);
             if (logs)
                 findings_add(findings, "its log", "%s", logs);

@@ -257,7 +257,7 @@ static void note_outage(struct updates *updates, const struct slot *slot, enum f
     const struct plan *plan = &updates->rehearsal->plan;
     updates->forecast->stops_running_pods |= room == FIX_ONE_BY_ONE;
     if (room == FIX_ONE_BY_ONE)
-        forecast_note(row, "no pod is Ready, so the previous one gets only 20 s");
+        forecast_note(row, "no pod is Ready, so the previous pod gets only 20 s to become Ready");
     /* If maxUnavailable is used up already, note_hold() says this. */
     if (room != FIX_SPARES_LAST || plan->disruptions.began_unavailable >= plan->spec->max_unavailable)
         return;
@@ -461,12 +461,13 @@ static void note_turn(const struct rehearsal *rehearsal, struct forecast *foreca
     struct turn turn = plan_forecast_turn(plan, &text);
     str_replace(&forecast->group, group->child->valuestring);
     forecast->turn = turn.goes_back ? -1 - index : index;
-    CLEANUP_FREE char *cause =
-        text && rehearsal->input->others ? xasprintf("it is not its turn: %s", text) : NULL;
+    CLEANUP_FREE char *cause = text && rehearsal->input->others
+                                   ? xasprintf("updateStrategy.order holds the update: %s", text)
+                                   : NULL;
     const char *ahead =
         cJSON_GetStringValue(cJSON_GetArrayItem(group, turn.goes_back ? index + 1 : index - 1));
     if (!cause && ahead && !turn.is_skipped && row < forecast->count)
-        forecast_note(&forecast->rows[row], "waits for its turn after %s", ahead);
+        forecast_note(&forecast->rows[row], "ordered after %s", ahead);
     for (; cause && row < forecast->count; row++) {
         if (forecast->rows[row].batch == 0)
             continue;

@@ -51,7 +51,7 @@ static char *phrase_of_wait(const struct set_view *set, const struct pod_view *p
     if (pod->state != POD_WAITING || !set->is_rolling || set->is_paused || set->is_on_delete)
         return NULL;
     if (str_equal(wait, NEOSET_AWAITING_TURN))
-        return xstrdup("to be updated once it is the turn of this NeoSet");
+        return xstrdup("to be updated once updateStrategy.order allows it");
     if (str_equal(wait, NEOSET_NO_PRIMARY))
         return xstrdup("to be updated once a Ready pod is the primary");
     if (str_equal(wait, NEOSET_NO_REPLICA))

@@ -36,7 +36,7 @@ for size in 1Gi 2Gi 3Gi 200Gi; do { echo ---; manifest $size; } >"$scratch/$size
 kubectl apply -f tools/kubesim/storage-class.yaml >/dev/null
 deploy 1Gi
 kubectl wait --for=jsonpath='{.status.readyReplicas}'=2 sts/db --timeout=120s >/dev/null
-says 0 'AsLargeAsDeclared: 2 of 2 .*To expand the PVCs further, deploy' why sts/db
+says 0 'Done: 2 of 2 .*To expand the PVCs further, deploy' why sts/db
 says 0 'templates data=1Gi $' status sts/db
 says 1 'but a StatefulSet.*why statefulset/db' why db
 says 1 'StatefulSet other' status sts/other
@@ -59,11 +59,12 @@ says 2 'declares sizes that its PVCs do not have yet' adopt statefulset/db --dry
 neoset-controller --no-lease --listen none --journal "$scratch/journal.db" --resize-statefulsets --resize-quiet 1h 2>"$scratch/log" &
 controller=$!
 trap 'kill $controller; wait $controller; stop_kubesim' EXIT
-says 0 'AsLargeAsDeclared: 2 of 2' status sts/db -w --timeout 2m
+says 0 'Done: 2 of 2' status sts/db -w --timeout 2m
 says 0 'storage: "2Gi"' adopt statefulset/db --dry-run -o yaml
 
 says 0 'statefulset' apply --field-manager ci -f "$scratch/3Gi.yaml"
-says 0 AsLargeAsDeclared status sts/db -w --timeout 2m
+says 0 Done: status sts/db -w --timeout 2m
+says 0 '"state": ?"AsLargeAsDeclared"' status sts/db -o json
 is "apply resizes under any field manager" "3Gi 3Gi 3Gi" "$(kubectl get pvc,sts -o \
     jsonpath='{.items[*].spec.resources.requests.storage} {.items[*].spec.volumeClaimTemplates[0].spec.resources.requests.storage}')"
 

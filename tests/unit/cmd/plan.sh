@@ -78,12 +78,12 @@ deploy() {
 }
 turns() { rows "$1"' | strategy.order = ["read", "primary"]' '\(.target) \(.why | sub(".*canary"; ""))'; }
 deploy "$roles"
-is "NeoSets in their order" "shop-read-0 |shop-primary-0 ; waits for its turn after shop-read|" "$(turns "$roles | v2")"
+is "NeoSets in their order" "shop-read-0 |shop-primary-0 ; ordered after shop-read|" "$(turns "$roles | v2")"
 beside() { first "$roles | v2 | strategy.order = [\"$1\", \"read\", \"primary\"]"; }
-is "an order with a NeoSet that does not exist" "held: it is not its turn: shop-other *" "$(beside other)"
-is "one that cannot be read is not called missing" "restart: *waits for its turn after shop-hidden" "$(beside hidden)"
+is "an order with a NeoSet that does not exist" "held: updateStrategy.order holds the update: shop-other *" "$(beside other)"
+is "one that cannot be read is not called missing" "restart: *ordered after shop-hidden" "$(beside hidden)"
 deploy "$roles | v2"
-is "and in reverse for a rollback" "shop-primary-0 |shop-read-0 ; waits for its turn after shop-primary|" "$(turns "[$roles] | reverse[]")"
+is "and in reverse for a rollback" "shop-primary-0 |shop-read-0 ; ordered after shop-primary|" "$(turns "[$roles] | reverse[]")"
 
 write() { curl -fsS --noproxy '*' -o /dev/null -X "$1" -H "Content-Type: application/$2" -d "$4" "$(sed -n 's/^ *server: *//p' "$KUBECONFIG" | tr -d '"')$3"; }
 write PATCH merge-patch+json /apis/apps.neo.io/v1alpha1/namespaces/default/neosets/db '{"spec": {"newVolumesMayBeSmaller": true}}'

@@ -50,7 +50,7 @@ shows 'default db 2/3 1 CrashLoopBackOff 16.4 -> crash' neosetctl get -A
 shows 'times out in .* db-2 no broken crash' "$status" db
 neosetctl undo db >/dev/null
 shows 'back: crash -> 16.4 completed.* neo/db 16.4 -> crash .*rolled back' "$list"
-shows '3 16.4 stable .* 2 crash ' env -u NEOSET_JOURNAL neosetctl history db
+shows '3 16.4 current .* 2 crash no completion .*recorded ' env -u NEOSET_JOURNAL neosetctl history db
 
 { db 16.4 2Gi; queue 1 2Gi; } | apply
 shows 'neo/db data 1Gi -> 2Gi' "$list"

@@ -248,7 +248,7 @@ static void stop_and_deploy(struct stage *stage)
     signal_converge(stage, SIGINT, SIG_DFL, 1, "neosetctl continue -n default --cancel db");
     stage_write(stage, "PATCH", SETS "/db", NEW_IMAGE);
     wait_until(stage, "its pods are replaced", is_rolled_out);
-    expect_run(stage, "continue", 0, "only by name", NULL);
+    expect_run(stage, "continue", 0, "only if you name", NULL);
     assert_null(strstr(audit(stage, "export steps"), "orphan-delete"));
 }
 
@@ -306,7 +306,7 @@ static void declared_sizes_overtake_a_resize_but_replicas_do_not(void **state)
     expect_run(stage, "continue --dry-run", 0, "exists and owns its pods", NULL);
     stage_write(stage, "PATCH", SETS "/db",
                 "{'metadata':{'annotations':{'apps.neo.io/volume-sizes':'data=3Gi'}}}");
-    expect_run(stage, "continue", 0, "only by name", NULL);
+    expect_run(stage, "continue", 0, "only if you name", NULL);
 }
 
 static void an_apply_of_the_old_size_ends_the_resize(void **state)

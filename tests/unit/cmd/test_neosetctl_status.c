@@ -562,6 +562,17 @@ static void a_scale_down_counts_the_pods_that_are_left(void **state)
     ctl_picture_done(&picture);
 }
 
+static void a_surplus_pod_is_scaling_down_only_on_a_terminal(void **state)
+{
+    struct scene scene = *scene_named("completed");
+    scene.replicas = 1;
+    CLEANUP_FREE char *terminal =
+        status_of(*state, &scene, &(struct sheet_look){.format = SHEET_SHORT, .columns = 100});
+    assert_non_null(strstr(terminal, "  scaling down  "));
+    CLEANUP_FREE char *csv = status_of(*state, &scene, &(struct sheet_look){.format = SHEET_CSV});
+    assert_non_null(strstr(csv, "\"not wanted\""));
+}
+
 static void a_line_without_a_message_is_one_line_too(void **state)
 {
     (void)state;
@@ -601,6 +612,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         history_test(each_phase_is_a_picture_of_its_pods),
+        history_test(a_surplus_pod_is_scaling_down_only_on_a_terminal),
         history_test(colours_say_nothing_of_their_own),
         history_test(wide_shows_each_pod),
         history_test(any_width_and_any_number_can_be_drawn),

@@ -67,7 +67,7 @@ static void what_nobody_changed_verifies(void **state)
     assert_int_equal(result.bodies, 2);
     assert_int_equal(result.first_seq, 1);
     assert_int_equal(result.head_seq, 12);
-    assert_true(has_words(result.remarks, result.remark_count, "WAL-reset bug"));
+    assert_true(has_words(result.remarks, result.remark_count, sqlite3_libversion()));
     journal_verify_result_done(&result);
 }
 

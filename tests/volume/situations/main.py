@@ -157,7 +157,7 @@ TABLE: dict[Callable[[Way], None], list[tuple[str, ...]]] = {
         ("20 20 / 20", *CONVERGED),
         ("20 20 / 20", *CONVERGED)],
     rollback: [
-        ("2 2 / 2", "none can shrink"),  # tests/e2e/resize-policy checks the API server's warning
+        ("2 2 / 2", "at least that large"),  # tests/e2e/resize-policy checks the API server's warning
         ("2 2 / 2", "cannot shrink", "exit 2"),
         ("2 2 / 2", "cannot shrink", "exit 2"),
         ("2 2 / 1", "Ready=True", "Warning VolumesKept", "VolumesConverged=False ShrinkRefused"),
@@ -169,7 +169,7 @@ TABLE: dict[Callable[[Way], None], list[tuple[str, ...]]] = {
         ("1 1 / 8", "Stalled=True", "raise the quota"),
         ("1 1 / 1", "Stalled=True", "raise the quota")],
     refused_typo: [
-        ("5 1 1 / 1", "AsLargeAsDeclared"),
+        ("5 1 1 / 1", "Done:"),
         ("5 1 1 / 1", "exit 0"),
         ("5 1 1 / 1", "exit 0"),
         ("5 1 1 / 1", *CONVERGED),
@@ -181,7 +181,7 @@ TABLE: dict[Callable[[Way], None], list[tuple[str, ...]]] = {
         ("1 1 / 2", "Stalled=True", "VolumesConverged=False Refused"),
         ("1 1 / 1", "Stalled=True", "allowVolumeExpansion")],
     new_pod: [
-        ("2 2 2 / 2", "AsLargeAsDeclared"),
+        ("2 2 2 / 2", "Done:"),
         ("2 2 2 / 2", "nothing to converge", "exit 0"),
         ("2 2 2 / 2", "exit 0"),
         ("2 2 2 / 2", *CONVERGED),
