@@ -176,9 +176,13 @@ static int64_t unit_us(const char **text)
     static const struct {
         const char *name;
         int64_t us;
-    } units[] = {{"ms", US_PER_MS},      {"us", 1},
-                 {"s", US_PER_S},        {"m", 60 * US_PER_S},
-                 {"h", 3600 * US_PER_S}, {"d", 86400 * US_PER_S}};
+    } units[] = {{"ms", US_PER_MS},
+                 {"us", 1},
+                 {"s", US_PER_S},
+                 {"m", 60 * US_PER_S},
+                 {"h", 3600 * US_PER_S},
+                 {"d", 86400 * US_PER_S},
+                 {"w", 7 * 86400 * US_PER_S}};
     for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
         if (str_starts_with(*text, units[i].name)) {
             *text += strlen(units[i].name);

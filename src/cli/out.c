@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/out.h"
 
-#include "cli/escape.h"
+#include "cli/hint.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -65,7 +65,7 @@ int out_flush(struct out *out, struct error **err)
 
 void out_say(struct out *out, const char *line)
 {
-    escape_plain(&out->text, line);
+    hint_add_message(&out->text, line);
     buf_add_char(&out->text, '\n');
     (void)out_flush(out, NULL);
 }

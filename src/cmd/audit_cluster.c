@@ -12,6 +12,16 @@
 /* Tells neoset-history which neoset-audit started it. */
 #define CALLER_VARIABLE "NEOSET_HISTORY_CALLER"
 
+static const struct {
+    const char *name;
+    const char *history_flag;
+} cluster_flags[] = {
+    {"kubeconfig", "--kubeconfig"},
+    {"context", "--context"},
+    {"controller-namespace", "--namespace"},
+    {"dir", "--dir"},
+};
+
 static int produce_backup(void *path, const char *query, download_write *write, void *client,
                           struct error **err)
 {
@@ -51,7 +61,7 @@ int audit_serve(struct audit *audit, const char *port_text, struct error **err)
     return download_serve((unsigned)port, routes, CLIENT_LIMIT_MS, path, err);
 }
 
-bool audit_reads_only_files(const struct options *options)
+bool audit_defaults_to_file(const struct options *options)
 {
     /* These check or follow one machine's journal, so a missing file must stay an error. */
     static const char *const local_commands[] = {"verify", "backup", "serve", "tail", "in-doubt"};
@@ -61,21 +71,56 @@ bool audit_reads_only_files(const struct options *options)
     return false;
 }
 
-bool audit_reads_cluster(const struct options *options)
+bool audit_has_cluster_flag(const struct options *options)
 {
-    CLEANUP_FREE char *path = state_path_controller(NULL, geteuid() == 0);
-    return !audit_reads_only_files(options) && option_count(options, "journal") == 0 &&
-           !getenv(CALLER_VARIABLE) && path && access(path, F_OK) < 0 && errno == ENOENT;
+    for (size_t i = 0; i < ARRAY_SIZE(cluster_flags); i++)
+        if (option_is_given(options, cluster_flags[i].name))
+            return true;
+    return option_flag(options, "from-cluster");
 }
 
-int audit_exec_history(int argc, char **argv, struct error **err)
+int audit_check_cluster_flags(const struct options *options, struct error **err)
+{
+    for (size_t i = 0; !getenv(CALLER_VARIABLE) && i < ARRAY_SIZE(cluster_flags); i++)
+        if (option_is_given(options, cluster_flags[i].name))
+            return error_set(
+                err, ERROR_USAGE,
+                "neoset-history takes %s before the command: move it there, or run neoset-audit instead",
+                cluster_flags[i].history_flag);
+    return 0;
+}
+
+bool audit_reads_cluster(const struct options *options)
+{
+    if (getenv(CALLER_VARIABLE))
+        return false;
+    if (audit_has_cluster_flag(options))
+        return true;
+    CLEANUP_FREE char *path = state_path_controller(NULL, geteuid() == 0);
+    return !audit_defaults_to_file(options) && option_count(options, "journal") == 0 && path &&
+           access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+int audit_exec_history(const struct options *options, int argc, char **argv, struct error **err)
 {
     CLEANUP_FREE char *own = program_find(audit_program.name), *history = program_find("neoset-history");
-    CLEANUP_FREE const char **words = xcalloc((size_t)argc + 2, sizeof *words);
-    words[0] = history;
-    words[1] = "--";
+    CLEANUP_FREE const char **words =
+        xcalloc((size_t)argc + 2 * ARRAY_SIZE(cluster_flags) + 2, sizeof *words);
+    size_t count = 0;
+    words[count++] = history;
+    for (size_t i = 0; i < ARRAY_SIZE(cluster_flags); i++) {
+        const char *value = option_text(options, cluster_flags[i].name);
+        if (!value)
+            continue;
+        if (!*value)
+            return error_set(err, ERROR_USAGE, "--%s is empty: give a value, or omit it",
+                             cluster_flags[i].name);
+        words[count++] = cluster_flags[i].history_flag;
+        words[count++] = value;
+    }
+    words[count++] = "--";
     for (int i = 1; i < argc; i++)
-        words[i + 1] = argv[i];
+        words[count++] = argv[i];
     ENSURE(setenv(CALLER_VARIABLE, own, 1) == 0);
     return error_set(
         err, ERROR_FAILED,

@@ -9,8 +9,12 @@
 /* `neoset-audit serve`. Closes audit. */
 int audit_serve(struct audit *audit, const char *port_text, struct error **err);
 
-bool audit_reads_only_files(const struct options *options);
-/* True for a query that names no journal, on a machine without the default one. */
+bool audit_defaults_to_file(const struct options *options);
+/* True if a flag such as --context asks for a cluster's journals. */
+bool audit_has_cluster_flag(const struct options *options);
+/* -ERROR_USAGE if such a flag follows the command of neoset-history, which would ignore it. */
+int audit_check_cluster_flags(const struct options *options, struct error **err);
+/* True for a query with such a flag, or that names no journal on a machine without the default one. */
 bool audit_reads_cluster(const struct options *options);
 /* Replaces this process with neoset-history for the same command line. Returns only an error. */
-int audit_exec_history(int argc, char **argv, struct error **err);
+int audit_exec_history(const struct options *options, int argc, char **argv, struct error **err);

@@ -33,6 +33,7 @@ enum {
 #define OF(name) (UINT64_C(1) << INDEX_##name)
 #define ROWS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS) | OF(IN_DOUBT) | OF(TAIL))
 #define OPERATIONS (OF(LIST) | OF(TIMELINE) | OF(EXPORT) | OF(STATS))
+#define QUERIES (~(OF(BACKUP) | OF(SERVE)))
 #define SHOWN (~(OF(BACKUP) | OF(SERVE) | OF(POSTMORTEM)))
 
 static const struct option_command commands[] = {
@@ -118,7 +119,7 @@ static const struct option_command commands[] = {
                      .help = "serve a backup at http://127.0.0.1:PORT/journal.db",
                      .more = "Also serves extracts, which it builds in TMPDIR. Every local process can read "
                              "both. Runs until its parent process exits. "
-                             "neoset-controller --history-port starts this for neoset-history.",
+                             "neoset-controller --history-port starts this.",
                      .arguments_min = 1,
                      .arguments_max = 1},
     {0},
@@ -129,8 +130,23 @@ static const struct option_spec specs[] = {
      .value = "FILE",
      .help = "journal to read",
      .variable = "NEOSET_JOURNAL",
-     .fallback_text = "a local controller's",
+     .fallback_text = "a local controller's, else the cluster's",
      .repeats = true,
+     .is_file = true},
+    {.name = "from-cluster",
+     .help = "read the cluster's journals, and any --journal too; implied by the next four options",
+     .commands = QUERIES},
+    {.name = "kubeconfig", .value = "FILE", .help = "kubeconfig file", .commands = QUERIES, .is_file = true},
+    {.name = "context", .value = "NAME", .help = "kubeconfig context", .commands = QUERIES},
+    {.name = "controller-namespace",
+     .value = "NS",
+     .help = "the controller's namespace",
+     .fallback_text = "neoset-system, else the one that has its pods",
+     .commands = QUERIES},
+    {.name = "dir",
+     .value = "DIR",
+     .help = "keep whole copies of the journals as DIR/POD.db; no file is overwritten",
+     .commands = QUERIES,
      .is_file = true},
     {.name = "output",
      .letter = 'o',
@@ -210,8 +226,9 @@ static const struct option_spec specs[] = {
      .commands = OF(STATS)},
     {.name = "since",
      .value = "TIME",
-     .help = "at or after this time: 2h, 07:05, 2026-11-30, 2026-11-30T07:38+01:00, today or yesterday; UTC "
-             "without a zone",
+     .help =
+         "at or after this time: 2h, 1w, 07:05, 2026-11-30, 2026-11-30T07:38+01:00, today or yesterday; UTC "
+         "without a zone",
      .commands = ((ROWS | OF(RUNS)) & ~OF(IN_DOUBT)) | OF(POSTMORTEM) | OF(SQL)},
     {.name = "until",
      .value = "TIME",
@@ -297,6 +314,7 @@ static const struct option_example examples[] = {
     {"in-doubt", "Alert when a step has been in doubt for over a minute",
      "neoset-audit in-doubt --check --older-than 1m"},
     {"verify", "Check for tampering and truncation", "neoset-audit verify --head ID:SEQ:HASH"},
+    {"verify", "Back up the journals of a cluster", "neoset-audit verify --context prod --dir backup"},
     {"backup", "Back up the journal", "neoset-audit backup /backup/journal.db"},
     {"tail", "Print the entries added since the last call",
      "neoset-audit tail -o jsonl --cursor-file /var/lib/ship/cursor"},
@@ -317,8 +335,8 @@ static const struct option_exit exits[] = {
 const struct option_program audit_program = {
     .name = "neoset-audit",
     .summary = "show what the neoset controller did, when, why and how long it took",
-    .description = "Without a local journal, a query reads the current context's through neoset-history. "
-                   "Several journals "
+    .description = "Without a local journal, a query reads the cluster's journals with kubectl and curl; "
+                   "verify, tail and in-doubt need --from-cluster for that. Several journals "
                    "are merged by time, with ids shown as JOURNAL:NUMBER. Times are in UTC.\nneosetctl has "
                    "its own journal: ~/.local/state/neoset/neosetctl.db (under $XDG_STATE_HOME if set).",
     .examples = examples,

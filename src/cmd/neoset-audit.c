@@ -6,7 +6,7 @@
 #include "audit/model/joins.h"
 #include "audit/postmortem/postmortem.h"
 #include "base/time_text.h"
-#include "cli/escape.h"
+#include "cli/hint.h"
 #include "cli/open_files.h"
 #include "cli/style.h"
 #include "cmd/audit_cluster.h"
@@ -28,7 +28,6 @@ enum {
     TAIL_LAST_DEFAULT = 10,
     HEADS_MAX = 64,
     CURSOR_BYTES_MAX = 64 * 1024,
-    MESSAGE_BYTES_MAX = 64 * 1024,
     QUERY_BYTES_MAX = 1024 * 1024,
 };
 
@@ -40,14 +39,9 @@ static void on_interrupt(int signal_number)
     was_interrupted = 1;
 }
 
-/* Escapes control characters, because the message may quote the API server. */
 static void say(const char *sentence)
 {
-    CLEANUP_BUF struct buf text = BUF_INIT(MESSAGE_BYTES_MAX);
-    /* A message can quote very long input. Keep its start, which says what is wrong. */
-    CLEANUP_FREE char *cut = xstrndup(sentence, MESSAGE_BYTES_MAX / 8);
-    escape_plain(&text, cut);
-    fprintf(stderr, "%s: %s\n", audit_program.name, buf_text(&text));
+    hint_print_message(audit_program.name, sentence);
 }
 
 /* Says each sentence once, because several tables of a query can have the same gap. */
@@ -104,8 +98,8 @@ static void suggest_neosetctl_journal(const struct options *options, const struc
                              str_equal(option_text(options, "journal"), getenv("NEOSET_JOURNAL")));
     audit_say(audit,
               "neosetctl records its writes and their user in its own journal, on the machine where it ran: "
-              "%sadd --journal %s%s%s",
-              option_is_given(options, "live") ? "run neoset-history and " : "",
+              "add %s--journal %s%s%s",
+              option_is_given(options, "live") ? "--from-cluster " : "",
               own ? own : "~/.local/state/neoset/neosetctl.db", is_default ? " --journal " : "",
               is_default ? audit->journals[0].meta->path : "");
 }
@@ -425,6 +419,8 @@ static int print_scope(const struct options *options, const char *fetched)
     struct audit_filter filter;
     struct audit_objects objects = {0};
     int r = audit_options_filter(options, audit.now_us, &filter, &objects, &err);
+    if (r == 0)
+        r = audit_check_cluster_flags(options, &err);
     if (r < 0) {
         say(error_text(err));
     } else if (!option_is_given(options, "journal") || open_journals(options, &audit, NULL) == 0) {
@@ -478,9 +474,9 @@ static int run(const struct options *options)
     if (r < 0)
         say(error_text(err));
     bool has_no_journal = r == -ERROR_FAILED && audit.count == 0 && option_count(options, "journal") == 0;
-    if (has_no_journal && audit_reads_only_files(options))
-        say("to read a cluster's journals, give the command to neoset-history; to back them up, run "
-            "`neoset-history --dir DIR verify`");
+    if (has_no_journal && audit_defaults_to_file(options))
+        say("for a cluster's journals, give --from-cluster to verify, tail or in-doubt; to back them up, run "
+            "`neoset-audit verify --dir DIR`");
     if (has_no_journal || r == -ERROR_NOT_FOUND ||
         (r == 0 && audit.found_nothing && !asks_for_faults(options)))
         suggest_neosetctl_journal(options, &audit);
@@ -505,7 +501,13 @@ int main(int argc, char **argv)
     if (skipped)
         return print_scope(options, argv[2]);
     CLEANUP_ERROR struct error *err = NULL;
-    if (audit_reads_cluster(options) && audit_exec_history(argc, argv, &err) < 0)
+    int r = audit_reads_cluster(options) ? audit_exec_history(options, argc, argv, &err) : 0;
+    if (r < 0)
         say(error_text(err));
+    if (r < 0 && audit_has_cluster_flag(options))
+        return audit_exit_of(r);
+    hint_set_flags((struct hint_flags){.kubeconfig = option_text(options, "kubeconfig"),
+                                       .context = option_text(options, "context"),
+                                       .controller_namespace = option_text(options, "controller-namespace")});
     return run(options);
 }

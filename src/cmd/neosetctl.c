@@ -5,6 +5,7 @@
 #include "base/time_text.h"
 #include "cli/completion.h"
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "cli/open_files.h"
 #include "cli/style.h"
 #include "ctl/admission.h"
@@ -40,8 +41,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MESSAGE_BYTES_MAX = 64 * 1024 };
-
 /* One run of the program. */
 struct program {
     const struct option_program *table;
@@ -53,14 +52,9 @@ struct program {
     bool meets_fail_on;
 };
 
-/* Escapes control characters, because the message may quote the API server. */
 static void say(const struct program *program, const char *sentence)
 {
-    CLEANUP_BUF struct buf text = BUF_INIT(MESSAGE_BYTES_MAX);
-    /* A message can quote very long input. Keep its start, which says what is wrong. */
-    CLEANUP_FREE char *cut = xstrndup(sentence, MESSAGE_BYTES_MAX / 8);
-    escape_plain(&text, cut);
-    fprintf(stderr, "%s: %s\n", program->table->name, buf_text(&text));
+    hint_print_message(program->table->name, sentence);
 }
 
 static void notice(void *context, const char *sentence)
@@ -563,6 +557,8 @@ static int run(const struct option_program *table, const struct options *options
     CLEANUP_ERROR struct error *err = NULL;
     struct look_wish wish = {.format = option_text(options, "output"),
                              .color = option_text(options, "color")};
+    hint_set_flags((struct hint_flags){.kubeconfig = option_text(options, "kubeconfig"),
+                                       .context = option_text(options, "context")});
     out_init(&program.out, STDOUT_FILENO);
     look_make(&wish, &program.look);
     const char *command = option_command_name(options);

@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "control/change.h"
 #include "ctl/other_tools/other_tools.h"
 #include "ctl/write.h"
@@ -148,17 +149,17 @@ static void tell_next(const struct ctl_server *server, const char *name, const c
         buf_addf(text, "pods below partition %d are not updated\n", fact->spec.partition);
     const cJSON *turn = json_path(set, "status", "turn", NULL);
     if (turn_rule_rejects_release(turn_rule_of(json_str(turn, "rule"))))
-        buf_addf(text,
-                 "the template has a release that the order was holding back: a failing pod gets it, "
-                 "and the others may still wait. See: neosetctl why %s -n %s\n",
-                 name, server->namespace);
+        hint_add_line(text,
+                      "the template has a release that the order was holding back: a failing pod gets it, "
+                      "and the others may still wait. See: neosetctl why %s -n %s",
+                      name, server->namespace);
     cached_set_free(fact);
     intern_free(pool);
     if (is_paused(set))
-        buf_addf(text, "the NeoSet is paused; to resume: neosetctl resume %s -n %s\n", name,
-                 server->namespace);
+        hint_add_line(text, "the NeoSet is paused; to resume: neosetctl resume %s -n %s", name,
+                      server->namespace);
     else
-        buf_addf(text, "to watch: neosetctl status %s -n %s -w\n", name, server->namespace);
+        hint_add_line(text, "to watch: neosetctl status %s -n %s -w", name, server->namespace);
 }
 
 static int run(struct ctl_server *server, const char *name, struct edit *edit, bool is_dry, struct out *out,

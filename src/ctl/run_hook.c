@@ -2,6 +2,7 @@
 #include "ctl/run_hook.h"
 
 #include "base/time_text.h"
+#include "cli/escape.h"
 #include "control/preconditions.h"
 #include "ctl/convert/patch.h"
 #include "ctl/hook_log.h"
@@ -171,9 +172,11 @@ static void remove_pod(struct run *run)
 
 /* --- following ------------------------------------------------------------------------------------------ */
 
-static void print_line(void *out, const char *line)
+static void print_line(void *context, const char *line)
 {
-    out_say(out, line);
+    struct out *out = context;
+    escape_plain(&out->text, line);
+    out_say(out, "");
 }
 
 static void print_log(struct run *run)

@@ -2,7 +2,7 @@
 #include "ctl/skip_order.h"
 
 #include "base/json_make.h"
-#include "cli/escape.h"
+#include "cli/hint.h"
 #include "ctl/undo_rules.h"
 #include "ctl/write.h"
 #include "neoset/client/view.h"
@@ -82,9 +82,9 @@ int ctl_skip_order(struct ctl_server *server, const char *name, struct out *out,
     CLEANUP_FREE char *done =
         xasprintf("neoset/%s %sskips its order for revision %.*s; the next template follows the order again",
                   name, written == CTL_ALREADY ? "already " : "", (int)strcspn(mark, "/"), mark);
-    escape_plain(&out->text, done);
-    buf_addf(&out->text, "\n%s: neosetctl %s %s -n %s%s\n",
-             set.is_paused ? "the NeoSet is paused; to resume" : "to watch",
-             set.is_paused ? "resume" : "status", name, server->namespace, set.is_paused ? "" : " -w");
+    hint_add_line(&out->text, "%s", done);
+    hint_add_line(&out->text, "%s: neosetctl %s %s -n %s%s",
+                  set.is_paused ? "the NeoSet is paused; to resume" : "to watch",
+                  set.is_paused ? "resume" : "status", name, server->namespace, set.is_paused ? "" : " -w");
     return 0;
 }

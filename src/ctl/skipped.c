@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/skipped.h"
 
-#include "cli/escape.h"
+#include "cli/hint.h"
 #include "control/manager/skipped.h"
 #include "ctl/status/report.h"
 #include "kube/object.h"
 #include "volume/expansion.h"
 
-#include <stdio.h>
-
-enum { MESSAGE_BYTES_MAX = 8192 };
 /* An older Event is from a replica that no longer leads. */
 #define EVENT_HOLDS_US (2 * SKIPPED_REPEAT_US)
 /* The report itself must not wait twice for a server that does not respond. */
@@ -58,7 +55,5 @@ void ctl_report_skipped(struct out *out, const struct sheet_look *look, const st
 
 void ctl_warn_of_skipped(const char *message)
 {
-    CLEANUP_BUF struct buf text = BUF_INIT(MESSAGE_BYTES_MAX);
-    escape_plain(&text, message);
-    fprintf(stderr, "warning: this status may be out of date: %s\n", buf_text(&text));
+    hint_print_message("warning: this status may be out of date", message);
 }

@@ -2,6 +2,7 @@
 #include "ctl/undo.h"
 
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "ctl/other_tools/other_tools.h"
 #include "ctl/status/leader.h"
 #include "ctl/undo_rules.h"
@@ -305,11 +306,10 @@ static void tell_undo(struct buf *text, const char *name, const char *namespace,
         undo->is_paused
             ? xasprintf("the NeoSet is paused; to resume: neosetctl resume %s -n %s", name, namespace)
             : xasprintf("to watch: neosetctl status %s -n %s -w", name, namespace);
-    escape_plain(text, next);
-    buf_add_char(text, '\n');
+    hint_add_line(text, "%s", next);
     if (undo->from_number > 0)
-        buf_addf(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64 "\n", name,
-                 namespace, undo->from_number);
+        hint_add_line(text, "to revert this rollback: neosetctl undo %s -n %s --to-revision %" PRId64, name,
+                      namespace, undo->from_number);
 }
 
 int ctl_roll_back(struct ctl_server *server, const char *name, const struct options *options, struct out *out,
@@ -329,8 +329,9 @@ int ctl_roll_back(struct ctl_server *server, const char *name, const struct opti
                                              name, undo.number, undo.name);
         buf_add_text(&out->text, there);
         if (!option_text(options, "to-revision"))
-            buf_addf(&out->text, "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER\n",
-                     name, server->namespace);
+            hint_add_line(&out->text,
+                          "to choose another revision: neosetctl undo %s -n %s --to-revision NUMBER", name,
+                          server->namespace);
     }
     ctl_undo_done(&undo);
     return r;

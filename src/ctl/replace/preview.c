@@ -5,7 +5,7 @@
 #include "ctl/admission.h"
 #include "ctl/replace/internal.h"
 
-#include "cli/escape.h"
+#include "cli/hint.h"
 #include "control/preconditions.h"
 #include "neoset/model/bodies/body.h"
 #include "neoset/model/rules/quota.h"
@@ -21,7 +21,7 @@ void replace_say(struct replace *replace, const char *format, ...)
     (void)buf_addf(&replace->said, "%s\n", line);
     if (replace->is_quiet)
         return;
-    escape_plain(&replace->out->text, line);
+    hint_add_message(&replace->out->text, line);
     buf_add_char(&replace->out->text, '\n');
     (void)out_flush(replace->out, NULL);
 }

@@ -2,6 +2,7 @@
 #include "ctl/status/report.h"
 #include "base/time_text.h"
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "cli/short.h"
 #include "control/change.h"
 #include "journal/history.h"
@@ -24,18 +25,30 @@ enum sheet_tone ctl_tone_of_phase(const char *phase)
     return str_equal(phase, "Failed") ? TONE_BAD : TONE_WARN;
 }
 
-void ctl_add_wrapped(struct buf *text, const struct sheet_look *look, size_t indent, const char *value)
+static void wrap(struct buf *text, const struct sheet_look *look, size_t indent, const char *rest)
 {
-    CLEANUP_BUF struct buf escaped = BUF_INIT(FINDING_BYTES_MAX);
-    escape_plain(&escaped, *value ? value : "-");
     size_t room = look->columns > indent + WRAP_MIN ? look->columns - indent : WRAP_MIN;
-    const char *rest = buf_text(&escaped);
     while (look->is_terminal && text_width(rest) > room) {
         CLEANUP_FREE char *line = text_take_line(&rest, room);
         buf_addf(text, "%s\n%*s", line, (int)indent, "");
     }
     buf_add_text(text, rest);
     buf_add_char(text, '\n');
+}
+
+void ctl_add_wrapped(struct buf *text, const struct sheet_look *look, size_t indent, const char *value)
+{
+    CLEANUP_BUF struct buf escaped = BUF_INIT(FINDING_BYTES_MAX);
+    hint_add_message(&escaped, *value ? value : "-");
+    wrap(text, look, indent, buf_text(&escaped));
+}
+
+void ctl_add_log_line(struct buf *text, const struct sheet_look *look, const char *name, const char *line)
+{
+    CLEANUP_BUF struct buf escaped = BUF_INIT(FINDING_BYTES_MAX);
+    escape_plain(&escaped, *line ? line : "-");
+    buf_addf(text, "  %-10s ", name);
+    wrap(text, look, FIELD_INDENT, buf_text(&escaped));
 }
 
 void ctl_add_field(struct buf *text, const struct sheet_look *look, const char *name, const char *value)
@@ -46,9 +59,7 @@ void ctl_add_field(struct buf *text, const struct sheet_look *look, const char *
 
 void ctl_add_command(struct buf *text, const char *name, const char *command)
 {
-    buf_addf(text, "  %-10s ", name);
-    escape_plain(text, command);
-    buf_add_char(text, '\n');
+    hint_add_line(text, "  %-10s %s", name, command);
 }
 
 static void add_warning(struct buf *text, const struct sheet_look *look, const char *sentence)
@@ -119,17 +130,17 @@ void ctl_add_next(struct buf *text, const struct sheet_look *look, const char *n
     const char *parameter = strstr(command, " -p '");
     if (is_narrow && parameter) {
         CLEANUP_FREE char *first = xstrndup(command, (size_t)(parameter - command));
-        escape_plain(text, first);
+        hint_add_message(text, first);
         buf_add_text(text, " \\\n     ");
         rest = parameter;
     }
-    escape_plain(text, rest);
+    hint_add_message(text, rest);
     if (remark && is_narrow) {
         buf_add_text(text, "\n      ");
         ctl_add_wrapped(text, look, strlen("Next: "), remark + strlen("   "));
         return;
     }
-    escape_plain(text, remark ? remark : "");
+    hint_add_message(text, remark ? remark : "");
     buf_add_char(text, '\n');
 }
 

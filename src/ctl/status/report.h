@@ -45,6 +45,8 @@ void ctl_add_head(struct buf *text, const struct sheet_look *look, const struct 
 void ctl_add_wrapped(struct buf *text, const struct sheet_look *look, size_t indent, const char *value);
 /* "  partition  4" */
 void ctl_add_field(struct buf *text, const struct sheet_look *look, const char *name, const char *value);
+/* Like ctl_add_field(), but adds no flags to a command in the line. */
+void ctl_add_log_line(struct buf *text, const struct sheet_look *look, const char *name, const char *line);
 void ctl_add_next(struct buf *text, const struct sheet_look *look, const char *next);
 /* Adds the NeoSet as a JSON object on one line. */
 void ctl_add_set_json(struct buf *text, const struct sheet_look *look, const struct set_view *set);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "ctl/status/statefulset.h"
 
-#include "cli/escape.h"
+#include "cli/hint.h"
 #include "ctl/status/leader.h"
 #include "ctl/status/report.h"
 #include "kube/object.h"
@@ -313,7 +313,7 @@ int ctl_statefulset_frame(const struct ctl_follow *what, struct ctl_frame *frame
     add_text(&text, &report);
     frame->text = buf_take(&text);
     CLEANUP_FREE char *cause = cause_of(&report);
-    escape_plain(&text, cause);
+    hint_add_message(&text, cause);
     frame->line = buf_take(&text);
     if (report.is_unattended)
         frame->unattended = xasprintf("no neoset-controller with --resize-statefulsets seems to resize "

@@ -4,6 +4,7 @@
  * in a large NeoSet, one character of a bar. partition and currentPartition are marked between the pods. */
 #include "base/time_text.h"
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "cli/short.h"
 #include "ctl/status/report.h"
 #include "neoset/model/rules/order.h"
@@ -646,7 +647,7 @@ char *ctl_status_line(const struct set_view *set, const struct pod_views *pods,
     add_postponed(&text, pods);
     if (*set->message) {
         buf_add_text(&text, ": ");
-        escape_plain(&text, set->message);
+        hint_add_message(&text, set->message);
     }
     return buf_take(&text);
 }

@@ -3,6 +3,7 @@
 
 #include "base/time_text.h"
 #include "cli/escape.h"
+#include "cli/hint.h"
 #include "cli/style.h"
 #include "ctl/status/report.h"
 #include "ctl/status/snapshot.h"
@@ -182,9 +183,11 @@ static int report(const struct ctl_follow *what, const struct ctl_picture *pictu
 /* Removes the suggestion to run `status -w`, which is already running. */
 static void drop_own_command(const struct set_view *set, char *text)
 {
-    CLEANUP_FREE char *own = xasprintf("\nNext: neosetctl status %s -n %s -w\n", set->name, set->namespace);
-    if (str_ends_with(text, own))
-        text[strlen(text) - strlen(own)] = '\0';
+    CLEANUP_BUF struct buf own = BUF_INIT(SIZE_MAX);
+    buf_add_char(&own, '\n');
+    hint_add_line(&own, "Next: neosetctl status %s -n %s -w", set->name, set->namespace);
+    if (str_ends_with(text, buf_text(&own)))
+        text[strlen(text) - own.length] = '\0';
 }
 
 /* The one-line status for a log. The caller frees *ret. */

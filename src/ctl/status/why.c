@@ -43,8 +43,12 @@ void findings_done(struct findings *findings)
 
 void ctl_add_findings(struct buf *text, const struct sheet_look *look, const struct findings *findings)
 {
-    for (size_t i = 0; i < findings->count; i++)
-        ctl_add_field(text, look, findings->sources[i], findings->texts[i]);
+    for (size_t i = 0; i < findings->count; i++) {
+        if (str_equal(findings->sources[i], "output"))
+            ctl_add_log_line(text, look, findings->sources[i], findings->texts[i]);
+        else
+            ctl_add_field(text, look, findings->sources[i], findings->texts[i]);
+    }
     if (findings->left_out > 0)
         buf_addf(text, "  ... and %" PRId64 " more\n", findings->left_out);
 }

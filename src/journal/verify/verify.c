@@ -218,11 +218,11 @@ int journal_verify(struct journal_reader *reader, const struct journal_verify_op
                    struct journal_verify_result *ret, struct error **err)
 {
     if (reader->meta.is_extract)
-        return error_set(
-            err, ERROR_UNSUPPORTED,
-            "%s is an extract for one query, so its hash chain has gaps: run `neoset-history verify` "
-            "to check the whole journal",
-            reader->meta.path);
+        return error_set(err, ERROR_UNSUPPORTED,
+                         "%s is an extract for one query, so its hash chain has gaps: run `neoset-audit "
+                         "verify --from-cluster` "
+                         "to check the whole journal",
+                         reader->meta.path);
     struct journal_verify_result result = {0};
     struct verifier verifier = {
         .reader = reader, .options = options, .result = &result, .chain = chain_make()};

@@ -166,7 +166,7 @@ scale() { edit "$1" replicas="$2"; }
 refused() { # api's arguments: the server says no, and `seen` is how
     if seen=$(api "$@" 2>&1); then return 1; fi
 }
-neosetctl() { end_plan && in_network "$build/neosetctl" "${person[@]}" --kubeconfig "$person_kubeconfig" -n "$namespace" "$@"; }
+neosetctl() { end_plan && KUBECONFIG=$person_kubeconfig in_network "$build/neosetctl" "${person[@]}" -n "$namespace" "$@"; }
 
 # --- what happens to pods ----------------------------------------------------------------------------------------
 # behave POD WORDS: how the simulated kubelet treats it from now on (tools/kubesim/kubelet.h).
@@ -251,7 +251,7 @@ orphaned_all() { is 0 "$(list pod 'map(.metadata.ownerReferences // [] | length)
 neosetctl_ends_with() { # exit code, words: within ten seconds
     local code=$1
     shift
-    in_network timeout 10 "$build/neosetctl" "${person[@]}" --kubeconfig "$person_kubeconfig" -n "$namespace" "$@" >"$folder/status" 2>&1
+    KUBECONFIG=$person_kubeconfig in_network timeout 10 "$build/neosetctl" "${person[@]}" -n "$namespace" "$@" >"$folder/status" 2>&1
     is "$code" "$?"
 }
 status_ends() { neosetctl_ends_with 0 status "$1" -w; } # the command that waits for a rollout has nothing to wait for

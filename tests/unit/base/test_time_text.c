@@ -148,6 +148,7 @@ static void durations_are_read(void **state)
         {"2h45m", 9900 * US_PER_S},
         {"1h0m0.5s", 3600 * US_PER_S + 500000},
         {"7d", 7 * 86400 * US_PER_S},
+        {"1w2d", 9 * 86400 * US_PER_S},
         {"36500d", 36500LL * 86400 * US_PER_S},
         {"1.5d", 129600 * US_PER_S},
     };

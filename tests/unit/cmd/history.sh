@@ -13,10 +13,23 @@ cp tests/golden/journal-v1/journal.db "$SAMPLE"
 cat >"$scratch/kubectl" <<'END'
 #!/bin/bash
 [ "$1 $2 $3" != 'get neoset --namespace=prod' ] || printf 'neoset.apps.neo.io/%s\n' db web
-[ "$1" = --namespace=neoset-system ] || exit 0
+if [ -n "${CONTEXT:-}" ]; then
+    [[ "$KUBECONFIG $2" = "my config --context=$CONTEXT" ]] || exit 1
+    set -- "$1" "${@:3}"
+fi
+[[ -z ${KUBERNETES_SERVICE_HOST:-} || $* != *--request-timeout* ]] || exit 1
+refuse() { echo "Error from server (Forbidden)" >&2 && exit 1; }
+case "$* " in
+*--all-namespaces*) [ -z "${ROLE_ONLY:-}" ] || refuse ;&
+'get pods'*) exec printf '%s\n' ${INSTALLED:-neoset-system}{,} ${RECORDER:-} ;;
+"--namespace=${INSTALLED:-neoset-system} "* | *' config '*) ;;
+*) [ -z "${ROLE_ONLY:-}" ] && exit || refuse ;;
+esac
 case "$2 $3 $SECOND" in
 'config current-context no-context') exit 1 ;;
 'config current-context '*) echo prod ;;
+'get pods,statefulsets no-server') echo 'connection refused' >&2 && exit 1 ;;
+'get pods,statefulsets '*) echo controller=c-0 ;;
 'get pods '*) echo c-0 ;;
 'get statefulsets '*) echo c 2 ;;
 'get pod '*) printf '%s\n' "--journal=$SAMPLE" ${PORT:+"--history-port=$PORT"} ;;
@@ -73,7 +86,7 @@ check "a long copy shows its progress on a terminal" grep -q 'c-1: copied 0 MB (
 
 audit_gives() { STATE_DIRECTORY=${STATE:-$scratch/none} PATH=$PWD/tools:$PATH PROGRAM=neoset-audit gives "$@"; }
 check "neoset-audit reads the cluster" audit_gives 0 'journals of the cluster prod.*rollout' list
-check "where -n is never the controller's namespace" audit_gives 0 'no operations.*run neoset-history and add' -n other list
+check "where -n is never the controller's namespace" audit_gives 0 'no operations.*add --from-cluster --journal' -n other list
 check "with a query on stdin" audit_gives 0 594 sql <<<'SELECT count(*) FROM entries'
 check "and its own exit codes" audit_gives 3 'no operation 99999' show 99999
 SECOND=unreachable check "a missing replica exits with 1" audit_gives 1 'INCOMPLETE.*rollout' list
@@ -82,8 +95,32 @@ SECOND=no-context STATE=$scratch check "a default journal comes first" audit_giv
 check "a named journal must exist" audit_gives 1 '^neoset-audit: journal' list --journal "$scratch/missing.db"
 for command in verify 'backup -' 'serve 1' tail in-doubt; do
     # shellcheck disable=SC2086 # a command and its argument
-    check "$command stays local" audit_gives 1 '^neoset-audit: neither --journal.*give the command to neoset-history' $command
+    check "$command stays local" audit_gives 1 '^neoset-audit: neither --journal.*give --from-cluster' $command
 done
+for command in verify tail in-doubt; do
+    check "$command reads the cluster on request" audit_gives 0 'journals of the cluster prod' $command --from-cluster
+done
+check "neoset-audit keeps copies" audit_gives 0 '594 entries' verify --dir "$scratch/backup"
+check "of each replica" test -s "$scratch/backup/c-0.db" -a -s "$scratch/backup/c-1.db"
+SECOND=no-context KUBERNETES_SERVICE_HOST=localhost check "a pod uses its ServiceAccount" audit_gives 0 'of this pod.*rollout' postmortem 59
+SECOND=no-context KUBERNETES_SERVICE_HOST=localhost check "but not for a mistyped kubeconfig" audit_gives 1 'typo cannot be read' list --kubeconfig typo
+
+flags=(--kubeconfig 'my config' --context test) hint="--kubeconfig 'my config' --context test"
+CONTEXT="test" NEOSET_JOURNAL=missing check "flags choose the cluster" audit_gives 0 'cluster test.*rollout' list "${flags[@]}"
+CONTEXT="test" check "hints keep them" audit_gives 3 "neoset-audit $hint list" "${flags[@]}" show 99999
+CONTEXT="test" SECOND=unreachable check "also in neoset-history" gives 3 "kubectl $hint describe.*neoset-audit $hint list" "${flags[@]}" show 99999
+check "which never ignores one" gives 2 'takes --context before the command' list --context test
+check "an empty context is not the current one" audit_gives 2 '--context is empty' list --context ''
+STATE_DIRECTORY=$scratch PROGRAM="env" check "a local journal never replaces a cluster's" gives 1 'cannot run neoset-history' \
+    PATH="$scratch" "$(command -v neoset-audit)" list --context test
+
+INSTALLED=ops check "the controller's namespace is found" audit_gives 0 'in namespace ops.*rollout' list
+INSTALLED=ops ROLE_ONLY=1 check "or is the context's" audit_gives 0 'in namespace ops.*rollout' list
+INSTALLED='a b' check "but never guessed" audit_gives 1 '\(a b\); choose one with --controller-namespace' list
+RECORDER=shop check "a second install is named" audit_gives 0 'for another \(shop\), add --controller-namespace.*rollout' list
+INSTALLED=ops check "a flag names it" audit_gives 3 'neoset-audit --controller-namespace ops list' show 99999 --controller-namespace ops
+INSTALLED=ops check "and ends the search" audit_gives 1 'no pod in namespace other' list --controller-namespace other
+SECOND=no-server check "so does an unreachable cluster" audit_gives 1 'cannot list pods.*connection refused' list
 
 late_query() { timeout 100 sh -c 'until grep -qs "waiting for a query" "$0"; do sleep 0.1; done' "$scratch/waiting" && echo 'SELECT 6 * 7'; }
 check "sql says that it waits for an idle pipe" grep -q 42 <(late_query | neoset-audit sql --journal "$SAMPLE" 2>"$scratch/waiting")
@@ -202,10 +239,10 @@ wait
 check "the manifests pass no new flag" test -z "$(grep -rl -e --history-port deploy/controller.yaml deploy/chart/templates)"
 
 # Each example runs as written, in a directory of its own.
-example_runs() { env -C "$(mktemp -d -p "$scratch")" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1; }
+example_runs() { env -C "$(mktemp -d -p "$scratch")" STATE_DIRECTORY="$scratch/none" PATH="$PWD/tools:$PATH" sh -c "$1" >/dev/null 2>&1; }
 while read -r example; do
     check "$example" example_runs "$example"
-done < <(grep -h '^ *neoset-history ' tools/neoset-history deploy/docs/{reference/availability,history}.md)
+done < <(grep -hE '^(  neoset-history |neoset-audit (list|.*--dir))' tools/neoset-history deploy/docs/{reference/availability,history}.md)
 check "no temporary file remains" rmdir "$TMPDIR"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

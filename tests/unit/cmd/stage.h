@@ -147,8 +147,10 @@ static inline int stage_teardown(void **state)
 /* The program against this server, as a user would type it; how it ended. */
 static inline const struct program_run *stage_run(struct stage *stage, const char *program, const char *words)
 {
-    CLEANUP_FREE char *line = xasprintf("%s --kubeconfig %s", words, stage->kubeconfig);
-    program_run(&stage->run, program, line);
+    CLEANUP_FREE char *variable = xasprintf("KUBECONFIG=%s", stage->kubeconfig);
+    stage->run.environment[2] = variable;
+    program_run(&stage->run, program, words);
+    stage->run.environment[2] = "KUBECONFIG";
     if (stage->run.cue.words)
         fail_msg("%s: never said \"%s\", out: %s err: %s", words, stage->run.cue.words, stage->run.output,
                  stage->run.errors);

@@ -208,7 +208,8 @@ static void a_journal_that_dies_ends_it_at_once_with_its_reason(void **state)
     assert_int_equal(system(script), 0);
     CLEANUP_FREE char *grep = xasprintf(
         "grep -q 'StatefulSet db in namespace default: the resize stopped because your journal cannot be "
-        "written.*disk I/O error.*neosetctl continue -n default' %s/out || { cat %s/out; false; }",
+        "written.*disk I/O error.*neosetctl --kubeconfig .* continue -n default' %s/out || { cat %s/out; "
+        "false; }",
         stage->folder, stage->folder);
     assert_int_equal(system(grep), 0);
     expect_run(stage, "continue" IN_TIME, 0, "the same 3 pods, none restarted", NULL);

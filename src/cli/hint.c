@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/hint.h"
+
+#include "cli/escape.h"
+
+#include <stdio.h>
+
+enum { MESSAGE_BYTES_MAX = 8 * 1024 };
+
+/* The commands tell a hint from a sentence such as "neosetctl records its writes". */
+static const struct client {
+    const char *name;
+    const char *context_flag;
+    const char *commands;
+} clients[] = {
+    {"kubectl", "context",
+     " annotate api-resources apply auth create delete describe edit explain get label logs patch rollout "
+     "scale "
+     "taint uncordon wait "},
+    {"neosetctl", "context",
+     " adopt apply continue get history pause plan replace resize restart resume run-hook set settle "
+     "skip-order "
+     "status undo why "},
+    {"neoset-audit", "context", " export in-doubt list postmortem runs show sql stats timeline verify "},
+    {"helm", "kube-context", " history rollback upgrade "},
+};
+
+static struct hint_flags given;
+
+void hint_set_flags(struct hint_flags flags)
+{
+    given = flags;
+}
+
+static bool lacks_flags(const struct client *client, const char *text)
+{
+    size_t length = strlen(client->name);
+    if (!str_starts_with(text, client->name) || text[length] != ' ')
+        return false;
+    CLEANUP_FREE char *rest = xstrndup(text + length + 1, strcspn(text + length + 1, "`;("));
+    CLEANUP_FREE char *command = xasprintf(" %.*s ", (int)strcspn(rest, " ,.)"), rest);
+    bool reads_file = str_equal(client->name, "neoset-audit") && strstr(rest, " --journal ");
+    return strstr(client->commands, command) && !reads_file && !strstr(rest, " --context ") &&
+           !strstr(rest, " --kubeconfig ");
+}
+
+static void add_flag(struct buf *text, const char *name, const char *value)
+{
+    CLEANUP_FREE char *word = value ? str_shell_word(value) : NULL;
+    if (word)
+        buf_addf(text, " --%s %s", name, word);
+}
+
+void hint_add_message(struct buf *out, const char *message)
+{
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    for (const char *word = message; *word;) {
+        size_t length = strcspn(word + 1, " `(") + 1;
+        const char *name = strchr(" `(", *word) ? word + 1 : word;
+        buf_add(&text, word, length);
+        for (const struct client *client = clients; client < clients + ARRAY_SIZE(clients); client++) {
+            if (!lacks_flags(client, name))
+                continue;
+            add_flag(&text, "kubeconfig", given.kubeconfig);
+            add_flag(&text, client->context_flag, given.context);
+            if (str_equal(client->name, "neoset-audit"))
+                add_flag(&text, "controller-namespace", given.controller_namespace);
+        }
+        word += length;
+    }
+    escape_plain(out, buf_text(&text));
+}
+
+void hint_add_line(struct buf *out, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    CLEANUP_FREE char *line = xvasprintf(format, arguments);
+    va_end(arguments);
+    hint_add_message(out, line);
+    buf_add_char(out, '\n');
+}
+
+void hint_print_message(const char *prefix, const char *message)
+{
+    CLEANUP_BUF struct buf text = BUF_INIT(SIZE_MAX);
+    /* A message can quote very long input. Keep its start, which says what is wrong. */
+    CLEANUP_FREE char *cut = xstrndup(message, MESSAGE_BYTES_MAX);
+    hint_add_message(&text, cut);
+    fprintf(stderr, "%s: %s\n", prefix, buf_text(&text));
+}
