@@ -138,7 +138,7 @@ offers() { is "${*:2}" "$1 :4" "$(NEOSET_JOURNAL=journal-0.5/controller-0.db neo
 offers "outage overlap" list --kind o
 offers update-in-place export steps --kind update-in
 offers intent tail --kind=i
-offers failed found stats --outcome f
+offers "failed found" stats --outcome f
 offers rejected export steps --outcome r
 offers neoset/db sql --for ""
 offers NeoSet/db list --for N
