@@ -11,7 +11,7 @@ wait_until message_says db 'failed \(attempt 1\).*fix the cause'
 When the scale-down is taken back
 scale db 3
 Then the advice is to remove the hook, and not to fix it
-wait_until message_says db 'db-2 is wanted again.*remove spec.hooks.beforeScaleDown'
+wait_until message_says db 'db-2 is a desired replica again.*remove spec.hooks.beforeScaleDown'
 check not message_says db 'fix the cause'
 [[ $SERVER_HAS != *clock* ]] || check why_says db 'kubectl patch neo/db .*"beforeScaleDown":null'
 When that advice is followed, with a hook that works
@@ -29,7 +29,7 @@ wait_until pods_are db '0 1'
 edit db "$(hook beforeScaleDown crash)" replicas=1
 wait_until message_says db 'for db-1 failed \(attempt 1\)'
 scale db 3
-wait_until message_says db 'db-1 is wanted again'
+wait_until message_says db 'db-1 is a desired replica again'
 And the hook is corrected, together with a new image
 from_now
 edit db "$(hook beforeScaleDown "done")" image=app:v2

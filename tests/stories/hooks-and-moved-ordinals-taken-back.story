@@ -7,7 +7,7 @@ wait_until settled db
 edit db 'ordinals={"start":1}' replicas=2
 wait_until message_says db 'for db-0 failed \(attempt 1\)'
 edit db 'ordinals={"start":0}' replicas=3
-wait_until message_says db 'db-0 is wanted again'
+wait_until message_says db 'db-0 is a desired replica again'
 behave db-0 never-ready
 wait_until pod_ready db-0 False
 When a member above it is lost

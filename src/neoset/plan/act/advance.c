@@ -74,7 +74,7 @@ static char *describe(const struct plan *plan)
         return xasprintf("%zu pods remain postponed", next->postponed.count);
     if (str_equal(rollout_status_difference(stored, next), "turn"))
         return plan->turn == TURN_GO
-                   ? xstrdup("it is the turn of this NeoSet")
+                   ? xstrdup("updateStrategy.order allows the update")
                    : xasprintf("record the order of the NeoSets (%s)", turn_rule_word(plan->turn));
     if (str_equal(rollout_status_difference(stored, next), "sharedChanges"))
         return xstrdup("record the changes that it shares with earlier NeoSets");

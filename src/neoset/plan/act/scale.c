@@ -32,7 +32,7 @@ static bool is_its_turn(struct plan *plan, const struct slot *slot)
     CLEANUP_FREE char *name = slot_name(plan, slot), *until = plan_hold_text(plan, slot, hold);
     if (slot->is_desired)
         plan_report(plan, MESSAGE_WAITING,
-                    "%s will be deleted %s. It is wanted again, but its beforeScaleDown hook has "
+                    "%s will be deleted %s. It is a desired replica again, but its beforeScaleDown hook has "
                     "started. " KEEP_ADVICE,
                     name, until);
     else

@@ -123,11 +123,12 @@ static void await(struct plan *plan, struct turn turn, const char *text, bool is
                      plan->set->shows_turn_stall;
     if (is_stalled)
         plan_report_as(plan, MESSAGE_BLOCKED, NEOSET_AWAITING_TURN,
-                       "it is not its turn: %s. To update %s anyway, even if the release is bad: neosetctl "
-                       "skip-order %s -n %s",
+                       "updateStrategy.order holds the update: %s. To update %s anyway, even if the release "
+                       "is bad: neosetctl skip-order %s -n %s",
                        text, plan->set->name, plan->set->name, plan->set->namespace);
     else
-        plan_report_as(plan, MESSAGE_WAITING, NEOSET_AWAITING_TURN, "it is not its turn: %s.", text);
+        plan_report_as(plan, MESSAGE_WAITING, NEOSET_AWAITING_TURN,
+                       "updateStrategy.order holds the update: %s.", text);
 }
 
 /* A restart leaves the release as it is, and with it the NeoSets that it has waited for. */

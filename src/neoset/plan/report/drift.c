@@ -71,11 +71,11 @@ void plan_report_terminating_claims(struct plan *plan)
     CLEANUP_FREE char *advice = advise_deletion(plan, slot);
     free(plan->volumes_text);
     plan->volumes = "ClaimTerminating";
-    plan->volumes_text =
-        xasprintf("the PVC %s is being deleted, and goes as soon as %s stops. Save its data, or set the "
-                  "reclaim policy of its PersistentVolume to Retain. Then: %s. If `neosetctl replace` "
-                  "deleted it and was interrupted, run that again.",
-                  claim->name, slot->pod->name, advice);
+    plan->volumes_text = xasprintf(
+        "the PVC %s is being deleted, and will be gone as soon as %s stops. Save its data, or set the "
+        "reclaim policy of its PersistentVolume to Retain. Then: %s. If `neosetctl replace` "
+        "deleted it and was interrupted, run that again.",
+        claim->name, slot->pod->name, advice);
     plan_report(plan, MESSAGE_BLOCKED, "%s", plan->volumes_text);
     plan_event(plan, -1, true, "ClaimTerminating", NULL,
                "The PVC %s is being deleted while %s uses it. Its data is lost when the pod stops.",

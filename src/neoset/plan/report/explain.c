@@ -70,7 +70,7 @@ void explain_unavailable_pods(struct plan *plan)
     if (!plan->may_update)
         return;
     if (plan->disruptions.departing > 0)
-        plan_report(plan, MESSAGE_CREATING, "waiting for the pods that are scaled away to stop.");
+        plan_report(plan, MESSAGE_CREATING, "scaling down: waiting for the deleted pods to stop.");
     for (int i = 0; i < plan->spec->replicas; i++) {
         const struct slot *slot = plan->order[i];
         if (slot_is_available(slot) || slot->updated || !slot_is_live(slot))

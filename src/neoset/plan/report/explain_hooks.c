@@ -48,10 +48,9 @@ static char *advise_on_failure(const struct plan *plan, const struct hook_run *r
     if (run->kind != HOOK_BEFORE_SCALE_DOWN || !spec_has_ordinal(plan->spec, run->ordinal))
         return xasprintf("It is retried until it succeeds; fix the cause, or change or remove spec.hooks.%s.",
                          hook_kind_text(run->kind));
-    return xasprintf(
-        "%s-%d is wanted again, but the hook has started, so it is retried; if it succeeds, the pod "
-        "is removed and created again. " KEEP_ADVICE,
-        plan->set->name, run->ordinal);
+    return xasprintf("%s-%d is a desired replica again, but the hook has started, so it is retried; if it "
+                     "succeeds, the pod is removed and created again. " KEEP_ADVICE,
+                     plan->set->name, run->ordinal);
 }
 
 /* An edit of the hook does not interrupt an attempt that has started. */
