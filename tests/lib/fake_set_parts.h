@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * The parts of the fake set, as they know each other. Only fake_set*.c includes this. */
+ * The parts of the fake set, as they know each other. Tests that build their own snapshots use them too. */
 #pragma once
 
 #include "base/time_text.h"

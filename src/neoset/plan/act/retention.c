@@ -70,7 +70,7 @@ static void patch_owners(struct plan *plan, const struct slot *slot, const struc
     request->body = body_owners(adopt, release);
     request->fingerprint =
         xasprintf("owners/%d%d/%s", wanted.set, wanted.pod, slot && slot->pod ? slot->pod->uid : "");
-    if (!adopt && has.set && has.pod && !wanted.set && !wanted.pod) { /* the first of two patches */
+    if (has.set && has.pod && !wanted.set && !wanted.pod) { /* the first of two patches */
         free(request->fingerprint);
         request->fingerprint = xasprintf("release/%s", release);
     }

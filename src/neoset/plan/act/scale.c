@@ -57,7 +57,7 @@ static void remove_with_hook(struct plan *plan, const struct slot *slot)
 
 void plan_scale_down(struct plan *plan)
 {
-    if (plan_has_hook(plan, HOOK_BEFORE_SCALE_DOWN) && plan->spec->replicas > 0) {
+    if (plan_runs_departure_hook(plan)) {
         const struct slot *next = plan_next_departure(plan);
         if (next)
             remove_with_hook(plan, next);
