@@ -78,10 +78,10 @@ static enum error_code code_of_refusal(const struct step_outcome *outcome)
 static void step_ended(void *context, const struct step_outcome *outcome)
 {
     struct ctl_session *session = context;
-    if (outcome->kind == JOURNAL_UNKNOWN) {
-        session->was_in_doubt = true;
+    if (outcome->kind == JOURNAL_UNKNOWN)
         return;
-    }
+    /* An overtaken step may have taken effect first. */
+    session->is_in_doubt = outcome->kind == JOURNAL_OVERTAKEN;
     session->is_closed = true;
     session->outcome = outcome->kind;
     session->has_applied |= outcome->kind == JOURNAL_APPLIED;
@@ -360,7 +360,7 @@ int ctl_session_use_journal(struct ctl_session *session, int journal, struct ctl
         journal == CHOOSE_FOR_COMMAND ? ctl_journals_choose(&session->journals, object, false) : journal;
     if (session->gateway && number == session->journal_number) {
         session->object = *object;
-        session->is_closed = session->was_in_doubt = false;
+        session->is_closed = session->is_in_doubt = false;
         return 0;
     }
     struct ctl_request request = session->request;
@@ -482,7 +482,7 @@ int ctl_session_over(const struct ctl_session *session, struct error **err)
         return error_set(err, ERROR_FAILED, "%s: %s", unwritten(session), problem);
     bool is_open = session->gateway &&
                    gateway_is_open(session->gateway, object->resource, object->namespace, object->name);
-    if (!is_open && !session->was_in_doubt)
+    if (!is_open && !session->is_in_doubt)
         return error_set(err, ERROR_TIMED_OUT, "%s: %s (%s sets how long to wait)", why, unwritten(session),
                          session->limit_option);
     CLEANUP_FREE char *look =
@@ -571,6 +571,7 @@ int ctl_session_step(struct ctl_session *session, struct step_request *request, 
         *ret_again = true;
         return ctl_session_is_over(session) ? ctl_session_over(session, err) : 0;
     }
+    session->is_in_doubt |= r == 0;
     /* The gateway only appends to the journal; its caller commits. */
     journal_commit(session->journal);
     /* A different step of an earlier command is in doubt. First ensure that it can no longer take effect. */

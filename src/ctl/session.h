@@ -28,8 +28,8 @@ struct ctl_session {
     struct ctl_request request; /* add all its resizes before the first operation begins */
     bool is_woken;              /* the state of an open step of the operation has changed */
     bool is_closed;             /* our step has an outcome */
-    bool was_in_doubt;
-    bool has_applied; /* any of its steps */
+    bool is_in_doubt;           /* whether our last step took effect is unknown, also while it is in flight */
+    bool has_applied;           /* any of its steps */
     enum journal_kind outcome;
     enum error_code refusal;
     int http; /* the status code, if the step was rejected */

@@ -29,8 +29,8 @@ static int get_any(struct replace *replace, const char *group, const char *kind,
     CLEANUP_FREE char *path = *group ? xasprintf("/apis/%s", group) : xstrdup("/api");
     CLEANUP_JSON cJSON *versions = NULL, *resources = NULL;
     int r = *group ? ctl_get(replace->server, path, what, &versions, err) : 0;
-    const char *version = versions ? json_path_str(versions, "preferredVersion", "version", NULL) : "v1";
-    CLEANUP_FREE char *base = xasprintf("%s/%s", path, version ? version : "v1");
+    const char *version = json_path_str(versions, "preferredVersion", "version", NULL) ?: "v1";
+    CLEANUP_FREE char *base = xasprintf("%s/%s", path, version);
     if (r == 0)
         r = ctl_get(replace->server, base, what, &resources, err);
     struct kube_resource_info info = {

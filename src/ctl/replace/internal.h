@@ -31,6 +31,7 @@ struct replace {
     struct ctl_leader leader;
     struct set_view set;
     struct replacement seen;
+    bool is_same_pod; /* as in the read before */
 };
 
 /* read.c */

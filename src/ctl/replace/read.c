@@ -34,6 +34,8 @@ static const char *node_of(const cJSON *pod)
 int replace_read(struct replace *replace, struct error **err)
 {
     struct ctl_server *server = replace->server;
+    CLEANUP_FREE char *last_uid =
+        xstrdup_or_null(kube_object_uid(kube_object_find(replace->pods, replace->pod)));
     replace_forget(replace);
     ctl_leader_read(server, &replace->leader);
     int r = ctl_get_set(server, replace->set_name, &replace->object, err);
@@ -43,7 +45,9 @@ int replace_read(struct replace *replace, struct error **err)
         r = ctl_list(server, KUBE_POD, server->namespace, NULL, "pods", &replace->pods, err);
     if (r < 0)
         return r;
-    const char *node = node_of(kube_object_find(replace->pods, replace->pod));
+    const cJSON *pod = kube_object_find(replace->pods, replace->pod);
+    replace->is_same_pod = str_equal(kube_object_uid(pod), last_uid);
+    const char *node = node_of(pod);
     if (node)
         (void)ctl_get_node(server, node, &replace->node);
     set_view_make(replace->object, &replace->set);
@@ -119,8 +123,7 @@ static const struct ctl_unfinished *find_unfinished(const struct replace *replac
         const struct journal_operation_record *record = journals->items[i].record;
         /* The NeoSet's UID tells it from an earlier one of the same name. */
         if (journals->items[i].is_here && str_equal(record->kind, "replace") &&
-            str_equal(record->go_to, replace->pod) && record->come_from &&
-            lists_uid(record->come_from, replace->object))
+            str_equal(record->go_to, replace->pod) && lists_uid(record->come_from, replace->object))
             return &journals->items[i];
     }
     return NULL;

@@ -90,7 +90,7 @@ static int submit(struct replace *replace, enum step_kind kind, enum kube_resour
     request->go_to = xstrdup(replace->pod);
     bool again = false;
     int r = ctl_session_step(&replace->session, request, &again, err);
-    replace->has_written |= replace->session.was_in_doubt || (r == 0 && !again);
+    replace->has_written |= replace->session.is_in_doubt || (r == 0 && !again);
     if (r == 0 && !again)
         replace_say(replace, "%s/%s %s", is_pod ? "pod" : "persistentvolumeclaim", name,
                     evicts ? "evicted" : "deleted");
@@ -187,7 +187,8 @@ static int drive(struct replace *replace, struct error **err)
         if (replace_claim_to_delete(replace)) {
             r = submit(replace, STEP_DELETE, KUBE_CLAIM, replace_claim_to_delete(replace), err);
         } else if (replace_pod_to_evict(replace)) {
-            r = evict(replace, replace_pod_to_evict(replace), err);
+            /* The PVCs are listed first, so a pod that has just appeared may have the new ones. */
+            r = replace->is_same_pod ? evict(replace, replace_pod_to_evict(replace), err) : 0;
         } else if (wait) {
             say_wait(replace, wait);
             ctl_session_pause(&replace->session, POLL_US);
@@ -236,9 +237,7 @@ static int carry_out(struct replace *replace, struct ctl_limit limit, struct err
                          "%s. A PVC of %s is already deleted, and its data lasts only as long as the pod. "
                          "Rerun this command to finish",
                          error_text(own), replace->pod);
-    if (err)
-        *err = STEAL(own);
-    return r;
+    return error_set(err, (enum error_code) - r, "%s", error_text(own));
 }
 
 static int preview(struct replace *replace, struct ctl_limit limit, struct error **err)
